@@ -3,9 +3,9 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { BusLink } from './bus-link.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ClusterState } from './cluster-state.js';
-import { attachExtensions } from './extensions.js';
+import { extensionsFor, holdsExtensionsBack } from './extensions.js';
 import { chooseGossip } from './gossip.js';
-import { buildHeader } from './header.js';
+import { buildHeader, buildHeartbeat } from './header.js';
 import { getsLightPublish, takesLightMessages } from './light-messages.js';
 import { sendMessage } from './links.js';
 import type { BusMessage, PingMessage, PublishMessage } from './message.js';
@@ -19,12 +19,12 @@ export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['
     if (type === 'ping') link.node.pingSentMs = state.host.nowMs();
     else if (type === 'meet') link.node.meetSentMs = state.host.nowMs();
   }
-  sendMessage(state, link, {
-    type,
-    ...buildHeader(state),
-    gossip: chooseGossip(state, link.node),
-    ...attachExtensions(state, link),
-  });
+  const heartbeat = buildHeartbeat(state, type, chooseGossip(state, link.node), extensionsFor(state, link));
+  sendMessage(
+    state,
+    link,
+    holdsExtensionsBack(state, link) ? { ...heartbeat, takesExtensions: true } : heartbeat,
+  );
 }
 
 /** Tells the news of this node (a promotion, a slot taken over, its offset) without waiting for the next ping. */

@@ -1,9 +1,12 @@
 /** Everything one node holds about the cluster (clusterState of Redis). Plain data: the rules live in the files beside it, the brain joins them. */
+
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import { BusTraffic } from './bus-traffic.js';
 import type { ClusterNode } from './cluster-node.js';
+import type { PingExtensions } from './message.js';
 import { MESSAGE_TYPES, type MessageType } from './message.js';
+import type { NodeDescription } from './node-description.js';
 import { NodeTable } from './node-table.js';
 import type { ClusterHost } from './ports.js';
 import type { ReplicaCensus } from './replica-census.js';
@@ -112,6 +115,8 @@ export class ClusterState {
   closesLinkOnDrop = false;
   /** Pings, pongs and meets built so far. */
   pingsBuilt = 0;
+  /** What pings tell of this node, for as long as it is described so. */
+  told: { readonly description: NodeDescription; readonly extensions: PingExtensions } | null = null;
   /** Source of ClusterNode.shardOrder. */
   shardJoins = 0;
   /** Set when nodes.conf could not be written: the node has to stop. */

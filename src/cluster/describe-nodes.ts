@@ -94,9 +94,15 @@ export function flagOfName(name: string): number | undefined {
   return FLAG_NAMES.find(([, known]) => known === wanted)?.[0];
 }
 
+/** Scattered slots make long texts, and nodes.conf is written whenever anything else changes too. */
+const rangeTexts = new WeakMap<SlotSet, string>();
+
 function slotRangesOf(slots: SlotSet): string {
-  let text = '';
-  for (const [start, end] of slots.ranges) text += start === end ? ` ${start}` : ` ${start}-${end}`;
+  let text = rangeTexts.get(slots);
+  if (text === undefined) {
+    text = slots.ranges.map(([start, end]) => (start === end ? ` ${start}` : ` ${start}-${end}`)).join('');
+    rangeTexts.set(slots, text);
+  }
   return text;
 }
 

@@ -23,25 +23,35 @@ const hasUntoldTypes = since({ redis: '8.0.0' });
 
 const NOTHING: PingExtensions = {};
 
-type Attached = Pick<PingMessage, 'extensions' | 'takesExtensions'>;
+/** The other end has not shown yet that it takes extensions. */
+export function holdsExtensionsBack({ version }: ClusterState, link: BusLink): boolean {
+  if (!sendsOnRequest(version) || link.node?.hasFlag(NodeFlag.EXTENSIONS) === true) return false;
+  return !(remembersLinks(version) && link.takesExtensions === true);
+}
 
-export function attachExtensions(state: ClusterState, link: BusLink): Attached {
-  if (!sendsOnRequest(state.version)) return { extensions: myExtensions(state) };
-  const isAsked =
-    link.node?.hasFlag(NodeFlag.EXTENSIONS) === true ||
-    (remembersLinks(state.version) && link.takesExtensions === true);
-  return isAsked ? { extensions: myExtensions(state) } : { extensions: NOTHING, takesExtensions: true };
+export function extensionsFor(state: ClusterState, link: BusLink): PingExtensions {
+  return holdsExtensionsBack(state, link) ? NOTHING : myExtensions(state);
 }
 
 /** The sender has shown that it takes extensions. */
 export function noteAbility(message: PingMessage, link: BusLink, sender: ClusterNode | null): void {
-  if (message.takesExtensions !== true && Object.keys(message.extensions).length === 0) return;
+  const { extensions } = message;
+  const hasSome = extensions.shardId !== undefined || Object.keys(extensions).length > 0;
+  if (!hasSome && message.takesExtensions !== true) return;
   link.takesExtensions = true;
   if (sender !== null) sender.flags |= NodeFlag.EXTENSIONS;
 }
 
 /** All that this node tells of itself. */
 export function myExtensions(state: ClusterState): PingExtensions {
+  if (state.nodes.hasBlacklisted) return buildExtensions(state);
+  const { description } = state.myself;
+  if (state.told?.description !== description)
+    state.told = { description, extensions: buildExtensions(state) };
+  return state.told.extensions;
+}
+
+function buildExtensions(state: ClusterState): PingExtensions {
   const { myself } = state;
   if (knowsHostnameOnly(state.version))
     return myself.hostname === '' ? NOTHING : { hostname: myself.hostname };
@@ -128,5 +138,6 @@ function unknownTypes(state: ClusterState, extensions: PingExtensions): readonly
   const { unknownTypes: unknown = [] } = extensions;
   if (knowsClientPorts(state.version) || hasUntoldTypes(state.version)) return unknown;
   const ofValkey = typesOfValkey(extensions);
+  if (ofValkey.length === 0) return unknown;
   return [...(inValkey(state.version) ? ofValkey.filter((type) => type > 5) : ofValkey), ...unknown];
 }

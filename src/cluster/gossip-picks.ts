@@ -2,7 +2,7 @@
 import type { Gossip, GossipEntry } from './message.js';
 import type { Kin, NodeRows } from './node-rows.js';
 
-/** Numbers of a pick: the flags and the row (or a special entry: -1 - its index), when the last pong came, and when the ping was sent that waits for one (ms). */
+/** Numbers of a pick: the flags and the row (or a special entry: -1 - its index), the second of the last pong, and that of the ping which waits for one. */
 const PICK_LENGTH = 3;
 /** A pick has its row in that many bits, and the flags above them: there are fewer than 15 flags. */
 const ROW_BITS = 16;
@@ -31,11 +31,12 @@ export class GossipPicks implements Gossip {
   }
 
   /** The node in that row, of which nothing else has to be said. */
-  addRow({ flags, pongReceivedMs, pingSentMs }: NodeRows, row: number): void {
+  addRow(rows: NodeRows, row: number): void {
     const start = this.#length++ * PICK_LENGTH;
-    this.#numbers[start] = ((flags[row] as number) << ROW_BITS) | row;
-    this.#numbers[start + 1] = pongReceivedMs[row] as number;
-    this.#numbers[start + 2] = pingSentMs[row] as number;
+    const numbers = this.#numbers;
+    numbers[start] = ((rows.flags[row] as number) << ROW_BITS) | row;
+    numbers[start + 1] = Math.floor((rows.pongReceivedMs[row] as number) / 1000);
+    numbers[start + 2] = rows.isPinged(row) ? Math.floor((rows.pingSentMs[row] as number) / 1000) : 0;
   }
 
   push(entry: GossipEntry): void {
@@ -61,11 +62,8 @@ export class GossipPicks implements Gossip {
         onEntry(this.#entryAt(index));
         continue;
       }
-      const heardAtMs = numbers[start + 1] as number;
-      // The news is old, or an own ping is under way.
-      if (heardAtMs <= (pongReceivedMs[row] as number) || rows.isPinged(row)) continue;
-      // Gossip tells full seconds.
-      const pongMs = heardAtMs - (heardAtMs % 1000);
+      if (rows.isPinged(row)) continue;
+      const pongMs = (numbers[start + 1] as number) * 1000;
       if (pongMs > (pongReceivedMs[row] as number) && pongMs <= latestMs) pongReceivedMs[row] = pongMs;
     }
   }
@@ -78,8 +76,8 @@ export class GossipPicks implements Gossip {
     const { ip, port, tlsPort, busPort } = this.kin.descriptions[row] as Kin['descriptions'][number];
     return {
       id: this.kin.ids[row] as string,
-      pingSentS: Math.floor((this.#numbers[start + 2] as number) / 1000),
-      pongReceivedS: Math.floor((this.#numbers[start + 1] as number) / 1000),
+      pingSentS: this.#numbers[start + 2] as number,
+      pongReceivedS: this.#numbers[start + 1] as number,
       ip,
       port: this.#tls ? tlsPort : port,
       secondaryPort: this.#tls ? port : tlsPort,

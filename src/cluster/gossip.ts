@@ -20,7 +20,9 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
   // Not counted: myself and the receiver. Redis does not exclude the receiver from the pick all the same.
   let candidates = nodes.size - 2;
   const wanted = Math.min(Math.max(Math.floor(nodes.size / 10), GOSSIP_MIN_ENTRIES), candidates);
-  const { rows } = nodes;
+  const { list, rows, rowAt } = nodes;
+  const { random } = state.host;
+  const sparedPlace = spared !== null && list[spared.place] === spared ? spared.place : -1;
   const gossiped = rows.kin?.gossiped ?? null;
   gossiped?.beginPing();
   const picks = rows.kin === null ? null : new GossipPicks(rows.kin, Math.max(0, wanted), tls);
@@ -30,16 +32,16 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
 
   for (let tries = wanted * GOSSIP_TRIES_PER_ENTRY; tries > 0; tries--) {
     if (candidates <= 0 || chosen >= wanted) break;
-    const place = nodes.randomPlace();
-    const row = nodes.rowAt[place] as number;
+    const place = random.below(list.length);
+    const row = rowAt[place] as number;
     if (picks !== null && gossiped !== null && row !== -1 && rows.isGossipedPlainly(row)) {
-      if ((spared !== null && nodes.list[place] === spared) || !gossiped.add(row)) continue;
+      if (place === sparedPlace || !gossiped.add(row)) continue;
       picks.addRow(rows, row);
       candidates--;
       chosen++;
       continue;
     }
-    const node = nodes.list[place] as ClusterNode;
+    const node = list[place] as ClusterNode;
     if (node === myself || node === spared || node.hasFlag(NodeFlag.PFAIL)) continue;
     if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR) || (!node.hasLink && node.slots.count === 0)) {
       // Drawing it again counts again; Redis accepts that the number of candidates then is too low.
@@ -55,8 +57,8 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
 
   let failingWanted = state.pfailCount;
   if (failingWanted > 0) {
-    for (const node of nodes.list) {
-      if (!node.hasFlag(NodeFlag.PFAIL) || node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR)) continue;
+    for (const node of nodes.suspects) {
+      if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR)) continue;
       (picks ?? entries).push(gossipEntry(node, tls));
       if (--failingWanted === 0) break;
     }

@@ -31,11 +31,19 @@ export class LookSchedule {
   }
 
   #takeRestless(): readonly number[] {
-    const places = this.#restless.filter((place) => this.#atMs[place] === 0);
+    if (this.#restless.length === 0) return NONE;
+    const places: number[] = [];
+    let isAscending = true;
+    let last = -1;
+    for (const place of this.#restless) {
+      if (this.#atMs[place] !== 0) continue;
+      this.#atMs[place] = TAKEN;
+      places.push(place);
+      isAscending &&= place > last;
+      last = place;
+    }
     this.#restless = [];
-    if (places.length < 2) return places;
-    places.sort((one, other) => one - other);
-    return places.filter((place, index) => place !== places[index - 1]);
+    return isAscending ? places : places.sort((one, other) => one - other);
   }
 
   #takeAll(nowMs: number): readonly number[] {
@@ -53,3 +61,4 @@ export class LookSchedule {
 }
 
 const TAKEN = -1;
+const NONE: readonly number[] = [];

@@ -14,12 +14,13 @@ export class NodeTable implements NodeWatcher {
   /** All nodes as an array, for random picks; rebuilt after a change. */
   #list: ClusterNode[] | null = null;
   readonly #schedule = new LookSchedule();
-  #rowAt = new Int32Array(0);
+  #rowAt = new Int16Array(0);
   /** Those of `rows`, by row. */
   readonly #kin: ClusterNode[] = [];
   /** How many have no link, myself not counted, and the one that lost or had none last. */
   #unlinkedCount = 0;
   #lastUnlinked: ClusterNode | null = null;
+  #suspects: { readonly at: number; readonly nodes: readonly ClusterNode[] } | null = null;
   #makeLink: NodeWatcher['makeLink'] | null = null;
   /** Grows when any of them changes in what a cron looks for. */
   changes = 0;
@@ -51,7 +52,7 @@ export class NodeTable implements NodeWatcher {
   get list(): readonly ClusterNode[] {
     if (this.#list === null) {
       this.#list = [...this.#byId.values()];
-      this.#rowAt = new Int32Array(this.#list.length).fill(-1);
+      this.#rowAt = new Int16Array(this.#list.length).fill(-1);
       for (let place = 0; place < this.#list.length; place++) {
         const node = this.#list[place] as ClusterNode;
         node.place = place;
@@ -63,8 +64,15 @@ export class NodeTable implements NodeWatcher {
   }
 
   /** For each place in `list` the row in `rows` of the node there; -1 = it has none. */
-  get rowAt(): Int32Array {
+  get rowAt(): Int16Array {
     return this.#rowAt;
+  }
+
+  /** Those that are possibly failing, in the order of `list`: every ping names them. */
+  get suspects(): readonly ClusterNode[] {
+    if (this.#suspects?.at !== this.changes)
+      this.#suspects = { at: this.changes, nodes: this.list.filter((node) => node.isPossiblyFailing) };
+    return this.#suspects.nodes;
   }
 
   /** Those without a link, in the order of `list`. */
@@ -160,18 +168,18 @@ export class NodeTable implements NodeWatcher {
 
   /** A uniformly random node. The table is never empty: it holds myself. */
   random(): ClusterNode {
-    return this.list[this.randomPlace()] as ClusterNode;
-  }
-
-  /** The same, by its place in `list`. */
-  randomPlace(): number {
-    return this.#host.random.below(this.list.length);
+    const { list } = this;
+    return list[this.#host.random.below(list.length)] as ClusterNode;
   }
 
   /** Keeps gossip from adding the id again for `ttlMs`, counted from the last full second as Redis does. */
   blacklist(id: string, ttlMs: number = BLACKLIST_TTL_MS): void {
     this.#dropExpiredBlacklist();
     this.#blacklist.set(id, this.#fullSecondMs() + ttlMs);
+  }
+
+  get hasBlacklisted(): boolean {
+    return this.#blacklist.size > 0;
   }
 
   isBlacklisted(id: string): boolean {

@@ -81,8 +81,8 @@ export interface ClientsPort {
   endFailoverPause(): void;
   /** Delivers a message that came over the bus to local subscribers. */
   deliverPublish(channel: ByteString, payload: ByteString, sharded: boolean): void;
-  /** The slot left this shard: its shard-channel subscribers get sunsubscribe pushes. */
-  dropShardChannels(slot: number): void;
+  /** The slots left this shard: their shard-channel subscribers get sunsubscribe pushes. */
+  dropShardChannels(first: number, last: number): void;
   /** The node turned from master to replica: blocked clients are sent away. */
   disconnectBlockedClients(): void;
 }

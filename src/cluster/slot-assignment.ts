@@ -25,8 +25,7 @@ export function addSlotRange(state: ClusterState, node: ClusterNode, first: numb
 /** Takes slots from the node that owns all of them. */
 export function deleteSlotRange(state: ClusterState, owner: ClusterNode, first: number, last: number): void {
   const { clients } = state.host;
-  if (losesSubscribers(state, owner))
-    for (let slot = first; slot <= last; slot++) clients.dropShardChannels(slot);
+  if (losesSubscribers(state, owner)) clients.dropShardChannels(first, last);
   state.slots.unassignRange(first, last, owner);
 }
 
@@ -34,7 +33,7 @@ export function deleteSlotRange(state: ClusterState, owner: ClusterNode, first: 
 export function deleteSlot(state: ClusterState, slot: number): boolean {
   const owner = state.slots.ownerOf(slot);
   if (owner === null) return false;
-  if (losesSubscribers(state, owner)) state.host.clients.dropShardChannels(slot);
+  if (losesSubscribers(state, owner)) state.host.clients.dropShardChannels(slot, slot);
   state.slots.unassign(slot);
   return true;
 }

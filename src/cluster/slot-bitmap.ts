@@ -30,7 +30,11 @@ export class SlotSet {
 
   /** The ranges of slots that are in this set and not in the other. */
   rangesWithout(other: SlotSet): SlotRanges {
-    return rangesOf(this.bytes.map((byte, index) => byte & ~(other.bytes[index] ?? 0)));
+    if (this.count === 0 || other.count === 0) return this.ranges;
+    const rest = new Uint8Array(SLOT_BITMAP_BYTES);
+    for (let index = 0; index < SLOT_BITMAP_BYTES; index++)
+      rest[index] = (this.bytes[index] as number) & ~(other.bytes[index] as number);
+    return rangesOf(rest);
   }
 
   /** The slots as merged inclusive ranges; computed once. */
@@ -172,7 +176,8 @@ export function* slotsIn(ranges: SlotRanges): IterableIterator<number> {
 
 function countBits(bytes: Uint8Array): number {
   let count = 0;
-  for (let byte of bytes) {
+  for (let index = 0; index < SLOT_BITMAP_BYTES; index++) {
+    let byte = bytes[index] ?? 0;
     if (byte === 0xff) count += 8;
     else for (; byte !== 0; byte &= byte - 1) count++;
   }

@@ -9,11 +9,14 @@ import type { CommandFacts, KeySpec } from './command-facts.js';
 const NONE: readonly number[] = [];
 
 /** Positions of keys and of shard channels in argv. None at all when the arguments cannot be right. */
-export function keyPositionsOf(command: CommandFacts, argv: readonly ByteString[]): readonly number[] {
-  if (command.keyPositions !== undefined) return command.keyPositions(argv);
-  if (command.channelPositions !== undefined) return command.channelPositions(argv);
-  const specs = command.keySpecs ?? [];
-  return specs.some(isCounted) ? countedKeyPositions(specs, argv) : positionsInRange(keyRangeOf(specs), argv);
+export type KeyFinder = (argv: readonly ByteString[]) => readonly number[];
+
+export function keyFinderOf({ keyPositions, channelPositions, keySpecs = [] }: CommandFacts): KeyFinder {
+  const own = keyPositions ?? channelPositions;
+  if (own !== undefined) return own;
+  if (keySpecs.some(isCounted)) return (argv) => countedKeyPositions(keySpecs, argv);
+  const range = keyRangeOf(keySpecs);
+  return (argv) => positionsInRange(range, argv);
 }
 
 function isCounted({ findKeys }: KeySpec): boolean {

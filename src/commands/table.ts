@@ -5,7 +5,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Command, CommandGroupTable } from './command.js';
 import type { AclCategory, CommandFlag, KeySpec } from './command-facts.js';
 import type { LateCommands } from './groups.js';
-import { type KeyRange, keyPositionsOf, keyRangeOf } from './key-positions.js';
+import { type KeyFinder, type KeyRange, keyFinderOf, keyRangeOf } from './key-positions.js';
 import type { KnownCommand, KnownCommands } from './known-command.js';
 
 /** A command of one version, with what dispatch needs precomputed. */
@@ -35,6 +35,7 @@ export class ResolvedCommand implements KnownCommand {
   readonly firstKey: number;
   readonly lastKey: number;
   readonly keyStep: number;
+  readonly keyPositions: KeyFinder;
 
   constructor(declared: Command, version: RedisVersion, parent: ResolvedCommand | null) {
     const declaration = declarationFor(version, declared);
@@ -56,6 +57,7 @@ export class ResolvedCommand implements KnownCommand {
       this.keySpecs.length > 0 ||
       declaration.keyPositions !== undefined ||
       declaration.channelPositions !== undefined;
+    this.keyPositions = keyFinderOf(declaration);
     const range = fixedKeyRange(declaration);
     this.firstKey = range?.first ?? 0;
     this.lastKey = range?.last ?? 0;
@@ -70,11 +72,6 @@ export class ResolvedCommand implements KnownCommand {
   /** True when `count` arguments (the name included) fit the arity. */
   acceptsArgumentCount(count: number): boolean {
     return this.arity >= 0 ? count === this.arity : count >= -this.arity;
-  }
-
-  /** Positions of the keys (or shard channels) in argv; empty when there are none or the arguments are malformed. */
-  keyPositions(argv: readonly ByteString[]): readonly number[] {
-    return keyPositionsOf(this.declaration, argv);
   }
 }
 

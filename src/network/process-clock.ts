@@ -9,8 +9,8 @@ export class ProcessClock implements Clock {
   readonly #deliver: (run: () => void) => void;
   /** How far it is ahead of the cluster's time. */
   #aheadMs: number;
-  /** Timers that are due at a time of the day. */
-  readonly #byTimeOfDay = new Set<ProcessTimer>();
+  /** Timers that are due at a time of the day, and that time. */
+  readonly #byTimeOfDay = new Map<ProcessTimer, number>();
   /** The latest time that it has shown before it was set back; 0 = it never was. */
   #latestMs = 0;
   #wasSet = false;
@@ -37,7 +37,8 @@ export class ProcessClock implements Clock {
     this.#latestMs = Math.max(this.#latestMs, this.nowMs());
     this.#aheadMs += byMs;
     this.#wasSet = true;
-    for (const timer of this.#byTimeOfDay) timer.rearm();
+    for (const [timer, dueAtMs] of this.#byTimeOfDay)
+      timer.waitFor(this.#clock.schedule(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
   nowMs(): number {
@@ -53,67 +54,56 @@ export class ProcessClock implements Clock {
   }
 
   schedule(dueAtMs: number, run: () => void): Timer {
-    const timer = new ProcessTimer(
-      (fire) => this.#clock.schedule(dueAtMs - this.#aheadMs, fire),
-      run,
-      this.#deliver,
-      () => this.#byTimeOfDay.delete(timer),
-    );
-    this.#byTimeOfDay.add(timer);
-    return timer;
+    const timer = new ProcessTimer(run, this.#deliver, this.#byTimeOfDay);
+    this.#byTimeOfDay.set(timer, dueAtMs);
+    return timer.waitFor(this.#clock.schedule(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
   scheduleHeartbeat(dueAtMs: number, run: () => void): Timer {
-    const fireAtMs = dueAtMs - this.#aheadMs;
-    return new ProcessTimer((fire) => this.#clock.scheduleHeartbeat(fireAtMs, fire), run, this.#deliver);
+    const timer = new ProcessTimer(run, this.#deliver, null);
+    return timer.waitFor(this.#clock.scheduleHeartbeat(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
   scheduleAfter(durationMs: number, run: () => void): Timer {
-    return new ProcessTimer((fire) => this.#clock.scheduleAfter(durationMs, fire), run, this.#deliver);
+    const timer = new ProcessTimer(run, this.#deliver, null);
+    return timer.waitFor(this.#clock.scheduleAfter(durationMs, timer.onDue));
   }
 }
 
+/** It can be cancelled until it runs, also while it is due in a process that stands still. */
 class ProcessTimer implements Timer {
-  readonly #schedule: () => Timer;
-  readonly #onOver: () => void;
-  #timer: Timer;
-  /** Null once it ran or was cancelled. */
+  readonly #deliver: (run: () => void) => void;
+  /** Has it until it is due. */
+  readonly #list: Map<ProcessTimer, number> | null;
+  #timer: Timer | null = null;
+  /** Null once it was cancelled. */
   #run: (() => void) | null;
 
-  constructor(
-    schedule: (fire: () => void) => Timer,
-    run: () => void,
-    deliver: (run: () => void) => void,
-    onOver: () => void = () => undefined,
-  ) {
+  constructor(run: () => void, deliver: (run: () => void) => void, list: Map<ProcessTimer, number> | null) {
     this.#run = run;
-    this.#onOver = onOver;
-    const fire = (): void => {
-      const due = this.#run;
-      this.#run = null;
-      due?.();
-    };
-    this.#schedule = () =>
-      schedule(() => {
-        this.#onOver();
-        deliver(fire);
-      });
-    this.#timer = this.#schedule();
+    this.#deliver = deliver;
+    this.#list = list;
   }
+
+  readonly onDue = (): void => {
+    this.#list?.delete(this);
+    this.#deliver(() => this.#run?.());
+  };
 
   get dueAtMs(): number {
-    return this.#timer.dueAtMs;
+    return this.#timer?.dueAtMs ?? 0;
   }
 
-  /** The clock was set. */
-  rearm(): void {
-    this.#timer.cancel();
-    this.#timer = this.#schedule();
+  /** @param timer of the cluster's clock, in place of the one before. */
+  waitFor(timer: Timer): this {
+    this.#timer?.cancel();
+    this.#timer = timer;
+    return this;
   }
 
   cancel(): void {
     this.#run = null;
-    this.#timer.cancel();
-    this.#onOver();
+    this.#timer?.cancel();
+    this.#list?.delete(this);
   }
 }

@@ -79,7 +79,7 @@ export function createBrain(node: BrainOwner, host: NodeHost): ClusterBrain {
       pauseWritesForFailover: (untilMs) => node.pause.pause('failover', 'write', untilMs),
       endFailoverPause: () => node.pause.unpause('failover'),
       deliverPublish: (channel, payload, sharded) => void node.pubSub.publish(channel, payload, sharded),
-      dropShardChannels: (slot) => node.pubSub.dropShardChannels(slot),
+      dropShardChannels: (first, last) => node.pubSub.dropShardChannels(first, last),
       disconnectBlockedClients: () => node.waiting.disconnectBlocked(),
     },
   });

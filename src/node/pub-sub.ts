@@ -80,9 +80,13 @@ export class PubSub implements PubSubPort {
     return receivers;
   }
 
-  /** The slot is not this shard's any more: its subscribers are told, and have to subscribe again elsewhere (removeChannelsInSlot of cluster.c). */
-  dropShardChannels(slot: number): void {
-    if (this.#shardChannelsBySlot.size === 0) return;
+  /** The slots are not this shard's any more: their subscribers are told, and have to subscribe again elsewhere (removeChannelsInSlot of cluster.c). */
+  dropShardChannels(first: number, last = first): void {
+    for (let slot = first; slot <= last && this.#shardChannelsBySlot.size > 0; slot++)
+      this.#dropChannelsOf(slot);
+  }
+
+  #dropChannelsOf(slot: number): void {
     const channels = this.#shardChannelsBySlot.get(slot);
     if (channels === undefined) return;
     for (const channel of [...channels].sort(compareBytes)) {

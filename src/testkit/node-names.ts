@@ -18,6 +18,8 @@ const LOOPBACK = /^(?:127(?:\.\d+){3}|::1)$/;
 export function findNode<Node extends NamedNode>(nodes: readonly Node[], which: unknown): Node | undefined {
   if (typeof which === 'number') return nodes.find(({ port }) => port === which);
   if (typeof which !== 'string') return undefined;
+  const exact = nodes.find(({ name }) => name === which);
+  if (exact !== undefined) return exact;
   const wanted = which
     .trim()
     .toLowerCase()

@@ -242,8 +242,8 @@ export class TestNode {
         deliverPublish: (channel, payload, sharded) => {
           this.seen.deliveries.push(`${sharded ? 'sharded ' : ''}${channel}=${payload}`);
         },
-        dropShardChannels: (slot) => {
-          this.seen.droppedChannelSlots.push(slot);
+        dropShardChannels: (first, last) => {
+          for (let slot = first; slot <= last; slot++) this.seen.droppedChannelSlots.push(slot);
         },
         disconnectBlockedClients: () => {
           this.seen.blockedClientsDisconnected++;

@@ -4,20 +4,18 @@ import type { ByteString } from '../../../resp/byte-string.js';
 /** An error reply; a value, for most of them are redirections that a client expects. */
 export class WireError {
   readonly text: string;
+  /** `MOVED`, `ASK`, `ERR`... */
+  readonly word: string;
 
   constructor(text: string) {
     this.text = text;
-  }
-
-  /** `MOVED`, `ASK`, `ERR`... */
-  get word(): string {
-    const end = this.text.indexOf(' ');
-    return end < 0 ? this.text : this.text.slice(0, end);
+    const end = text.indexOf(' ');
+    this.word = end < 0 ? text : text.slice(0, end);
   }
 
   /** Of MOVED and ASK. */
   get slot(): number {
-    return Number(this.text.split(' ')[1]);
+    return Number.parseInt(this.text.slice(this.word.length), 10);
   }
 
   /** Of MOVED and ASK: where they point to. */

@@ -137,14 +137,12 @@ export function noOrphan(nodes: readonly TestNode[]): Problem {
 
 /** S12: every acknowledged write that nothing excused is on its master and on the replicas. */
 function keptWrites(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
-  const holders = new Map<number, readonly TestNode[]>();
-  for (const master of mastersOf(nodes)) {
-    const all = [master, ...master.replicas];
-    for (const [first, last] of master.slots)
-      for (let slot = first; slot <= last; slot++) holders.set(slot, all);
-  }
+  const shards = mastersOf(nodes).map((master) => ({
+    slots: stateOf(master).myself.slots,
+    members: [master, ...master.replicas],
+  }));
   for (const { key, slot } of ledger.kept) {
-    for (const node of holders.get(slot) ?? []) {
+    for (const node of shards.find(({ slots }) => slots.has(slot))?.members ?? []) {
       if (node.process.node.keyspace.databases[0]?.isStored(key) !== true)
         return { invariant: 'S12', text: `${node.name} has lost ${key}` };
     }

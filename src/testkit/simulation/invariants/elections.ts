@@ -49,7 +49,7 @@ export class Elections implements Invariant {
     }
     if (message.type === 'auth-ack') {
       this.#isVoterMaster(sender, message);
-      this.#isVoteOnDisk(sender, message.currentEpoch);
+      if (sender.isRunning) this.#isVoteOnDisk(sender, message.currentEpoch);
     }
   }
 

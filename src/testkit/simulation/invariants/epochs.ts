@@ -25,7 +25,7 @@ export class Epochs implements Invariant {
   onMessage(sender: TestNode, { configEpoch, currentEpoch }: BusMessage): void {
     if (configEpoch > currentEpoch)
       this.#watched.report('S5', `${sender.name} sends config epoch ${configEpoch} in epoch ${currentEpoch}`);
-    this.#neverGoBack(sender);
+    if (sender.isRunning) this.#neverGoBack(sender);
   }
 
   onEvent(node: TestNode, event: ClusterLogEntry['event']): void {

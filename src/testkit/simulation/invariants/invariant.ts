@@ -25,7 +25,7 @@ export interface Invariant {
   onEvent?(node: TestNode, event: ClusterLogEntry['event']): void;
   /** In the order of the events, when all that belongs to their instant is done. */
   onEventDone?(node: TestNode, event: ClusterLogEntry['event']): void;
-  /** A message leaves its sender. */
+  /** A message is on its way; its sender may have died while a cut held it. */
   onMessage?(sender: TestNode, message: BusMessage): void;
   /** After each instant at which some node reported something. */
   afterInstant?(): void;

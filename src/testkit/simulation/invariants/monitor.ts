@@ -75,19 +75,20 @@ export class Monitor {
     return this.#nodes.get(name) ?? this.#watched.cluster.node(name);
   }
 
-  /** A message to many is one object, and a frame that is held is asked about again. */
+  /** A message to many is one object, but for heartbeats. One that a cut held comes by when it goes on. */
   #watchMessages(): void {
     const { cluster } = this.#watched;
     const seen = new WeakSet<object>();
     const invariants = this.#invariants.filter(({ onMessage }) => onMessage !== undefined);
     cluster.nodes[0]?.process.network.addRule(({ from, traffic, step, payload }) => {
-      if (traffic === 'bus' && step === 'data' && !seen.has(payload as object)) {
-        seen.add(payload as object);
-        const sender = this.#nodeOf(from);
-        if (sender.isRunning) {
-          for (const invariant of invariants) invariant.onMessage?.(sender, payload as BusMessage);
-        }
+      if (traffic !== 'bus' || step !== 'data') return 'pass';
+      const message = payload as BusMessage;
+      if (!('gossip' in message)) {
+        if (seen.has(message)) return 'pass';
+        seen.add(message);
       }
+      const sender = this.#nodeOf(from);
+      for (const invariant of invariants) invariant.onMessage?.(sender, message);
       return 'pass';
     });
   }
