@@ -2,15 +2,14 @@
  * Nodes that lost their nodes.conf, as when a machine gets a new disk: each comes back with another id and knows nobody, while
  * the others wait for the one that it was. What an operator does about it in the end, by the commands that the manual gives him.
  */
+import { slotsIn } from '../../cluster/slot-bitmap.js';
 import type { Random } from '../../time/random.js';
 import type { TestNode } from '../test-node.js';
-import type { WireReply } from './clients/wire-reply.js';
+import type { Ask } from './ask.js';
 import type { Problem } from './invariants/convergence.js';
 import { stateOf, type Watched } from './invariants/invariant.js';
 import { pick } from './pick.js';
 
-/** Sends a command and lets time pass until it is answered. */
-type Ask = (node: TestNode, argv: readonly string[]) => Promise<WireReply | undefined>;
 /** Lets time pass until nothing is wrong any more, or reports what still is. */
 type Until = (problem: () => Problem) => Promise<void>;
 
@@ -55,11 +54,14 @@ export class ReplacedNodes {
       // They cannot forget their master.
       for (const replica of this.#replicasOf(id)) await ask(replica, ['CLUSTER', 'REPLICATE', successor.id]);
       const ranges = stateOf(host).nodes.get(id)?.slots.ranges ?? [];
-      for (const node of cluster.nodes)
-        if (stateOf(node).nodes.get(id) !== undefined) await ask(node, ['CLUSTER', 'FORGET', id]);
-      const free = ranges
-        .flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, index) => first + index))
-        .filter((slot) => stateOf(successor).slots.ownerOf(slot) === null);
+      for (const node of cluster.nodes) {
+        const former = stateOf(node).nodes.get(id);
+        if (former === undefined) continue;
+        // Not all have heard of the slots that it got last.
+        this.#watched.abandonedSlots.add(former.slots.snapshot());
+        await ask(node, ['CLUSTER', 'FORGET', id]);
+      }
+      const free = [...slotsIn(ranges)].filter((slot) => stateOf(successor).slots.ownerOf(slot) === null);
       if (free.length > 0) await ask(successor, ['CLUSTER', 'ADDSLOTS', ...free.map(String)]);
     }
     await advance(ATTEMPT_MS);

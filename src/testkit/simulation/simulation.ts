@@ -1,9 +1,12 @@
 /** One run of a simulation: a cluster whose every chance comes from one seed, watched by the invariants. */
+
 import { Random } from '../../time/random.js';
 import type { Cluster } from '../cluster.js';
 import { type Duration, toMilliseconds } from '../duration.js';
 import { startCluster, startClusterInMemory } from '../start-cluster.js';
 import type { TestNode } from '../test-node.js';
+import { coverAbandonedSlots } from './abandoned-slots.js';
+import type { Ask } from './ask.js';
 import { RandomClients } from './clients/random-clients.js';
 import type { WireReply } from './clients/wire-reply.js';
 import {
@@ -54,6 +57,7 @@ export class Simulation {
   readonly client: SimulationClient;
   readonly #plan: RunPlan;
   readonly #violations: Violations;
+  readonly #watched: Watched;
   readonly #monitor: Monitor;
   readonly #clients: RandomClients;
   readonly #migrations: SlotMigrations;
@@ -82,8 +86,10 @@ export class Simulation {
       openSlots: new Set(),
       movedSlots: new Set(),
       formerIds: new Map(),
+      abandonedSlots: new Set(),
       report: this.#violations.report,
     };
+    this.#watched = watched;
     this.#monitor = new Monitor(watched);
     const { ledger } = this.#monitor;
     const note = (text: string): void => this.note(text);
@@ -232,23 +238,30 @@ export class Simulation {
     const { boundMs, nodeTimeoutMs } = this.#plan;
     // Until then they may wait for moments that they have seen before.
     await this.#runUntil(() => !nodes.some(({ process }) => process.repeatsTime), DAY_MS);
-    const ask = (node: TestNode, argv: readonly string[]): Promise<WireReply | undefined> =>
-      this.#ask(node, argv);
+    const ask: Ask = (node, argv) => this.#ask(node, argv);
     await this.#replaced.repair(
       ask,
       (problem) => this.#within(problem, boundMs, 'after all faults were over'),
       (durationMs) => this.#advanceInRounds(durationMs),
     );
     await this.#within(() => meetingProblem(nodes), boundMs, 'after all faults were over');
-    await this.#migrations.repair(ask, () =>
-      this.#within(() => convergenceProblem(nodes), boundMs, 'after all faults were over'),
-    );
+    await this.#migrations.repair(ask, () => this.#agree(ask));
     await this.cluster.waitFor('ok', { timeout: boundMs });
     await this.#advanceInRounds(RESTING_TIMEOUTS * nodeTimeoutMs);
     await this.#rest(nodes);
     if (this.random.below(2) === 0) await this.#loseMaster();
     this.#endClients();
     this.#check();
+  }
+
+  /** The nodes come to one view of the slots: by themselves, but for slots that were abandoned. */
+  async #agree(ask: Ask): Promise<void> {
+    const { boundMs } = this.#plan;
+    const problem = (): Problem => convergenceProblem(this.cluster.nodes);
+    const hasAgreed = await this.#runUntil(() => problem() === null, boundMs);
+    const isCovered = await coverAbandonedSlots(this.#watched, ask);
+    if (isCovered) await this.#within(problem, boundMs, 'after abandoned slots were given an owner');
+    else if (!hasAgreed) this.#reportLate(problem(), boundMs, 'after all faults were over');
   }
 
   /** One master dies and stays dead. */
@@ -292,7 +305,10 @@ export class Simulation {
   /** Nothing is wrong any more within that time. */
   async #within(problem: () => Problem, boundMs: number, when: string): Promise<void> {
     if (await this.#runUntil(() => problem() === null, boundMs)) return;
-    const found = problem();
+    this.#reportLate(problem(), boundMs, when);
+  }
+
+  #reportLate(found: Problem, boundMs: number, when: string): void {
     if (found !== null) this.report(found.invariant, `${found.text}, ${boundMs} ms ${when}`);
     this.#check();
   }

@@ -2,8 +2,10 @@
  * Slots that move between masters by the commands of redis-cli --cluster reshard, one command after the other while faults come
  * and go; or in one piece, every other one where the release can do so. A move that is disturbed stays where it is; in the end all of them are repaired as redis-cli --cluster fix does.
  */
+
 import type { Random } from '../../time/random.js';
 import type { TestNode } from '../test-node.js';
+import type { Ask } from './ask.js';
 import type { Courier } from './clients/courier.js';
 import type { WireReply } from './clients/wire-reply.js';
 import { WireError } from './clients/wire-reply.js';
@@ -34,9 +36,6 @@ interface Move {
   /** Masters that have to be told who owns the slot. */
   readonly others: TestNode[];
 }
-
-/** Sends a command and lets time pass until it is answered. */
-type Ask = (node: TestNode, argv: readonly string[]) => Promise<WireReply | undefined>;
 
 const MOST_MOVES = 2;
 const KEYS_OF_BATCH = '3';

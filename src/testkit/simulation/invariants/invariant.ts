@@ -1,6 +1,8 @@
 /** What watches a simulated cluster for one group of invariants. */
+
 import type { ClusterState } from '../../../cluster/cluster-state.js';
 import type { BusMessage } from '../../../cluster/message.js';
+import type { SlotSet } from '../../../cluster/slot-bitmap.js';
 import type { Cluster } from '../../cluster.js';
 import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
@@ -17,6 +19,8 @@ export interface Watched {
   readonly movedSlots: Set<number>;
   /** Who lost its nodes.conf, by the id that it had: others may know it by that for a while, or for ever. */
   readonly formerIds: Map<string, TestNode>;
+  /** Slots that may be nobody's, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch. */
+  readonly abandonedSlots: Set<SlotSet>;
   readonly report: Report;
 }
 

@@ -1,8 +1,10 @@
 /** All invariants of a running cluster: hands them its events, its messages and its instants. */
+
 import type { BusMessage } from '../../../cluster/message.js';
 import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
 import { Availability } from './availability.js';
+import { BorrowedEpochs } from './borrowed-epochs.js';
 import { Clocks } from './clocks.js';
 import { Elections } from './elections.js';
 import { Epochs } from './epochs.js';
@@ -21,10 +23,11 @@ export class Monitor {
 
   constructor(watched: Watched) {
     this.#watched = watched;
-    this.ledger = new WriteLedger(watched);
+    const borrowed = new BorrowedEpochs(watched);
+    this.ledger = new WriteLedger(watched, borrowed);
     this.availability = new Availability(watched);
     const own = [new Elections(watched), new Epochs(watched), new Ownership(watched), new Clocks(watched)];
-    this.#invariants = [...own, this.availability, this.ledger];
+    this.#invariants = [...own, borrowed, this.availability, this.ledger];
     for (const node of watched.cluster.nodes) this.#nodes.set(node.name, node);
     watched.cluster.parts.log.onEvent((entry) => this.#onEvent(entry));
     this.#watchMessages();

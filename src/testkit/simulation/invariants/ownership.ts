@@ -46,7 +46,8 @@ export class Ownership implements Invariant {
     if (CHANGING.has(event.kind)) this.#isChanged = true;
     if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
       this.#unsafeEpochs.add(event.epoch);
-    if (event.kind === 'sync-started')
+    // A master whose place another node has taken is at port 0.
+    if (event.kind === 'sync-started' && event.port !== 0)
       this.#sources.set(node, this.#watched.cluster.node(`${event.host}:${event.port}`));
     if (event.kind === 'became-replica') this.#unsynced.add(node);
     if (event.kind === 'slots-moved' && node.isRunning) {

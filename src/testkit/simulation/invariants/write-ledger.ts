@@ -1,15 +1,17 @@
 /**
  * Accounts for every acknowledged write (S12, S13, S14): where it lives, and whether it may get lost. A write may get lost only
  * with the memory of the process that has it, with a replica's promotion that had not got that far in the stream, because it
- * was accepted by a master that had been replaced already, or where a migration of its slot was interrupted.
+ * was accepted by a master that had been replaced already, where a migration of its slot was interrupted, or by a borrowed epoch.
  *
  * Not the ledger of lostWrites() (testkit/write-ledger.ts), which believes the offsets and says what they mean, for any command
  * and at little cost: this one looks whether the keys are there, and holds the nodes to their offsets.
  */
+
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { Cluster } from '../../cluster.js';
 import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
+import type { BorrowedEpochs } from './borrowed-epochs.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 import type { Report } from './violations.js';
 
@@ -29,12 +31,14 @@ interface Write {
 
 const REPLACED = 'accepted by a master that had been replaced';
 const OUTBID = 'in a slot that was taken by an epoch nobody had voted for';
+const BORROWED = 'in a slot that was claimed for a replica by the epoch of its master';
 const FORGOTTEN = 'at a node that lost its nodes.conf';
 const IN_DOUBT = 'in a slot whose migration was interrupted';
 
 export class WriteLedger implements Invariant {
   readonly #cluster: Cluster;
   readonly #report: Report;
+  readonly #borrowed: BorrowedEpochs;
   /** Slots whose migration was interrupted. */
   readonly #slotsInDoubt = new Set<number>();
   readonly #writes: Write[] = [];
@@ -54,7 +58,8 @@ export class WriteLedger implements Invariant {
   /** Somebody took over without votes: whoever was elected meanwhile gives way, whenever that was. */
   #wasTakenOver = false;
 
-  constructor({ cluster, report }: Watched) {
+  constructor({ cluster, report }: Watched, borrowed: BorrowedEpochs) {
+    this.#borrowed = borrowed;
     this.#cluster = cluster;
     this.#report = report;
     for (const node of cluster.nodes) this.#ids.set(node, node.id);
@@ -145,6 +150,13 @@ export class WriteLedger implements Invariant {
   /** A fault begins or ends: promises about graceful failovers do not hold across it. */
   onFault(): void {
     this.#graceful.clear();
+  }
+
+  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+    if (event.kind !== 'slots-moved' || event.from !== node.id) return;
+    if (!this.#borrowed.isClaim(event.to, event.epoch)) return;
+    const { slots } = stateOf(node);
+    this.#lose(BORROWED, ({ holder, slot }) => holder === node && slots.ownerOf(slot)?.id === event.to);
   }
 
   onEventDone(node: TestNode, event: ClusterLogEntry['event']): void {
