@@ -1,4 +1,5 @@
 /** The cluster brain of one node: takes ticks, messages and commands, and acts through the host. Nothing here waits, and nothing here does IO. */
+import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import {
   updateMyClientEndpoint,
@@ -11,18 +12,19 @@ import {
 import { runBeforeSleep } from './before-sleep.js';
 import { broadcastPong, sendPing, sendPublish } from './broadcast.js';
 import type { BusLink } from './bus-link.js';
+import { BusTraffic } from './bus-traffic.js';
 import { ClusterNode } from './cluster-node.js';
 import { ClusterState, Todo } from './cluster-state.js';
 import { BLACKLIST_TTL_MS, NODE_ID_LENGTH } from './constants.js';
 import { runCron } from './cron.js';
 import { verifyKeysAfterLoad } from './dataset-check.js';
 import { bumpConfigEpoch, setConfigEpoch } from './epochs.js';
-import { type FailoverMode, requestFailover } from './failover-request.js';
+import { type FailoverMode, type Requester, requestFailover } from './failover-request.js';
 import { countFailureReports } from './failure-reports.js';
 import type { BornState } from './formed-view.js';
 import { type HandshakeStart, meetsUntilAnswered, startHandshake } from './handshake.js';
 import { unbindLink } from './links.js';
-import type { BusMessage } from './message.js';
+import { type BusMessage, MESSAGE_TYPES } from './message.js';
 import { NodeFlag } from './node-flags.js';
 import { deleteNode } from './node-removal.js';
 import { readNodesConf } from './nodes-conf.js';
@@ -41,6 +43,8 @@ import {
   setSlotStable,
   unassignSlots,
 } from './slot-commands.js';
+
+const resetsCountsOfBus = since({ valkey: '9.1.0' });
 
 export class ClusterBrain {
   readonly state: ClusterState;
@@ -141,7 +145,7 @@ export class ClusterBrain {
   }
 
   /** CLUSTER FAILOVER. */
-  requestFailover(mode: FailoverMode, requester?: string): void {
+  requestFailover(mode: FailoverMode, requester?: Requester): void {
     requestFailover(this.state, mode, requester);
   }
 
@@ -193,6 +197,19 @@ export class ClusterBrain {
   /** CLUSTER RESET. */
   reset(hard: boolean): void {
     resetCluster(this.state, hard);
+  }
+
+  /** CONFIG RESETSTAT. */
+  resetStats(): void {
+    const { state } = this;
+    state.slots.usage.reset();
+    if (!resetsCountsOfBus(state.version)) return;
+    for (const type of MESSAGE_TYPES) {
+      state.messagesSent[type] = 0;
+      state.messagesReceived[type] = 0;
+    }
+    state.traffic = new BusTraffic();
+    state.linksOverBufferLimit = 0;
   }
 
   /** CLUSTER SAVECONFIG. @returns what went wrong, null when the file is stored. */

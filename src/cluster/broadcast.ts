@@ -1,4 +1,5 @@
 /** The messages this node sends of itself, and to whom (cluster.c, clusterSend* and clusterBroadcast*). */
+import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { BusLink } from './bus-link.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -8,13 +9,23 @@ import { chooseGossip } from './gossip.js';
 import { buildHeader, buildHeartbeat } from './header.js';
 import { getsLightPublish, takesLightMessages } from './light-messages.js';
 import { sendMessage } from './links.js';
+import { loggedName } from './logged-name.js';
 import type { BusMessage, PingMessage, PublishMessage } from './message.js';
 import { NodeFlag } from './node-flags.js';
 import { nodesInShard } from './shards.js';
 import { SlotSet } from './slot-bitmap.js';
 
+const logsHeartbeats = since({ valkey: '9.1.0' });
+
 /** Sends a heartbeat. Only a ping on my own connection starts the clock of the failure detection. */
 export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['type']): void {
+  if (state.host.config.loglevel === 'debug' && logsHeartbeats(state.version)) {
+    const name = link.node === null ? '<unknown> (<unknown>)' : loggedName(state, link.node);
+    state.host.log(
+      'debug',
+      `Sending ${type} packet to node ${name} on ${link.inbound ? 'inbound' : 'outbound'} link`,
+    );
+  }
   if (!link.inbound && link.node !== null) {
     if (type === 'ping') link.node.pingSentMs = state.host.nowMs();
     else if (type === 'meet') link.node.meetSentMs = state.host.nowMs();

@@ -105,14 +105,20 @@ export class ClusterState {
   readonly messagesSent: Record<MessageType, number> = emptyCounters();
   readonly messagesReceived: Record<MessageType, number> = emptyCounters();
   /** Bytes on the bus, of Valkey 9.1. */
-  readonly traffic = new BusTraffic();
+  traffic = new BusTraffic();
   linksOverBufferLimit = 0;
   /** The cluster-announce-ip applied last; '' = none. */
   announcedIp = '';
   /** Messages of this type are counted but not processed (DEBUG DROP-CLUSTER-PACKET-FILTER). */
-  droppedType: MessageType | null = null;
+  droppedType: MessageType | 'all' | null = null;
   /** And the link they came over is closed (DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP of Valkey). */
   closesLinkOnDrop = false;
+  /** DEBUG DISABLE-CLUSTER-RANDOM-PING and DISABLE-CLUSTER-RECONNECTION of Valkey. */
+  skipsRandomPings = false;
+  skipsReconnects = false;
+  /** DEBUG SLOTMIGRATION PREVENT-PAUSE and PREVENT-FAILOVER of Valkey. */
+  preventsMigrationPause = false;
+  preventsMigrationFailover = false;
   /** Pings, pongs and meets built so far. */
   pingsBuilt = 0;
   /** What pings tell of this node, for as long as it is described so. */

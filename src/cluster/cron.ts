@@ -36,8 +36,9 @@ export function runCron(state: ClusterState): void {
   // Redis reads the hostname again each time; the other announced values only when they are set.
   updateMyHostname(state);
   state.host.slotMigrations?.proceed();
-  reconnect(state);
-  if (state.cronIteration % ITERATIONS_PER_RANDOM_PING === 0) pingRandomNode(state);
+  if (!state.skipsReconnects) reconnect(state);
+  if (state.cronIteration % ITERATIONS_PER_RANDOM_PING === 0 && !state.skipsRandomPings)
+    pingRandomNode(state);
 
   const foundSuspect = watchNodes(state);
 

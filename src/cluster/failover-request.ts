@@ -14,8 +14,17 @@ export type FailoverMode = 'default' | 'force' | 'takeover';
 const isPrompt = since({ valkey: '8.1.0' });
 const namesRequester = since({ valkey: '8.0.0' });
 
-/** @param requester the client that asked, as log lines show it. */
-export function requestFailover(state: ClusterState, mode: FailoverMode, requester = ''): void {
+/** Who asked, as log lines show it. */
+export interface Requester {
+  readonly who: 'user' | 'primary';
+  readonly client: string;
+}
+
+export function requestFailover(
+  state: ClusterState,
+  mode: FailoverMode,
+  { who, client }: Requester = { who: 'user', client: '' },
+): void {
   const { host, manualFailover, myself } = state;
   if (myself.isMaster || myself.replicaOf === null) {
     throw new Error(`node ${myself.id} was told to fail over without being a replica of a known master`);
@@ -23,14 +32,14 @@ export function requestFailover(state: ClusterState, mode: FailoverMode, request
   resetManualFailover(state);
   manualFailover.endMs = host.nowMs() + manualFailoverTimeoutMs(state);
   host.emit({ kind: 'manual-failover', step: 'started' });
-  const request = namesRequester(state.version) ? `user request from '${requester}'` : 'user request';
+  const request = namesRequester(state.version) ? `${who} request from '${client}'` : 'user request';
   const byRequester = namesRequester(state.version) ? ` (${request})` : '';
   if (mode === 'takeover') {
     host.log('notice', `Taking over the ${wordsOf(state.version).primary} (${request}).`);
     bumpConfigEpoch(state);
     replaceMyMaster(state);
   } else if (mode === 'force') {
-    host.log('notice', `Forced failover user request accepted${byRequester}.`);
+    host.log('notice', `Forced failover ${who} request accepted${byRequester}.`);
     letManualFailoverStart(state);
     if (isPrompt(state.version)) state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
   } else {

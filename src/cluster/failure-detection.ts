@@ -5,7 +5,7 @@ import { sendFail } from './broadcast.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
 import { FAIL_UNDO_TIME_FACTOR } from './constants.js';
-import { countFailureReports } from './failure-reports.js';
+import { countFailureReports, isWitness } from './failure-reports.js';
 import { humanName, loggedName } from './logged-name.js';
 import { NodeFlag } from './node-flags.js';
 
@@ -13,7 +13,7 @@ import { NodeFlag } from './node-flags.js';
 export function markFailingIfNeeded(state: ClusterState, node: ClusterNode): void {
   if (!node.isPossiblyFailing || node.isFailing) return;
   let failures = countFailureReports(state, node);
-  if (state.myself.isMaster) failures++;
+  if (isWitness(state, state.myself)) failures++;
   if (failures < state.quorum) return;
 
   state.host.log(

@@ -7,6 +7,13 @@ import { FAIL_REPORT_VALIDITY_FACTOR } from './constants.js';
 /** What a node reported that has lost its slots since no longer counts. */
 const forgetsVotelessReporters = allOf(since({ valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
 
+const asksVotersOnly = since({ valkey: '8.0.0' });
+
+/** Whose word counts that a node fails: that of masters, in Valkey of those with slots. */
+export function isWitness({ version }: ClusterState, node: ClusterNode): boolean {
+  return node.isMaster && (node.slots.count > 0 || !asksVotersOnly(version));
+}
+
 /** @returns false when the report was there already and only got a new time. */
 export function addFailureReport(state: ClusterState, failing: ClusterNode, reporter: ClusterNode): boolean {
   const isNew = !failing.failReports.has(reporter);
@@ -34,7 +41,7 @@ function dropOldReports(state: ClusterState, node: ClusterNode): void {
   const nowMs = state.host.nowMs();
   const forgetsVoteless = forgetsVotelessReporters(state.version);
   for (const [reporter, timeMs] of node.failReports) {
-    const hasVote = reporter.isMaster && reporter.slots.count > 0;
-    if (nowMs - timeMs > validityMs || (forgetsVoteless && !hasVote)) node.failReports.delete(reporter);
+    if (nowMs - timeMs > validityMs || (forgetsVoteless && !isWitness(state, reporter)))
+      node.failReports.delete(reporter);
   }
 }

@@ -6,6 +6,7 @@ import { GossipPicks } from './gossip-picks.js';
 import type { Gossip, GossipEntry } from './message.js';
 import { NodeFlag } from './node-flags.js';
 
+const GOSSIP_PERCENT = 10;
 const GOSSIP_MIN_ENTRIES = 3;
 const GOSSIP_TRIES_PER_ENTRY = 3;
 
@@ -19,7 +20,8 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
   const spared = receiver !== null && sparesReceiver(state.version) ? receiver : null;
   // Not counted: myself and the receiver. Redis does not exclude the receiver from the pick all the same.
   let candidates = nodes.size - 2;
-  const wanted = Math.min(Math.max(Math.floor(nodes.size / 10), GOSSIP_MIN_ENTRIES), candidates);
+  const percent = state.host.config['cluster-message-gossip-perc'] ?? GOSSIP_PERCENT;
+  const wanted = Math.min(Math.max(Math.floor((nodes.size * percent) / 100), GOSSIP_MIN_ENTRIES), candidates);
   const { list, rows, rowAt } = nodes;
   const { random } = state.host;
   const sparedPlace = spared !== null && list[spared.place] === spared ? spared.place : -1;

@@ -16,3 +16,8 @@ export function humanName(state: ClusterState, node: ClusterNode): string {
 export function loggedName(state: ClusterState, node: ClusterNode): string {
   return `${node.id} (${humanName(state, node)})`;
 }
+
+/** `<id> (<name>) in shard <id>` */
+export function loggedPlace(state: ClusterState, node: ClusterNode): string {
+  return `${loggedName(state, node)} in shard ${node.shardId}`;
+}

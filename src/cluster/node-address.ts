@@ -1,8 +1,10 @@
 /** Where a node is reached, and following it when it moves (cluster.c, nodeUpdateAddressIfNeeded; specification, "IP address and port discovery"). */
+import { since } from '../releases/since.js';
 import type { BusLink } from './bus-link.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
 import { freeLink } from './links.js';
+import { loggedName, loggedPlace } from './logged-name.js';
 import type { GossipEntry, MessageHeader } from './message.js';
 import { NodeFlag } from './node-flags.js';
 import { replicateFrom } from './roles.js';
@@ -52,19 +54,25 @@ export function updateAddressIfNeeded(
   setAddress(node, { ip, port, tlsPort, busPort });
   if (node.link !== null) freeLink(state, node.link);
   node.flags &= ~NodeFlag.NOADDR;
-  state.host.log(
-    'notice',
-    `Address updated for node ${node.id} (${node.nodename}), now ${node.ip}:${tls ? tlsPort : port}`,
-  );
-  if (state.myself.isReplica && state.myself.replicaOf === node) replicateFrom(state, node);
+  followNewAddress(state, node);
   state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
 }
 
+/** A replica goes where its master has gone. */
+export function followNewAddress(state: ClusterState, node: ClusterNode): void {
+  const port = state.host.config['tls-cluster'] ? node.tlsPort : node.port;
+  state.host.log('notice', `Address updated for node ${loggedName(state, node)}, now ${node.ip}:${port}`);
+  if (state.myself.isReplica && state.myself.replicaOf === node) replicateFrom(state, node);
+}
+
+const tellsOfLostAddresses = since({ valkey: '8.0.0' });
+
 /** The node at that address is another one now: what we knew by this id is nowhere until somebody says where. */
 export function loseAddress(state: ClusterState, node: ClusterNode): void {
+  const isTold = tellsOfLostAddresses(state.version);
   state.host.log(
-    'debug',
-    `PONG contains mismatching sender ID. About node ${node.id} added ${state.host.nowMs() - node.createdAtMs} ms ago, having flags ${node.flags}`,
+    isTold ? 'notice' : 'debug',
+    `PONG contains mismatching sender ID. About node ${isTold ? loggedPlace(state, node) : node.id} added ${state.host.nowMs() - node.createdAtMs} ms ago, having flags ${node.flags}`,
   );
   node.flags |= NodeFlag.NOADDR;
   setAddress(node, { ip: '', port: 0, tlsPort: 0, busPort: 0 });

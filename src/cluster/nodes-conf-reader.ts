@@ -205,7 +205,9 @@ class NodesConfReader {
   #readShardId(node: ClusterNode, shardId: string): boolean {
     if (!isNodeId(shardId)) return false;
     node.shardId = uniqueText(shardId);
-    if (node.replicas.some((replica) => replica.shardId !== shardId)) return false;
+    const strays = node.replicas.filter((replica) => replica.shardId !== shardId);
+    if (strays.length > 0 && !correctsShardIds(this.#version)) return false;
+    for (const replica of strays) replica.shardId = node.shardId;
     this.#hasShardId.add(node);
     this.#joinShard(node);
     return true;

@@ -31,6 +31,8 @@ export interface ClusterConfig {
   readonly 'cluster-port': number;
   readonly 'repl-ping-replica-period': number;
   // Of newer releases; absent = what the directive is by default.
+  readonly 'cluster-message-gossip-perc'?: number;
+  readonly loglevel?: string;
   readonly 'cluster-blacklist-ttl'?: number;
   readonly 'cluster-manual-failover-timeout'?: number;
   readonly 'cluster-announce-client-ipv4'?: string;

@@ -1,15 +1,15 @@
 /** What third nodes are said to be like (cluster.c, clusterProcessGossipSection; specification, "Heartbeat packet content" and "Failure detection"). */
-import { since } from '../releases/since.js';
+import { allOf, perRelease, since, until } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ClusterState } from './cluster-state.js';
 import { markFailingIfNeeded } from './failure-detection.js';
-import { addFailureReport, countFailureReports, deleteFailureReport } from './failure-reports.js';
+import { addFailureReport, countFailureReports, deleteFailureReport, isWitness } from './failure-reports.js';
 import { GossipPicks } from './gossip-picks.js';
 import { learnNode } from './handshake.js';
 import { freeLink } from './links.js';
 import { loggedName } from './logged-name.js';
 import type { Gossip, GossipEntry } from './message.js';
-import { addressOf, setAddress } from './node-address.js';
+import { addressOf, followNewAddress, setAddress } from './node-address.js';
 import { NodeFlag } from './node-flags.js';
 import { isNodeId } from './node-id.js';
 
@@ -19,8 +19,16 @@ const CLOCK_TOLERANCE_MS = 500;
 
 /** One id that cannot be makes the whole section worthless. */
 const checksIds = since({ redis: '7.4.0', valkey: '8.0.0' });
-const asksVotersOnly = since({ valkey: '8.0.0' });
-const believesGoodNews = since({ valkey: '8.1.0' });
+/** That a node is back anybody may say, and whoever says that it fails is a reason to count the reports. */
+const listensToAll = since({ valkey: '8.1.0' });
+const skipsMyself = since({ valkey: '8.0.0' });
+/** Of a node that it suspects or has not met it wants to hear by itself. */
+const asksSuspects = since({ valkey: '9.1.0' });
+const followsGossipedAddresses = since({ valkey: '8.1.0' });
+const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
+  allOf(since({ valkey: '8.1.0' }), until({ valkey: '9.1.0' })),
+  'notice',
+]);
 
 /** @param sender who gossips; null = a stranger, who may refresh what is known but cannot bring in anybody. */
 export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
@@ -60,12 +68,14 @@ function processKnownNode(
   node: ClusterNode,
   entry: GossipEntry,
 ): void {
+  if (node === state.myself && skipsMyself(state.version)) return;
   const saidToFail = (entry.flags & FAILING) !== 0;
-  if (sender !== null && node !== state.myself && mayReport(state, sender, saidToFail))
+  if (sender !== null && node !== state.myself && (isWitness(state, sender) || listensToAll(state.version)))
     takeReport(state, sender, node, saidToFail);
 
   // Somebody else heard of the node, which saves this one a ping.
-  if (!saidToFail && node.pingSentMs === 0 && countFailureReports(state, node) === 0) {
+  const isDoubted = node.hasFlag(FAILING | NodeFlag.HANDSHAKE | NodeFlag.MEET) && asksSuspects(state.version);
+  if (!saidToFail && !isDoubted && node.pingSentMs === 0 && countFailureReports(state, node) === 0) {
     const pongMs = entry.pongReceivedS * 1000;
     if (pongMs > node.pongReceivedMs && pongMs <= state.host.nowMs() + CLOCK_TOLERANCE_MS) {
       node.pongReceivedMs = pongMs;
@@ -86,30 +96,25 @@ function processKnownNode(
     if (node.link !== null) freeLink(state, node.link);
     setAddress(node, address);
     node.flags &= ~NodeFlag.NOADDR;
+    if (followsGossipedAddresses(state.version)) followNewAddress(state, node);
   }
-}
-
-/** Masters report failures, in Valkey those with a vote; that a node is back, since 8.1 anybody may say. */
-function mayReport(state: ClusterState, sender: ClusterNode, failing: boolean): boolean {
-  if (!failing && believesGoodNews(state.version)) return true;
-  return sender.isMaster && (sender.slots.count > 0 || !asksVotersOnly(state.version));
 }
 
 function takeReport(state: ClusterState, sender: ClusterNode, node: ClusterNode, failing: boolean): void {
-  const { host } = state;
   if (failing) {
-    if (addFailureReport(state, node, sender)) {
-      host.log(
-        'verbose',
-        `Node ${sender.id} (${sender.nodename}) reported node ${node.id} (${node.nodename}) as not reachable.`,
-      );
-      host.emit({ kind: 'failure-reported', node: node.id, reporter: sender.id });
+    if (isWitness(state, sender) && addFailureReport(state, node, sender)) {
+      logReport(state, sender, node, 'as not reachable');
+      state.host.emit({ kind: 'failure-reported', node: node.id, reporter: sender.id });
     }
     markFailingIfNeeded(state, node);
   } else if (deleteFailureReport(state, node, sender)) {
-    host.log(
-      'verbose',
-      `Node ${sender.id} (${sender.nodename}) reported node ${node.id} (${node.nodename}) is back online.`,
-    );
+    logReport(state, sender, node, 'is back online');
   }
+}
+
+function logReport(state: ClusterState, sender: ClusterNode, node: ClusterNode, news: string): void {
+  state.host.log(
+    levelOfReports(state.version),
+    `Node ${loggedName(state, sender)} reported node ${loggedName(state, node)} ${news}.`,
+  );
 }

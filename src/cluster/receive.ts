@@ -25,13 +25,15 @@ import { updateSlotOwnership } from './slot-ownership.js';
 import { onVoteRequest } from './votes.js';
 
 const learnsEpochsOfMastersOnly = since({ valkey: '8.0.0' });
+const namesDroppedType = since({ valkey: '8.1.0' });
 const restartsLostElections = since({ valkey: '8.1.0' });
 
 export function receiveMessage(state: ClusterState, link: BusLink, message: BusMessage): void {
   state.messagesReceived[message.type]++;
   if (countsTraffic(state.version)) state.traffic.countReceived(message);
-  if (message.type === state.droppedType) {
-    state.host.log('warning', 'Dropping packet that matches debug drop filter');
+  if (message.type === state.droppedType || state.droppedType === 'all') {
+    const which = namesDroppedType(state.version) ? ` of type ${message.type}` : '';
+    state.host.log('warning', `Dropping packet${which} that matches debug drop filter`);
     if (state.closesLinkOnDrop) {
       freeLink(state, link);
       state.host.log(

@@ -1,11 +1,15 @@
 /** A replica of a master that has several moves to a master that has none (cluster.c, clusterHandleSlaveMigration; specification, "Replica migration"). */
+import { since } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ClusterState } from './cluster-state.js';
 import { REPLICA_MIGRATION_DELAY_MS } from './constants.js';
+import { loggedPlace } from './logged-name.js';
 import { NodeFlag } from './node-flags.js';
 import type { ReplicaCensus } from './replica-census.js';
 import { countNonFailingReplicas } from './replica-list.js';
 import { setMyMaster } from './roles.js';
+
+const namesShard = since({ valkey: '8.0.0' });
 
 /** A master keeps its only replica, whatever the others have. */
 export function mayMigrate({ myself }: ClusterState): boolean {
@@ -22,9 +26,10 @@ export function considerReplicaMigration(state: ClusterState, census: ReplicaCen
   if (target === null || candidate !== state.myself) return;
   // During a failover a new master looks orphaned until its replicas have said that they follow it.
   if (state.host.nowMs() - target.orphanedTimeMs <= REPLICA_MIGRATION_DELAY_MS) return;
-  state.host.log('notice', `Migrating to orphaned master ${target.id}`);
+  const name = namesShard(state.version) ? loggedPlace(state, target) : target.id;
+  state.host.log('notice', `Migrating to orphaned master ${name}`);
   state.host.emit({ kind: 'replica-migration', to: target.id });
-  setMyMaster(state, target);
+  setMyMaster(state, target, { afresh: true });
 }
 
 /** My master keeps cluster-migration-barrier working replicas when I leave. I count among those it has now. */

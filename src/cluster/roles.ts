@@ -1,7 +1,9 @@
 /** Turning nodes into masters and this node into a replica (cluster.c, clusterSetNodeAsMaster and clusterSetMaster). */
+
 import { since } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
+import { SLOT_COUNT } from './constants.js';
 import { loggedName } from './logged-name.js';
 import { resetManualFailover } from './manual-failover.js';
 import { NodeFlag } from './node-flags.js';
@@ -12,6 +14,7 @@ import { setShardId } from './shards.js';
 const shardsMoveOn = since({ valkey: '8.0.0' });
 /** Others are told at once when this node changes its place or its epoch. */
 export const announcesChanges = since({ valkey: '8.1.0' });
+const dropsChannelsOfOtherShards = since({ redis: '7.4.0', valkey: '8.0.0' });
 const tellsOfRoles = since({ valkey: '9.0.0' });
 
 /** A node that was a replica acts as a master now. */
@@ -62,10 +65,21 @@ export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMa
   setShardId(state, myself, master.shardId);
   addReplica(master, myself);
   replicateFrom(state, master, how.afresh === true && shardsMoveOn(state.version));
+  if (dropsChannelsOfOtherShards(state.version)) dropChannelsOutside(state, master);
   resetManualFailover(state);
   state.host.slotMigrations?.onOwnershipChanged();
   if (shardsMoveOn(state.version)) state.election.timeMs = 0;
   state.host.emit({ kind: 'became-replica', of: master.id });
+}
+
+/** Subscribers of slots that the master does not have would never get a message here (removeAllNotOwnedShardChannelSubscriptions of Valkey). */
+function dropChannelsOutside({ host }: ClusterState, master: ClusterNode): void {
+  let first = 0;
+  for (const [start, end] of master.slots.ranges) {
+    host.clients.dropShardChannels(first, start - 1);
+    first = end + 1;
+  }
+  host.clients.dropShardChannels(first, SLOT_COUNT - 1);
 }
 
 /** Points the replication of this node at the address that `master` has now. */

@@ -6,7 +6,7 @@ import { since } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
 import { informOfNewerOwner } from './informing.js';
-import { loggedName } from './logged-name.js';
+import { loggedName, loggedPlace } from './logged-name.js';
 import type { MessageHeader } from './message.js';
 import { NodeFlag } from './node-flags.js';
 import { addReplica, removeReplica } from './replica-list.js';
@@ -77,8 +77,7 @@ function seeFailover(state: ClusterState, former: ClusterNode, master: ClusterNo
       deleteSlotRange(state, former, first, last);
       addSlotRange(state, master, first, last);
     }
-    for (const open of [state.slots.migratingTo, state.slots.importingFrom])
-      for (const [slot, node] of open) if (node === former) open.set(slot, master);
+    handOverOpenSlots(state, former, master);
   }
   setNodeAsMaster(state, master);
   master.configEpoch = epoch;
@@ -90,6 +89,22 @@ function seeFailover(state: ClusterState, former: ClusterNode, master: ClusterNo
   );
   if (movesSlotsAtOnce(state.version))
     state.host.emit({ kind: 'slots-moved', from: former.id, to: master.id, slotCount, epoch });
+}
+
+function handOverOpenSlots(state: ClusterState, former: ClusterNode, master: ClusterNode): void {
+  const sides = [
+    [state.slots.importingFrom, 'source. Update importing source'],
+    [state.slots.migratingTo, 'target. Update migrating target'],
+  ] as const;
+  for (const [open, side] of sides) {
+    const slots = [...open.keys()].filter((slot) => open.get(slot) === former);
+    for (const slot of slots) open.set(slot, master);
+    if (slots.length === 0) continue;
+    state.host.log(
+      'notice',
+      `A failover occurred in migration ${side} of ${slots.length} slot(s) to node ${loggedPlace(state, master)}.`,
+    );
+  }
 }
 
 function leaveShard(state: ClusterState, sender: ClusterNode, master: ClusterNode | undefined): void {
@@ -107,7 +122,7 @@ function followClaimedMaster(state: ClusterState, sender: ClusterNode, master: C
   if (sender.replicaOf !== null) removeReplica(sender.replicaOf, sender);
   host.log(
     'notice',
-    `Node ${loggedName(state, sender)} is now a replica of node ${loggedName(state, master)} in shard ${sender.shardId}`,
+    `Node ${loggedName(state, sender)} is now a replica of node ${loggedPlace(state, master)}`,
   );
   addReplica(master, sender);
   sender.replicaOf = master;

@@ -1,6 +1,11 @@
 /** Shard membership: a master and its replicas share a shard id (cluster.c, clusterAddNodeToShard and updateShardId). */
+import { since } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
+import { topMasterOf } from './top-master.js';
+
+/** A replica is of its master's shard, whatever it says. */
+const holdsReplicasToShard = since({ valkey: '8.1.0' });
 
 /** Puts a node that has just become known at the end of its shard. */
 export function joinShard(state: ClusterState, node: ClusterNode): void {
@@ -11,6 +16,13 @@ export function joinShard(state: ClusterState, node: ClusterNode): void {
 /** Takes over the shard id that a node announced or got from its master. */
 export function setShardId(state: ClusterState, node: ClusterNode, shardId: string): void {
   const { myself } = state;
+  if (holdsReplicasToShard(state.version) && node.isReplica && topMasterOf(node).shardId !== shardId) {
+    state.host.log(
+      'notice',
+      `Shard id ${shardId} update request for node id ${node.id} diverges from existing primary shard id ${topMasterOf(node).shardId}, rejecting!`,
+    );
+    return;
+  }
   if (node.shardId !== shardId) {
     node.shardId = shardId;
     joinShard(state, node);

@@ -2,7 +2,7 @@
 import { since } from '../releases/since.js';
 import type { ClusterNode } from './cluster-node.js';
 import { type ClusterState, Todo } from './cluster-state.js';
-import { loggedName } from './logged-name.js';
+import { loggedPlace } from './logged-name.js';
 import { followOpenSlot, followUnclaimedSlots } from './open-slots.js';
 import { setMyMaster } from './roles.js';
 import { isInSameShard } from './shards.js';
@@ -96,7 +96,7 @@ function settle(state: ClusterState, { owner, epoch, claimed, myMaster, lost, di
     myself.replicaOf !== owner &&
     (myself.replicaOf ?? myself).configEpoch < epoch;
   const hasNewMaster = (lost > 0 || replacesEmpty) && myMaster.slots.count === 0;
-  const name = `${loggedName(state, owner)} in shard ${owner.shardId}`;
+  const name = loggedPlace(state, owner);
   if (hasNewMaster && (host.config['cluster-allow-replica-migration'] || isOfMyShard)) {
     host.log('notice', `Configuration change detected. Reconfiguring myself as a replica of node ${name}`);
     setMyMaster(state, owner, { afresh: !isOfMyShard, keepsOpenSlots: isOfMyShard });
@@ -108,7 +108,7 @@ function settle(state: ClusterState, { owner, epoch, claimed, myMaster, lost, di
     host.log('notice', `My last slot was migrated to node ${name}. I am now an empty primary.`);
   }
   for (const slot of dirty) {
-    const mine = `${loggedName(state, myself)} in shard ${myself.shardId}`;
+    const mine = loggedPlace(state, myself);
     host.log('notice', `Deleting keys in dirty slot ${slot} on node ${mine}`);
     host.keys.deleteKeysInSlot(slot);
   }

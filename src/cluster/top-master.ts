@@ -2,6 +2,7 @@
 import type { ClusterNode } from './cluster-node.js';
 
 export function topMasterOf(node: ClusterNode): ClusterNode {
+  if (node.replicaOf?.replicaOf == null) return node.replicaOf ?? node;
   const seen = new Set<ClusterNode>();
   let master = node;
   // Two nodes may take each other for their master after a takeover.

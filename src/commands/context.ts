@@ -130,13 +130,17 @@ export interface NodeStats {
   sanitizedDumps: number;
   unexpectedErrorReplies: number;
   evictedClients: number;
+  evictedScripts: number;
+  /** Clients that were closed for client-query-buffer-limit, and for client-output-buffer-limit. */
+  queryLimitDisconnections: number;
+  outputLimitDisconnections: number;
   replyBufferShrinks: number;
   replyBufferExpands: number;
   syncFull: number;
   syncPartialOk: number;
   syncPartialError: number;
   /** Failed logins, and what users might not do. */
-  readonly aclDenied: Record<DeniedReason | 'auth', number>;
+  readonly aclDenied: Record<DeniedReason | 'auth' | 'tls-cert', number>;
   /** By full command name, e.g. `cluster|meet`. */
   readonly commands: Map<string, CommandStats>;
   /** By error code, e.g. MOVED. */

@@ -84,6 +84,8 @@ function defaultsOf(version: RedisVersion): Defaults {
 /** In a cluster, `databases` is 1 by itself; Valkey 9 has cluster-databases for that. */
 const TELLS_ONE_DATABASE = allOf(since('7.2'), until({ valkey: '9.0' }));
 
+const sortsNames = since({ valkey: '9.1.0' });
+
 export class Config {
   readonly version: RedisVersion;
   /** Always current; plain property reads, made for hot paths. */
@@ -132,7 +134,8 @@ export class Config {
         if (globMatches(lowerPattern, name, true)) matches.set(name, [name, this.textOf(directiveName)]);
       }
     }
-    return [...matches.values()];
+    const found = [...matches.values()];
+    return sortsNames(this.version) ? found.sort(([one], [other]) => (one < other ? -1 : 1)) : found;
   }
 
   /** The value of one directive as CONFIG GET prints it. */

@@ -1,9 +1,11 @@
 /** The listener of a node's clients, on TCP or a unix socket: accepted sockets become sessions of the node's process. */
+
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { ClientLink } from '../network/client-link.js';
 import type { NodeProcess } from '../network/node-process.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
+import { certificateNamesOf } from './certificate-names.js';
 import { watchForHanging } from './hanging-clients.js';
 import { onListening } from './listening.js';
 import { PiecedOutput } from './pieced-output.js';
@@ -110,7 +112,8 @@ export class ClientListener {
       socket.end(refusal);
       return;
     }
-    const keepAliveS = process.node.config.values['tcp-keepalive'];
+    const { values } = process.node.config;
+    const keepAliveS = values['tcp-keepalive'];
     if (keepAliveS > 0) socket.setKeepAlive(true, keepAliveS * 1000);
     let link: ClientLink | null = null;
     const output = new PiecedOutput(socket);
@@ -121,6 +124,9 @@ export class ClientListener {
         localAddress:
           this.#path === '' ? addressOf(socket.localAddress, socket.localPort) : `${this.#path}:0`,
         tls,
+        certificateNames: tls
+          ? certificateNamesOf(socket as TLSSocket, values['tls-auth-clients-user'])
+          : undefined,
         get pendingBytes() {
           return output.pendingBytes;
         },

@@ -11,6 +11,7 @@ export interface ClientTransport {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly tls?: boolean;
+  readonly certificateNames?: readonly ByteString[] | undefined;
   /** Bytes that were written and have not left yet. */
   readonly pendingBytes: number;
   write(bytes: ByteString | Uint8Array): void;
@@ -58,6 +59,10 @@ export class ClientLink implements ClientConnection {
     this.tls = transport.tls === true;
     this.isOurs = process.isPeer(transport.remoteAddress);
     this.#session = isWelcome ? process.acceptClient(this) : null;
+  }
+
+  get certificateNames(): readonly ByteString[] | undefined {
+    return this.#transport.certificateNames;
   }
 
   /** Also what the rules keep from leaving. */

@@ -2,7 +2,7 @@
 
 import { clientMemoryOf, type OutputBytes, outputBytesOf } from '../commands/client-memory.js';
 import { type ClientType, clientTypeOf, isSubscriber } from '../commands/connection/client-type.js';
-import { describeClient } from '../commands/connection/describe-client.js';
+import { hidesUserData, loggedClient } from '../commands/connection/logged-client.js';
 import type { Config } from '../config/config.js';
 import { quoteArgument } from '../config/quote-argument.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -95,6 +95,7 @@ export class ClientLimits {
   checkOutput(session: ClientSession, isRunning: boolean, output?: OutputBytes): void {
     if (!session.isConnected || session.isEnding || !this.#isOverOutputLimit(session, output)) return;
     const client = this.#describe(session);
+    this.#host.stats.outputLimitDisconnections++;
     if (isRunning) {
       session.doom();
       this.#host.onDoomed(session);
@@ -114,6 +115,7 @@ export class ClientLimits {
       this.#host.config.values['client-output-buffer-limit'][isSubscriber(session) ? 'pubsub' : 'normal'];
     if (bytes < LONGEST_REPLY && (hard === 0 || bytes < hard)) return false;
     if (!session.isConnected || session.isEnding) return true;
+    this.#host.stats.outputLimitDisconnections++;
     session.doom();
     this.#host.onDoomed(session);
     this.#host.log(
@@ -126,11 +128,12 @@ export class ClientLimits {
   closeForQueryBuffer(session: ClientSession): void {
     const client = this.#describe(session);
     const start = session.decoder.startOfBuffer(QUERY_BYTES_SHOWN);
+    const shown = hidesUserData(this.#host.config)
+      ? ''
+      : ` (qbuf initial bytes: ${quoteArgument(start, this.#host.version)})`;
+    this.#host.stats.queryLimitDisconnections++;
     session.close('query buffer limit');
-    this.#host.log(
-      'warning',
-      `Closing client that reached max query buffer length: ${client} (qbuf initial bytes: ${quoteArgument(start, this.#host.version)})`,
-    );
+    this.#host.log('warning', `Closing client that reached max query buffer length: ${client}${shown}`);
   }
 
   /** maxmemory-clients: closes the greatest clients until all together are below it (evictClients). */
@@ -211,7 +214,7 @@ export class ClientLimits {
   }
 
   #describe(session: ClientSession): string {
-    return describeClient(session, this.#host.version, this.#host.nowMs());
+    return loggedClient(session, this.#host.config, this.#host.nowMs());
   }
 }
 

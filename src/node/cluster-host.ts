@@ -7,6 +7,7 @@ import type { ClientsPort, ClusterHost, SlotMigrationsPort } from '../cluster/po
 import type { Config } from '../config/config.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { KeyspaceSlotKeys } from '../keyspace/slot-keys.js';
+import { inLogWordsOf } from '../releases/log-words.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since, until } from '../releases/since.js';
 import type { Replication } from '../replication/replication.js';
@@ -60,7 +61,7 @@ function createClusterHost(parts: ClusterHostParts): ClusterHost {
     },
     log: (level, text) => {
       const line = speaksOldWay(parts.version) ? asLoggedBefore72({ level, text }) : { level, text };
-      if (line !== null) host.log(line.level, line.text);
+      if (line !== null) host.log(line.level, inLogWordsOf(parts.version, line.text));
     },
     emit: (event) => host.emit(event),
   };

@@ -16,6 +16,7 @@ interface ConfigFollower {
   readonly replication: Replication;
   readonly cluster: ClusterBrain | null;
   readonly sessions: ReadonlyMap<number, { setRequestLimits(limits: RequestLimits): void }>;
+  readonly scripting: { flush(): void } | null;
   evictSoon(): void;
 }
 
@@ -34,6 +35,7 @@ export function followConfig(node: ConfigFollower): void {
     if (names.has('aof-disable-auto-gc')) node.persistence.removeHistory();
     if (ACCESS_DIRECTIVES.some((name) => names.has(name))) applyAccessPolicy(node);
     if (names.has('notify-keyspace-events')) applyKeyspaceEvents(node);
+    if (names.has('lua-enable-deprecated-api')) node.scripting?.flush();
     if (names.has('maxmemory')) node.evictSoon();
     if (names.has('repl-backlog-size')) node.replication.resizeBacklog();
     if (REPLICA_LIMITS.some((name) => names.has(name))) node.replication.refreshGoodReplicas();

@@ -1,9 +1,16 @@
 /** What DEBUG turns on and off in a node. */
+
 import type { ClusterState } from '../cluster/cluster-state.js';
 import { MESSAGE_TYPES } from '../cluster/message.js';
 import type { DebugSwitches } from '../commands/context.js';
+import type { RedisVersion } from '../releases/releases.js';
+import { since } from '../releases/since.js';
+
+const ALL_TYPES = -2;
+const dropsAllTypes = since({ valkey: '8.0.0' });
 
 interface SwitchedNode {
+  readonly version: RedisVersion;
   readonly cluster: { readonly state: Pick<ClusterState, 'droppedType'> } | null;
 }
 
@@ -23,10 +30,14 @@ export class NodeDebugSwitches implements DebugSwitches {
 
   get droppedPacketType(): number {
     const type = this.#node.cluster?.state.droppedType ?? null;
+    if (type === 'all') return ALL_TYPES;
     return type === null ? -1 : MESSAGE_TYPES.indexOf(type);
   }
 
   set droppedPacketType(type: number) {
-    if (this.#node.cluster !== null) this.#node.cluster.state.droppedType = MESSAGE_TYPES[type] ?? null;
+    const { cluster, version } = this.#node;
+    if (cluster === null) return;
+    cluster.state.droppedType =
+      type === ALL_TYPES && dropsAllTypes(version) ? 'all' : (MESSAGE_TYPES[type] ?? null);
   }
 }

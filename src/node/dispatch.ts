@@ -129,10 +129,12 @@ export class Dispatcher {
     ) {
       const redirect = this.#redirectOf(session, cluster, command, argv, traits);
       if (redirect !== null) {
-        this.#redirect(session, command, redirect);
+        this.#redirect(session, command, this.#host.redirect(session, redirect));
         return;
       }
     }
+    if (cluster === null && session.followsRedirects && this.#sendToMaster(session, command, argv, traits))
+      return;
     const { limits } = this.#host;
     if (limits.isEvicting) {
       limits.evict();
@@ -320,15 +322,30 @@ export class Dispatcher {
     return result.kind === 'local' ? null : result;
   }
 
-  #redirect(
+  /** CLIENT CAPA redirect, without a cluster. @returns false when the command runs here. */
+  #sendToMaster(
     session: ClientSession,
     command: KnownCommand,
-    result: Exclude<RoutingResult, { kind: 'local' }>,
-  ): void {
+    argv: readonly ByteString[],
+    traits: CommandTraits,
+  ): boolean {
+    const { replication } = this.#host.context;
+    const master = replication.masterAddress();
+    if (master === null || isObeyed(session)) return false;
+    const all = command.fullName === 'exec' ? (session.transaction?.queue ?? []).map(traitsOf) : [traits];
+    if (!all.some(({ isWrite, isReadonly }) => isWrite || (isReadonly && !session.readonlyMode)))
+      return false;
+    // The other one is no master yet, and would send the client back.
+    if (replication.failover.state === 'failover-in-progress') this.#host.postpone(session, argv);
+    else this.#redirect(session, command, errors.redirectToMaster(master.host, master.port));
+    return true;
+  }
+
+  #redirect(session: ClientSession, command: KnownCommand, error: ErrorReply): void {
     if (command.fullName === 'exec') this.#host.discardTransaction(session);
     else abortTransaction(session);
     this.#countRejected(command);
-    session.reply(this.#host.redirect(session, result));
+    session.reply(error);
     session.endCommand(false);
   }
 
@@ -346,12 +363,6 @@ export class Dispatcher {
     if (tracking.isActive) tracking.limit();
     const isWrite = traits.isWrite || queue.some(isQueuedWrite);
     const obeys = isObeyed(session);
-    if (session.followsRedirects && !obeys && context.cluster === null) {
-      const master = replication.masterAddress();
-      const readsHere = session.readonlyMode && !traits.isWrite;
-      if (master !== null && (traits.isWrite || traits.isReadonly) && !readsHere)
-        return errors.redirectToMaster(master.host, master.port);
-    }
     const isPing = command.fullName === 'ping';
     if (isWrite || isPing) {
       const misconf = context.persistence.writeRefusal;
@@ -382,8 +393,8 @@ export class Dispatcher {
     ) {
       return errors.LOADING;
     }
-    const busy = command.flags.has('allow_busy') ? null : (this.#host.scripting?.busyError ?? null);
-    if (busy !== null) return busy;
+    const busy = this.#host.scripting?.busyError ?? null;
+    if (busy !== null && !command.flags.has('allow_busy')) return busy;
     if ((session.isReplica || session.isMonitor) && (isWrite || traits.isReadonly || traits.mayReplicate)) {
       return errors.REPLICA_KEYSPACE_ACCESS;
     }

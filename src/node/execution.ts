@@ -23,6 +23,9 @@ import type { Propagation, PropagationTarget } from './propagation.js';
 import { logSlowCommand } from './slow-commands.js';
 import type { Tracking } from './tracking.js';
 
+/** The slow log has the commands of a script under the client that called it. */
+const logsCallers = since({ valkey: '8.0.0' });
+
 /** A command that waits is counted when it begins; since 7.2, when it ends. */
 const countsBeginning = until('7.2');
 /** A command whose wait CLIENT UNBLOCK ended with an error; elsewhere it failed. */
@@ -220,7 +223,8 @@ export class Executor {
     } else if (session.kind !== 'master-link') {
       // What runs once more in 7.0 is made up; the client sent something else.
       const sent = this.isRetry ? (session.waitsWith?.argv ?? argv) : argv;
-      logSlowCommand(host.slowLog, host.context, session, command, sent, this.#heldUs);
+      const client = session.kind === 'script' && logsCallers(host.context.version) ? this.runsFor : null;
+      logSlowCommand(host.slowLog, host.context, client ?? session, command, sent, this.#heldUs);
     }
     this.#heldUs = 0;
     if (!host.monitors.isEmpty && !this.isRetry) host.monitors.feed(session, command, argv);

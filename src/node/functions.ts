@@ -152,7 +152,8 @@ export class Functions implements FunctionsPort<CommandContext> {
 
   restore(payload: ByteString, policy: RestorePolicy): ErrorReply | null {
     const bytes = byteStringToBytes(payload);
-    if (!verifyDumpPayload(bytes, this.#rdbVersion)) return WRONG_PAYLOAD;
+    const isRelaxed = this.#host.context.config.values['rdb-version-check'] === 'relaxed';
+    if (!verifyDumpPayload(bytes, this.#rdbVersion, false, isRelaxed)) return WRONG_PAYLOAD;
     const environment = this.#liveEnvironment();
     const restored = new FunctionLibraries();
     try {
@@ -251,6 +252,7 @@ export class Functions implements FunctionsPort<CommandContext> {
     const environment = new FunctionEnvironment(this.#lua.engine(), {
       version,
       random: this.#random,
+      enablesDeprecated: this.#host.context.config.values['lua-enable-deprecated-api'],
     });
     this.#environment = environment;
     const { codes } = this;

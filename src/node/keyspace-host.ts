@@ -1,5 +1,7 @@
 /** Gives the keyspace of a node what it needs of it. */
+
 import type { NotificationClass } from '../commands/context.js';
+import type { Session } from '../commands/session.js';
 import type { Config } from '../config/config.js';
 import type { DeletionReason, KeyspaceHost } from '../keyspace/host.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -18,7 +20,7 @@ interface KeyspaceOwner {
   readonly replication: { readonly isReplica: boolean };
   readonly replaying: boolean;
   readonly isInScript: boolean;
-  readonly executor: { readonly nowMs: number };
+  readonly executor: { readonly nowMs: number; readonly runsFor: Session | null };
   readonly pause: PauseState;
   readonly propagation: Propagation;
   readonly latency: LatencyMonitor;
@@ -43,12 +45,15 @@ export function createKeyspaceHost(
   host: NodeHost,
   runsForMaster: () => boolean,
 ): KeyspaceHost {
+  const isImporting = (): boolean => node.config.values['import-mode'] && !node.replication.isReplica;
   return {
     random: host.random,
     nowMs: () => (node.isInScript ? node.executor.nowMs : host.clock.nowMs()),
-    isReplica: () => node.replication.isReplica || node.replaying,
-    isWritableReplica: () => !node.config.values['replica-read-only'],
-    isMasterLink: () => runsForMaster() || node.replaying,
+    // For expiry a master in import-mode is a writable replica of the clients that say that they are its source.
+    isReplica: () => node.replication.isReplica || node.replaying || isImporting(),
+    isWritableReplica: () => !node.config.values['replica-read-only'] || isImporting(),
+    isMasterLink: () =>
+      runsForMaster() || node.replaying || (isImporting() && node.executor.runsFor?.isImportSource === true),
     expiryPaused: () => node.pause.active !== null,
     // What the node deletes by itself is deleted on its replicas by its word.
     propagateDeletion: (dbIndex, key, reason) => {

@@ -100,9 +100,9 @@ export class Memory implements MemoryPort {
     if (loading || (isReplica && config.values['replica-ignore-maxmemory'])) return true;
     if (pause.active !== null) return true;
     const excess = this.#excessBytes();
-    const hasRoom =
-      excess <= 0 ||
-      this.#eviction.free(excess, config.values['maxmemory-policy'], config.values['maxmemory-samples']);
+    const policy =
+      config.values['import-mode'] && !isReplica ? 'noeviction' : config.values['maxmemory-policy'];
+    const hasRoom = excess <= 0 || this.#eviction.free(excess, policy, config.values['maxmemory-samples']);
     if (!hasRoom) {
       this.#exceededSinceUs ??= this.#host.nowUs();
     } else if (this.#exceededSinceUs !== null) {

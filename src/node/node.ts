@@ -1,10 +1,12 @@
 /** One Redis node: a synchronous machine. Inputs are client bytes, bus messages, stream bytes and timers; outputs go to the connections, the bus links and the storage it was given. */
+
 import type { ClusterBrain } from '../cluster/brain.js';
 import type { ToldAddresses } from '../cluster/endpoint.js';
 import type { RoutingResult } from '../cluster/routing.js';
 import { redirectError } from '../cluster/routing.js';
 import { createSlotMigrations, type SlotMigrations } from '../cluster/slot-migrations.js';
 import type { AccessControl } from '../commands/acl/access-control.js';
+import { logInByCertificate } from '../commands/acl/refusals.js';
 import type { ConfigFile, NodeContext, NotificationClass } from '../commands/context.js';
 import { commandTableOf } from '../commands/index.js';
 import type { KnownCommand } from '../commands/known-command.js';
@@ -33,6 +35,7 @@ import { createBrain } from './cluster-host.js';
 import { followConfig, requestLimitsOf } from './config-changes.js';
 import { NodeDebugSwitches } from './debug-switches.js';
 import { Dispatcher, type DispatchHost } from './dispatch.js';
+import { countError } from './error-counts.js';
 import { type ExecutionHost, Executor } from './execution.js';
 import { Functions } from './functions.js';
 import { countReplicated, countShardMessage } from './key-use.js';
@@ -235,7 +238,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
         isManualFailoverInProgress: () => (this.cluster?.state.manualFailover.endMs ?? 0) !== 0,
         dispatch: (session, argv) => this.#dispatchFromMaster(session, argv),
         isHeldBack: (session, argv) => this.#dispatcher.holdsBackOfMaster(session, argv),
-        disconnectBlockedClients: () => this.waiting.disconnectBlocked(),
+        disconnectBlockedClients: (master) => this.waiting.disconnectBlocked(master),
         setLoading: (mode) => {
           this.loading = mode === 'blocking';
           this.asyncLoading = mode === 'async';
@@ -377,6 +380,8 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     session.setRequestLimits(requestLimitsOf(this));
     this.stats.totalConnectionsReceived++;
     this.sessions.set(session.id, session);
+    if (connection.certificateNames !== undefined)
+      logInByCertificate(this, session, connection.certificateNames);
     this.limits.account(session);
     return session;
   }
@@ -502,7 +507,8 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     if (error.isCounted) return;
     if (session.isGated === true) this.#host.gate?.onErrorReply(session, error);
     this.stats.totalErrorReplies++;
-    this.stats.errors.set(error.code, (this.stats.errors.get(error.code) ?? 0) + 1);
+    const isOfScript = session.kind !== 'script' && this.scripting?.running != null;
+    countError(this.stats.errors, this.version, error.code, isOfScript);
     if (session.kind !== 'master-link' && !session.isReplica) return;
     this.stats.unexpectedErrorReplies++;
     const [sender, receiver] = session.kind === 'master-link' ? ['replica', 'master'] : ['master', 'replica'];
@@ -556,6 +562,8 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   }
 
   onShutdown(): void {
+    // Replicas get what is left of the stream (flushSlavesOutputBuffers of networking.c).
+    for (const session of this.sessions.values()) if (session.isReplica) session.flush();
     this.#host.onShutdown?.();
   }
 

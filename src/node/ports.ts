@@ -96,6 +96,8 @@ export interface ClientConnection {
   readonly localAddress: string;
   /** The client came over TLS. */
   readonly tls?: boolean;
+  /** What its certificate calls it in the field that tls-auth-clients-user names. */
+  readonly certificateNames?: readonly ByteString[] | undefined;
   /** Bytes that were written and have not left yet: the other end does not take them. Absent = none ever. */
   readonly pendingBytes?: number;
   /** Not a client from outside, but a replica of the same cluster or the test kit itself: no gate stops it. */

@@ -3,9 +3,10 @@
 import type { Config } from '../config/config.js';
 import { keyDelayMs } from '../persistence/child.js';
 import type { Persistence } from '../persistence/persistence.js';
+import { inLogWordsOf } from '../releases/log-words.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
-import type { ReplicationHost } from '../replication/ports.js';
+import type { MasterAddress, ReplicationHost } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientSession } from './client-session.js';
 import type { PauseState } from './pause.js';
@@ -32,7 +33,7 @@ export interface ReplicationHostParts {
   isManualFailoverInProgress(): boolean;
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
   isHeldBack(session: ClientSession, argv: readonly ByteString[]): boolean;
-  disconnectBlockedClients(): void;
+  disconnectBlockedClients(master: MasterAddress): void;
   /** A snapshot is being loaded: nothing is served meanwhile, or the old data. */
   setLoading(mode: 'blocking' | 'async' | null): void;
 }
@@ -101,8 +102,8 @@ export function createReplicationHost(parts: ReplicationHostParts): ReplicationH
     isManualFailoverInProgress: () => parts.isManualFailoverInProgress(),
     pauseWritesForFailover: (untilMs) => pause.pause('failover', 'write', untilMs),
     endFailoverPause: () => pause.unpause('failover'),
-    disconnectBlockedClients: () => parts.disconnectBlockedClients(),
-    log: (level, text) => host.log(level, text),
+    disconnectBlockedClients: (master) => parts.disconnectBlockedClients(master),
+    log: (level, text) => host.log(level, inLogWordsOf(parts.version, text)),
     emit(event) {
       if (event.kind === 'in-sync') parts.onMasterLinkUp();
       host.emit(event);

@@ -10,9 +10,12 @@ import { parseShebang, type ScriptFlag } from '../scripting/shebang.js';
 export const SHA_LENGTH = 40;
 /** What the cache takes for each script beside its text, bytes: its name, its entry, its headers. */
 const ENTRY_BYTES = 136;
+const MOST_EVICTABLE = 500;
 
 export interface CachedScript {
   readonly sha: string;
+  /** As it was sent. */
+  readonly text: ByteString;
   /** Without its first line where that is no Lua. */
   readonly source: ByteString;
   readonly bytes: number;
@@ -24,6 +27,8 @@ export class ScriptCache {
   readonly #bySha = new Map<string, CachedScript>();
   /** By their text, which saves the digest. */
   readonly #byText = new Map<ByteString, CachedScript>();
+  /** Those that may be evicted, the one that has not run for the longest time first. */
+  readonly #evictable = new Set<CachedScript>();
   #bytes = 0;
 
   get size(): number {
@@ -43,15 +48,35 @@ export class ScriptCache {
     return this.#byText.get(text);
   }
 
-  add(text: ByteString, script: CachedScript): void {
+  /** @returns the script that had to make room for it. */
+  add(script: CachedScript, isEvictable: boolean): CachedScript | undefined {
     this.#bySha.set(script.sha, script);
-    this.#byText.set(text, script);
+    this.#byText.set(script.text, script);
     this.#bytes += script.bytes;
+    if (isEvictable) this.#evictable.add(script);
+    const [oldest] = this.#evictable;
+    if (oldest === undefined || this.#evictable.size <= MOST_EVICTABLE) return undefined;
+    this.#evictable.delete(oldest);
+    this.#bySha.delete(oldest.sha);
+    this.#byText.delete(oldest.text);
+    this.#bytes -= oldest.bytes;
+    return oldest;
+  }
+
+  /** It runs: of all it is the last to be evicted. */
+  touch(script: CachedScript): void {
+    if (this.#evictable.delete(script)) this.#evictable.add(script);
+  }
+
+  /** It is never evicted. */
+  keep(script: CachedScript): void {
+    this.#evictable.delete(script);
   }
 
   clear(): void {
     this.#bySha.clear();
     this.#byText.clear();
+    this.#evictable.clear();
     this.#bytes = 0;
   }
 }
@@ -62,6 +87,7 @@ export function readScript(text: ByteString, version: RedisVersion): CachedScrip
   if (shebang instanceof ErrorReply) return shebang;
   return {
     sha: sha1Hex(text),
+    text,
     source: shebang.length === 0 ? text : text.slice(shebang.length),
     bytes: text.length + ENTRY_BYTES,
     flags: shebang.flags,

@@ -175,7 +175,9 @@ export class RunningScript implements ScriptRun {
   mayRun(argv: readonly ByteString[]): boolean | null {
     const command = this.#host.context.commands.resolve(argv);
     if (command === undefined) return null;
-    return denialOf(this.caller.session, command, argv) === null;
+    return (
+      denialOf(this.caller.session, command, argv, this.#host.context.keyspace.databases.length) === null
+    );
   }
 
   log(level: LogLevel, text: ByteString): void {
@@ -267,7 +269,10 @@ export class RunningScript implements ScriptRun {
   #aclRefusalOf(command: KnownCommand, argv: readonly ByteString[]): ByteString | null {
     const { session } = this.caller;
     const { user } = session;
-    const denial = user === null || user.isUnrestricted ? null : denialOf(session, command, argv);
+    const denial =
+      user === null || user.isUnrestricted
+        ? null
+        : denialOf(session, command, argv, this.#host.context.keyspace.databases.length);
     if (denial === null || user === null) return null;
     const { context } = this.#host;
     logDenial(context, session, command, argv, { ...denial, context: 'lua', sent: this.#sent });

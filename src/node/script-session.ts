@@ -2,8 +2,11 @@
 
 import type { Session } from '../commands/session.js';
 import type { RedisVersion } from '../releases/releases.js';
-import { until } from '../releases/since.js';
+import { since, until } from '../releases/since.js';
 import { ClientSession, type SessionOwner } from './client-session.js';
+
+/** WAIT in a script counts the replicas that have what its caller wrote. */
+const waitsAsCaller = since({ valkey: '8.0.0' });
 
 /** They ask the script's own client, which has no connection: it is told the first port of each node. */
 const forgetsWhoCalls = until('7.2');
@@ -19,6 +22,7 @@ export function prepareScriptSession(session: ClientSession, caller: Session, ve
   session.protocol = 2;
   session.noTouch = caller.noTouch;
   session.readonlyMode = caller.readonlyMode;
+  if (waitsAsCaller(version)) session.lastWriteOffset = caller.lastWriteOffset;
   session.asking = caller.asking;
   session.callerTls = forgetsWhoCalls(version) || caller.tls === true;
 }

@@ -4,6 +4,7 @@ import type { CommandContext } from '../commands/context.js';
 import type { CommandTraits, KnownCommand } from '../commands/known-command.js';
 import type { RunningDescription, ScriptingPort } from '../commands/scripting-port.js';
 import type { RedisVersion } from '../releases/releases.js';
+import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import {
   NEGATIVE_SCRIPT_KEYS,
@@ -23,6 +24,10 @@ import { ScriptRunner, type ScriptRunnerHost } from './script-runner.js';
 
 /** Bytes of a Lua state in which no script has run: it is made at the first one. */
 const EMPTY_STATE_BYTES = 31_744;
+
+/** Of the scripts that came by EVAL; not of those that came by SCRIPT LOAD. */
+const evictsScripts = since({ redis: '7.4.0', valkey: '8.0.0' });
+const keepsWhatIsLoadedLater = since({ valkey: '8.0.0' });
 
 export interface ScriptsHost extends ScriptRunnerHost {
   readonly version: RedisVersion;
@@ -79,8 +84,11 @@ export class Scripts implements ScriptingPort<CommandContext> {
     if (keyCount === null) return NOT_AN_INTEGER;
     if (keyCount > argv.length - 3) return TOO_MANY_SCRIPT_KEYS;
     if (keyCount < 0) return NEGATIVE_SCRIPT_KEYS;
-    const cached = bySha ? (this.#cache.get(script) ?? noScript(this.#host.version)) : this.#remember(script);
+    const cached = bySha
+      ? (this.#cache.get(script) ?? noScript(this.#host.version))
+      : this.#remember(script, evictsScripts(this.#host.version));
     if (cached instanceof ErrorReply) return cached;
+    this.#cache.touch(cached);
     const environment = this.#currentEnvironment();
     const reference = this.#compile(environment, cached);
     if (reference instanceof ErrorReply) return reference;
@@ -112,8 +120,10 @@ export class Scripts implements ScriptingPort<CommandContext> {
   }
 
   load(text: ByteString): ByteString | ErrorReply {
-    const cached = this.#remember(text);
-    return cached instanceof ErrorReply ? cached : cached.sha;
+    const cached = this.#remember(text, false);
+    if (cached instanceof ErrorReply) return cached;
+    if (keepsWhatIsLoadedLater(this.#host.version)) this.#cache.keep(cached);
+    return cached.sha;
   }
 
   has(sha: ByteString): boolean {
@@ -121,7 +131,7 @@ export class Scripts implements ScriptingPort<CommandContext> {
   }
 
   sourceOf(sha: ByteString): ByteString | null {
-    return this.#cache.get(sha)?.source ?? null;
+    return this.#cache.get(sha)?.text ?? null;
   }
 
   flush(): void {
@@ -140,15 +150,23 @@ export class Scripts implements ScriptingPort<CommandContext> {
   }
 
   /** The script of that text; a new one is compiled first, and stays if that works. */
-  #remember(text: ByteString): CachedScript | ErrorReply {
+  #remember(text: ByteString, isEvictable: boolean): CachedScript | ErrorReply {
     const known = this.#cache.withText(text);
     if (known !== undefined) return known;
     const script = readScript(text, this.#host.version);
     if (script instanceof ErrorReply) return script;
     const reference = this.#compile(this.#currentEnvironment(), script);
     if (reference instanceof ErrorReply) return reference;
-    this.#cache.add(text, script);
+    const evicted = this.#cache.add(script, isEvictable);
+    if (evicted !== undefined) this.#onEvicted(evicted);
     return script;
+  }
+
+  #onEvicted(script: CachedScript): void {
+    const reference = this.#compiled.get(script);
+    if (reference !== undefined) this.#environment?.lua.unref(reference);
+    this.#compiled.delete(script);
+    this.#host.context.stats.evictedScripts++;
   }
 
   #compile(environment: ScriptEnvironment, script: CachedScript): number | ErrorReply {
@@ -168,6 +186,7 @@ export class Scripts implements ScriptingPort<CommandContext> {
     environment = new ScriptEnvironment(this.#lua.engine(), {
       version,
       random: this.#random,
+      enablesDeprecated: this.#host.context.config.values['lua-enable-deprecated-api'],
     });
     this.#environment = environment;
     return environment;

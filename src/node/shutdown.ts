@@ -1,16 +1,21 @@
 /** SHUTDOWN and the signals that ask for it: replicas may catch up first, then what has to be saved is saved (prepareForShutdown of server.c). https://redis.io/docs/latest/commands/shutdown/ */
+
 import type { ClusterBrain } from '../cluster/brain.js';
 import type { ShutdownPort } from '../commands/context.js';
 import type { Session } from '../commands/session.js';
 import type { Config } from '../config/config.js';
 import type { Persistence } from '../persistence/persistence.js';
 import { levelOfNews } from '../releases/news.js';
-import type { RedisVersion } from '../releases/releases.js';
+import { type RedisVersion, wordsOf } from '../releases/releases.js';
+import { since } from '../releases/since.js';
 import type { Replication } from '../replication/replication.js';
 import * as errors from '../resp/errors/index.js';
 import { NO_REPLY, OK, type Reply } from '../resp/reply.js';
 import type { PauseState } from './pause.js';
 import type { LogLevel, NodeStorage } from './ports.js';
+import { handOverToReplica } from './shutdown-failover.js';
+
+const savesClusterLast = since({ valkey: '8.0.0' });
 
 interface EndingNode {
   readonly version: RedisVersion;
@@ -140,9 +145,18 @@ export class Shutdown implements ShutdownPort {
       this.#cancel();
       return;
     }
+    if (node.cluster !== null) this.#leaveCluster(node.cluster, mode);
     node.onShutdown();
-    node.log('warning', 'Redis is now ready to exit, bye bye...');
+    node.log('warning', `${wordsOf(node.version).title} is now ready to exit, bye bye...`);
     node.exit('', 0);
+  }
+
+  #leaveCluster(cluster: ClusterBrain, { failover }: ShutdownMode): void {
+    const node = this.#node;
+    if (failover && cluster.state.myself.isMaster) node.log('notice', handOverToReplica(node.replication));
+    if (!savesClusterLast(node.version)) return;
+    node.log('notice', 'Saving the cluster configuration file before exiting.');
+    cluster.saveConfig(true);
   }
 
   #logReplicas(): void {

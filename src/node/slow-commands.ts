@@ -24,7 +24,7 @@ export function logSlowCommand(
       atMs: node.clock.nowMs(),
       value: durationUs,
       argv: loggedArguments(node, command, argv),
-      address: session.address,
+      address: session.kind === 'script' ? '' : session.address,
       clientName: session.name,
     },
     node.config.values['slowlog-max-len'],

@@ -120,6 +120,7 @@ export class Snapshots {
     const { keyspace, config } = this.#context;
     return readRdb(rdb, sink, {
       rdbVersion: this.#rdbVersion,
+      isRelaxed: config.values['rdb-version-check'] === 'relaxed',
       databaseCount: keyspace.databases.length,
       checksum: config.values.rdbchecksum,
       limits: valueLimitsOf(this.#context),

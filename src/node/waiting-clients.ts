@@ -1,4 +1,5 @@
 /** Clients that wait, for keys or for the end of a pause, and how they go on when that is over. */
+
 import type { ClusterBrain } from '../cluster/brain.js';
 import type { ToldAddresses } from '../cluster/endpoint.js';
 import { redirectForBlockedClient } from '../cluster/routing.js';
@@ -8,8 +9,9 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import { typeOfValue } from '../keyspace/values/stored-value.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since, until } from '../releases/since.js';
+import type { MasterAddress } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { FORCED_UNBLOCK } from '../resp/errors/index.js';
+import { FORCED_UNBLOCK, redirectToMaster } from '../resp/errors/index.js';
 import type { ErrorReply } from '../resp/reply.js';
 import type { Waiter } from './blocked-on-keys.js';
 import type { ClientSession } from './client-session.js';
@@ -97,7 +99,7 @@ export class WaitingClients {
   }
 
   /** The data they wait for is no longer this node's to change: it became a replica, or lost a slot. */
-  disconnectBlocked(): void {
+  disconnectBlocked(master?: MasterAddress): void {
     const { cluster, version } = this.#node;
     const areSentOn = cluster !== null && sendsBlockedOn(version);
     for (const session of [...this.#node.sessions.values()]) {
@@ -107,6 +109,13 @@ export class WaitingClients {
         const redirect = this.redirectOf(session);
         if (redirect !== null) session.unblock(redirect);
         continue;
+      }
+      if (master !== undefined && sendsBlockedOn(version)) {
+        if (session.readonlyMode && blocked.keyed?.isWrite !== true) continue;
+        if (session.followsRedirects && blocked.keyed !== undefined) {
+          session.unblock(redirectToMaster(master.host, master.port));
+          continue;
+        }
       }
       session.closeAfterReply = true;
       session.unblock(FORCED_UNBLOCK);

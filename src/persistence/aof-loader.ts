@@ -1,6 +1,8 @@
 /** Loads the files of an AOF in their order, and decides what a broken end means (loadAppendOnlyFiles of aof.c). */
+
 import { RdbFormatError } from '../rdb/rdb-format-error.js';
 import { beginsAsRdb } from '../rdb/read-rdb.js';
+import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { type AofFiles, wordsOf } from './aof-files.js';
 import type { AofFile } from './aof-manifest.js';
@@ -9,6 +11,8 @@ import type { PersistenceHost } from './ports.js';
 import { logRdbFailure, logRdbSummary } from './rdb-loader.js';
 
 export type AofLoadResult = 'ok' | 'truncated' | 'missing' | 'empty' | 'failed';
+
+const knowsCorruptTails = since({ redis: '8.4.0' });
 
 export class AofLoader {
   readonly #host: PersistenceHost;
@@ -112,13 +116,8 @@ export class AofLoader {
     let transaction: (readonly ByteString[])[] | null = null;
     for (;;) {
       const step = reader.next();
-      if (step.kind === 'malformed') {
-        log(
-          'warning',
-          `Bad file format reading the append only file ${name}: make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>`,
-        );
-        return 'failed';
-      }
+      if (step.kind === 'malformed')
+        return this.#cutCorruptTail(name, transaction === null ? validUpTo : beforeMulti, content.length);
       if (step.kind === 'truncated') return this.#truncate(name, validUpTo);
       if (step.kind === 'end') {
         if (transaction === null) return 'ok';
@@ -150,18 +149,48 @@ export class AofLoader {
     return true;
   }
 
+  /** What follows is no command: aof-load-corrupt-tail-max-size says how much of that may go. */
+  #cutCorruptTail(name: ByteString, validUpTo: number, size: number): AofLoadResult {
+    const { config, log, version } = this.#host;
+    const path = this.#files.pathOf(name);
+    const rest = size - validUpTo;
+    if (rest < config['aof-load-corrupt-tail-max-size']) {
+      log('warning', '!!! Warning: corrupt AOF file tail!!!');
+      log('warning', `!!! Truncating the AOF ${path} at offset ${validUpTo} (remaining ${rest}) !!!`);
+      if (this.#cut(name, validUpTo)) {
+        log('warning', `AOF ${path} loaded anyway because aof-load-corrupt-tail-max-size is enabled`);
+        return 'truncated';
+      }
+    }
+    const advice = 'make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>';
+    const gap = ' '.repeat(10);
+    const what = knowsCorruptTails(version)
+      ? `${path} at offset ${validUpTo}.${gap}${advice}.${gap}Alternatively you can set the 'aof-load-corrupt-tail-max-size' configuration option to ${rest} and restart the server.`
+      : `${name}: ${advice}`;
+    log('warning', `Bad file format reading the append only file ${what}`);
+    return 'failed';
+  }
+
+  /** @returns false when the disk refuses. */
+  #cut(name: ByteString, size: number): boolean {
+    try {
+      this.#host.storage.truncate(this.#files.pathOf(name), size);
+      return true;
+    } catch (error) {
+      this.#host.log('warning', `Error truncating the AOF file ${name}: ${wordsOf(error)}`);
+      return false;
+    }
+  }
+
   /** The file ends in the middle of something: a crash while it was written leaves it so. */
   #truncate(name: ByteString, validUpTo: number): AofLoadResult {
-    const { storage, config, log } = this.#host;
+    const { config, log } = this.#host;
     if (config['aof-load-truncated']) {
       log('warning', `!!! Warning: short read while loading the AOF file ${name}!!!`);
       log('warning', `!!! Truncating the AOF ${name} at offset ${validUpTo} !!!`);
-      try {
-        storage.truncate(this.#files.pathOf(name), validUpTo);
+      if (this.#cut(name, validUpTo)) {
         log('warning', `AOF ${name} loaded anyway because aof-load-truncated is enabled`);
         return 'truncated';
-      } catch (error) {
-        log('warning', `Error truncating the AOF file ${name}: ${wordsOf(error)}`);
       }
     }
     log(

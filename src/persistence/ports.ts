@@ -24,6 +24,7 @@ export interface PersistenceConfig {
   readonly 'no-appendfsync-on-rewrite': boolean;
   readonly 'auto-aof-rewrite-percentage': number;
   readonly 'auto-aof-rewrite-min-size': number;
+  readonly 'aof-load-corrupt-tail-max-size': number;
   readonly 'aof-load-truncated': boolean;
   readonly 'aof-use-rdb-preamble': boolean;
   readonly 'aof-timestamp-enabled': boolean;

@@ -24,14 +24,23 @@ export function createDumpPayload(value: StoredValue, rdbVersion: number, compre
 }
 
 /** True when a node of that RDB version takes the payload: of a version it knows, and undamaged. */
-export function verifyDumpPayload(payload: Uint8Array, rdbVersion: number, skipChecksum = false): boolean {
+export function verifyDumpPayload(
+  payload: Uint8Array,
+  rdbVersion: number,
+  skipChecksum = false,
+  isRelaxed = false,
+): boolean {
   if (payload.length < FOOTER_LENGTH) return false;
   const buffer = asBuffer(payload);
   const footer = payload.length - FOOTER_LENGTH;
-  if (!isReadable(buffer.readUInt16LE(footer), rdbVersion)) return false;
+  if (!isReadable(versionOfPayload(payload), rdbVersion, isRelaxed)) return false;
   if (skipChecksum) return true;
   const sum = crc64(payload, 0, footer + 2);
   return buffer.readUInt32LE(footer + 2) === sum.low && buffer.readUInt32LE(footer + 6) === sum.high;
+}
+
+export function versionOfPayload(payload: Uint8Array): number {
+  return asBuffer(payload).readUInt16LE(payload.length - FOOTER_LENGTH);
 }
 
 /** The value in a payload that was verified before. Throws RdbFormatError, which RESTORE answers as "Bad data format". */

@@ -17,7 +17,9 @@ export function signatureOf(rdbVersion: number): string {
 }
 
 /** Whether a node that writes files of version `own` reads those of the other. */
-export function isReadable(rdbVersion: number, own: number): boolean {
+export function isReadable(rdbVersion: number, own: number, isRelaxed = false): boolean {
+  // rdb-version-check of Valkey: since 9 it tries any, before that the later ones of its own family.
+  if (isRelaxed && rdbVersion >= 1 && Math.max(own, rdbVersion) >= RDB_VERSION_VALKEY) return true;
   if (rdbVersion < 1 || rdbVersion > own) return false;
   return own < RDB_VERSION_VALKEY || rdbVersion <= RDB_VERSION_72 || rdbVersion >= RDB_VERSION_VALKEY;
 }
@@ -51,4 +53,14 @@ export interface ReplicationPoint {
   readonly streamDbIndex: number;
   readonly replicationId: string;
   readonly replicationOffset: number;
+}
+
+/** The first type of values that came when Redis and Valkey had parted, and the last opcode that is not of both. */
+const FIRST_UNSHARED = 22;
+const LAST_UNSHARED = 243;
+
+/** In a version that is read only because the check is relaxed, this type or opcode may mean anything. */
+export function isForeignType(type: number, rdbVersion: number, own: number): boolean {
+  if (type < FIRST_UNSHARED || type > LAST_UNSHARED || isReadable(rdbVersion, own)) return false;
+  return Math.min(own, rdbVersion) < RDB_VERSION_VALKEY;
 }

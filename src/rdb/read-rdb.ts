@@ -3,7 +3,13 @@ import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { asBuffer, type ByteString } from '../resp/byte-string.js';
 import { parseSafeInteger } from '../resp/integer.js';
 import { crc64 } from './crc64.js';
-import { FIRST_VERSION_WITH_CHECKSUM, isReadable, OPCODE, RDB_VERSION_VALKEY } from './rdb-file.js';
+import {
+  FIRST_VERSION_WITH_CHECKSUM,
+  isForeignType,
+  isReadable,
+  OPCODE,
+  RDB_VERSION_VALKEY,
+} from './rdb-file.js';
 import { DuplicateKeyError, RdbFormatError } from './rdb-format-error.js';
 import { RdbReader, shortRead } from './rdb-reader.js';
 import type { ValueLimits } from './value-codec.js';
@@ -44,6 +50,8 @@ export interface RdbSink {
 export interface ReadRdbOptions {
   /** The newest version that is accepted. */
   readonly rdbVersion: number;
+  /** rdb-version-check: others are tried too. */
+  readonly isRelaxed?: boolean;
   /** The `databases` directive. */
   readonly databaseCount: number;
   readonly limits: ValueLimits;
@@ -69,7 +77,7 @@ export interface RdbInfo {
 /** Throws RdbFormatError when the file is malformed; the sink may have got a part of it by then. */
 export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions): RdbInfo {
   const reader = new RdbReader(file);
-  const rdbVersion = readHeader(reader, options.rdbVersion);
+  const rdbVersion = readHeader(reader, options);
   const aux = new Map<ByteString, ByteString>();
   let dbIndex = 0;
   let keys = 0;
@@ -77,6 +85,10 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
   let expiresAtMs: bigint | number | null = null;
   let use: KeyUse | null = null as KeyUse | null;
   for (let opcode = reader.byte(); opcode !== OPCODE.end; opcode = reader.byte()) {
+    if (isForeignType(opcode, rdbVersion, options.rdbVersion))
+      throw new RdbFormatError(
+        `Can't handle foreign type or opcode ${opcode} in RDB with version ${rdbVersion}`,
+      );
     switch (opcode) {
       case OPCODE.expireTimeMs:
         expiresAtMs = expiry(reader.int64LE());
@@ -143,7 +155,7 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
   };
 }
 
-function readHeader(reader: RdbReader, newestVersion: number): number {
+function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }: ReadRdbOptions): number {
   if (reader.remaining < HEADER_LENGTH) throw shortRead();
   const signature = reader.rawString(HEADER_LENGTH);
   const magic = MAGICS.find((name) => signature.startsWith(name));
@@ -151,7 +163,7 @@ function readHeader(reader: RdbReader, newestVersion: number): number {
   // As C's atoi: the digits at the beginning, none is 0.
   const version = Number(/^\d*/.exec(signature.slice(magic.length))?.[0] ?? 0);
   const isOfValkey = version >= RDB_VERSION_VALKEY;
-  if (!isReadable(version, newestVersion) || isOfValkey !== (magic === 'VALKEY'))
+  if (!isReadable(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))
     throw new RdbFormatError(`Can't handle RDB format version ${version}`);
   return version;
 }

@@ -1,8 +1,9 @@
 /** FAILOVER outside of cluster mode: a master hands its role to a replica that has caught up (replication.c, failoverCommand). */
+
 import type { ReplicationHistory } from './history.js';
-import type { ReplicationHost } from './ports.js';
+import type { MasterAddress, ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
-import type { MasterAddress, PlannedFailover } from './replica-side.js';
+import type { PlannedFailover } from './replica-side.js';
 
 /** As INFO tells them. */
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';

@@ -182,7 +182,12 @@ export interface ReplicationHost {
   pauseWritesForFailover(untilMs: number): void;
   endFailoverPause(): void;
   /** The node becomes a replica: clients blocked in BLPOP, WAIT and the like get UNBLOCKED and are closed. */
-  disconnectBlockedClients(): void;
+  disconnectBlockedClients(master: MasterAddress): void;
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
   emit(event: ReplicationEvent): void;
+}
+
+export interface MasterAddress {
+  readonly host: string;
+  readonly port: number;
 }

@@ -1,4 +1,5 @@
 /** The link to our master: connecting, handshake, snapshot, stream, and coming back after a loss (sections 9.1 and 9.9; replication.c, "SLAVE"). */
+
 import type { ByteString } from '../resp/byte-string.js';
 import { encodeRequest } from '../resp/request-encoder.js';
 import { FullSync } from './full-sync.js';
@@ -6,17 +7,12 @@ import type { PsyncAnswer } from './handshake.js';
 import { HandshakeDialog, type StreamPosition } from './handshake-dialog.js';
 import type { ReplicationHistory } from './history.js';
 import { MasterStream } from './master-stream.js';
-import type { ByteStream, LoadedSnapshot, ReplicationHost } from './ports.js';
+import type { ByteStream, LoadedSnapshot, MasterAddress, ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import { secondsSince } from './unix-seconds.js';
 
 /** As ROLE tells them. */
 export type LinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
-
-export interface MasterAddress {
-  readonly host: string;
-  readonly port: number;
-}
 
 interface LiveMaster {
   replicationId: string;
@@ -148,7 +144,7 @@ export class ReplicaSide {
     const wasMaster = this.#master === null;
     this.#master = null;
     if (this.#live !== null) this.#loseMaster('keep position');
-    this.#host.disconnectBlockedClients();
+    this.#host.disconnectBlockedClients(master);
     this.#master = master;
     // Our own replicas stay: perhaps they can go on with us after a partial resynchronization.
     this.#cancelHandshake();

@@ -1,4 +1,5 @@
 /** A node's replication: the primary side, the replica side and what they share (replication.c; section 9 of the cluster node reference). */
+
 import type { ReplicationPoint } from '../rdb/rdb-file.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -9,11 +10,11 @@ import { Acknowledgements } from './acknowledgements.js';
 import { CoordinatedFailover } from './coordinated-failover.js';
 import { type DescribedReplication, describeReplication, describeRole } from './describe.js';
 import { ReplicationHistory } from './history.js';
-import type { ReplicaSession, ReplicationHost } from './ports.js';
+import type { MasterAddress, ReplicaSession, ReplicationHost } from './ports.js';
 import { PrimarySide } from './primary-side.js';
 import type { Replica } from './replica.js';
 import { applyReplconf } from './replica-options.js';
-import { type LinkState, type MasterAddress, ReplicaSide } from './replica-side.js';
+import { type LinkState, ReplicaSide } from './replica-side.js';
 import { Resynchronization } from './resynchronization.js';
 
 /** Offers the node's cluster brain its ReplicationPort (cluster/ports.ts), and the node everything else. */

@@ -4,6 +4,7 @@ import type { LuaEngine } from '../lua/engine.js';
 import { openRedisLibraries } from '../lua/libraries/open-libraries.js';
 import { type LuaState, LuaStatus } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
+import { until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../resp/reply.js';
 import { proceed } from './chained-calls.js';
@@ -24,11 +25,15 @@ import { openWideIntegers } from './wide-integers.js';
 /** Scripts between two steps of garbage collection, and the size of a step. */
 const COLLECTION_PERIOD = 50;
 
+const deprecatesNothing = until({ redis: '8.0.0', valkey: '8.0.0' });
+
 export interface EnvironmentOptions {
   readonly version: RedisVersion;
   readonly random: Random48;
   /** Of functions, which get their keys and arguments as parameters; else of scripts, which find them in globals. */
   readonly forFunctions?: boolean;
+  /** lua-enable-deprecated-api */
+  readonly enablesDeprecated?: boolean;
 }
 
 /** What a script is started with. */
@@ -77,7 +82,7 @@ export class ScriptEnvironment implements HostEnvironment {
     openClock(lua, options.version);
     openMathLibrary(lua);
     openWideIntegers(lua);
-    this.globals = lockGlobals(lua);
+    this.globals = lockGlobals(lua, options.enablesDeprecated === true || deprecatesNothing(options.version));
     lua.onHook = () => this.onHook();
   }
 

@@ -16,21 +16,12 @@ const ALLOWED = [
   ...['string', 'cjson', 'bit', 'cmsgpack', 'math', 'table', 'struct', 'redis', '__redis__err__handler'],
   // Of some releases.
   ...['server', '__server__err__handler', 'os'],
-  ...['xpcall', 'tostring', 'getfenv', 'setmetatable', 'next', 'assert', 'tonumber', 'rawequal'],
+  ...['xpcall', 'tostring', 'setmetatable', 'next', 'assert', 'tonumber', 'rawequal'],
   ...['collectgarbage', 'getmetatable', 'rawset', 'pcall', 'coroutine', 'type', '_G', 'select', 'unpack'],
-  ...[
-    'gcinfo',
-    'pairs',
-    'rawget',
-    'loadstring',
-    'ipairs',
-    '_VERSION',
-    'setfenv',
-    'load',
-    'error',
-    'newproxy',
-  ],
+  ...['gcinfo', 'pairs', 'rawget', 'loadstring', 'ipairs', '_VERSION', 'load', 'error'],
 ] as const;
+/** Those that later releases leave to scripts only when they are told to. */
+const DEPRECATED = ['getfenv', 'setfenv', 'newproxy'] as const;
 
 /**
  * Runs once in each state, with its own globals. Lua's own `debug` is at hand here; what a level of the call stack means
@@ -132,7 +123,7 @@ interface OwnFunctions {
 const ownFunctions = new WeakMap<LuaState, OwnFunctions>();
 
 /** Locks the state's globals. @returns a reference to the table of globals itself, for KEYS and ARGV. */
-export function lockGlobals(lua: LuaState): number {
+export function lockGlobals(lua: LuaState, withDeprecated: boolean): number {
   locksOf.set(lua, new Map());
   lua.getGlobal('next');
   const next = lua.ref();
@@ -140,7 +131,7 @@ export function lockGlobals(lua: LuaState): number {
   const load = lua.ref();
   if (lua.load(PRELUDE, '@err_handler_def') !== LuaStatus.ok) throw new Error(`${lua.toBytes(-1)}`);
   lua.newTable(0, ALLOWED.length);
-  for (const name of ALLOWED) {
+  for (const name of withDeprecated ? [...ALLOWED, ...DEPRECATED] : ALLOWED) {
     lua.pushBoolean(true);
     lua.setField(-2, name);
   }

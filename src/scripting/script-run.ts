@@ -32,6 +32,8 @@ export interface ScriptRun {
   isInterrupted(): boolean;
   /** It has run for so long without giving way that it is not going to. */
   isStuck(): boolean;
+  /** Real time since it began. */
+  readonly elapsedMs: number;
   /** SCRIPT KILL was called. */
   readonly isKilled: boolean;
 }

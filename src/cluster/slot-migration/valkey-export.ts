@@ -244,6 +244,10 @@ export class SlotExport extends SlotMigrationJob {
   /** The target has all but what was written last: nothing more may be written until it has that as well. */
   #pause(): void {
     const { host } = this;
+    if (host.state.preventsMigrationPause) {
+      if (this.state !== 'waiting-to-pause') this.enter('waiting-to-pause');
+      return;
+    }
     const timeoutMs = host.config['cluster-manual-failover-timeout'] ?? MANUAL_FAILOVER_TIMEOUT_MS;
     host.log(
       'notice',

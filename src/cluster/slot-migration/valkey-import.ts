@@ -69,6 +69,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
       this.#end('failed');
       return;
     }
+    if (this.state === 'failover-granted') this.#step(() => this.#takeOver());
     if (!this.isInProgress || this.#session === null) return;
     if (this.nowS - this.#lastInputS <= this.host.config['repl-timeout']) return;
     this.host.log(
@@ -178,6 +179,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   }
 
   #takeOver(): void {
+    if (this.host.state.preventsMigrationFailover) return;
     this.host.apply(this.#received);
     takeOverSlots(this.host.state, this.ranges);
     this.host.log(

@@ -120,6 +120,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
   }
 
   proceed(): void {
+    this.#dropOld();
     if (!this.isActive) return;
     const nowS = Math.floor(this.#host.nowMs() / 1000);
     const isAckDue = nowS !== this.#lastAckS;
@@ -128,7 +129,6 @@ export class ValkeyMigrations implements SlotMigrationsPort {
       job.proceed();
       if (isAckDue && (job instanceof SlotExport || job instanceof SlotImport)) job.sendAck();
     }
-    this.#dropOld();
   }
 
   get #exports(): SlotExport[] {

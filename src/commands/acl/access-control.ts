@@ -14,6 +14,9 @@ import { hasSpaces, type RuleContext } from './selector-rules.js';
 import { DEFAULT_USER, User } from './user.js';
 import { applyUserRule, mergeSelectors } from './user-rules.js';
 
+/** ACL LOAD ends the connections of users that are gone; before, those of all but the default user. */
+const keepsClientsAtLoad = since({ redis: '7.4.0', valkey: '8.0.0' });
+
 const sanitizesByDefault = allOf(since('7.2'), until({ valkey: '9.1.0' }));
 
 /** What access control needs of its node. */
@@ -160,7 +163,7 @@ export class AccessControl {
     if (!keepsAll) this.#host.disconnectSubscribers(user, allowed);
   }
 
-  /** Null = done. Every other user's connections end, whether the file has the user or not. */
+  /** Null = done. */
   #loadFile(): ByteString | null {
     const { aclfile } = this.#host.config.values;
     const text = this.#host.files.read(aclfile);
@@ -175,7 +178,15 @@ export class AccessControl {
     this.defaultUser.become(users.get(DEFAULT_USER) ?? this.#newDefaultUser());
     this.#users = new Map([...users, [DEFAULT_USER, this.defaultUser]]);
     for (const user of before.values()) {
-      if (user !== this.defaultUser) this.#host.disconnect(user);
+      if (user === this.defaultUser) continue;
+      const loaded = users.get(user.name);
+      if (loaded === undefined || !keepsClientsAtLoad(this.#host.commands.version)) {
+        this.#host.disconnect(user);
+        continue;
+      }
+      this.#endLostSubscriptions(user, loaded);
+      user.become(loaded);
+      this.#users.set(user.name, user);
     }
     return null;
   }

@@ -3,7 +3,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import type { DeniedReason } from './permission.js';
 
 export interface AclLogEvent {
-  readonly reason: DeniedReason | 'auth';
+  readonly reason: DeniedReason | 'auth' | 'tls-cert';
   readonly context: 'toplevel' | 'multi' | 'lua' | 'module';
   /** The command, key or channel; of a login the command's name as it was typed. */
   readonly object: ByteString;

@@ -10,10 +10,8 @@ const NAMED: Readonly<Record<string, (argv: readonly ByteString[]) => readonly n
   select: () => [1],
   swapdb: () => [1, 2],
   move: () => [2],
-  copy: (argv) => {
-    const option = argv.findIndex((arg, at) => at > 2 && toLowerAscii(asCString(arg)) === 'db');
-    return option === -1 ? [] : [option + 1];
-  },
+  copy: (argv) =>
+    argv.flatMap((arg, at) => (at > 2 && toLowerAscii(asCString(arg)) === 'db' ? [at + 1] : [])),
 };
 
 /** They work on all databases at once. */
@@ -26,6 +24,7 @@ const ON_ALL: ReadonlySet<string> = new Set([
 
 /**
  * @param current the selected database.
+ * @param count how many databases the node has.
  * @returns where in argv the first one stands that the selector does not allow, 0 for the current one, or null.
  */
 export function deniedDatabase(
@@ -33,22 +32,27 @@ export function deniedDatabase(
   command: KnownCommand,
   argv: readonly ByteString[],
   current: number,
+  count: number,
 ): number | null {
   if (databases === null) return null;
   const named = NAMED[command.fullName];
   if (named !== undefined) {
-    const denied = named(argv).find((position) => isDenied(databases, argv[position]));
+    const positions = named(argv);
+    // What is no database is refused by the command itself.
+    const denied = positions.every((position) => isDatabase(argv[position], count))
+      ? positions.find((position) => !databases.includes(Number(argv[position])))
+      : undefined;
     if (denied !== undefined) return denied;
     return hasKeys(command) && !databases.includes(current) ? 0 : null;
   }
-  if (ON_ALL.has(command.fullName)) return 0;
+  if (ON_ALL.has(command.fullName))
+    return databases.filter((index) => index < count).length < count ? 0 : null;
   return usesData(command) && !databases.includes(current) ? 0 : null;
 }
 
-/** What is no number is refused by the command itself. */
-function isDenied(databases: readonly number[], text: ByteString | undefined): boolean {
+function isDatabase(text: ByteString | undefined, count: number): boolean {
   const index = text === undefined ? null : parseInteger(text);
-  return index !== null && index >= 0 && !databases.includes(Number(index));
+  return index !== null && index >= 0 && index < count;
 }
 
 function usesData(command: KnownCommand): boolean {

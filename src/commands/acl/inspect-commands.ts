@@ -138,6 +138,6 @@ function dryRun({ node, session }: CommandContext, argv: readonly ByteString[]):
   const command = node.commands.resolve(tried);
   if (command === undefined) return commandNotFound(argv[3]!);
   if (!command.acceptsArgumentCount(tried.length)) return wrongArity(command.fullName);
-  const denial = denialOf({ user, dbIndex: session.dbIndex }, command, tried);
+  const denial = denialOf({ user, dbIndex: session.dbIndex }, command, tried, node.keyspace.databases.length);
   return denial === null ? OK : dryRunText(node.version, user, command, tried, denial);
 }

@@ -45,12 +45,13 @@ export function denialOf(
   { user, dbIndex }: AclClient,
   command: KnownCommand,
   argv: readonly ByteString[],
+  databaseCount: number,
 ): Denial | null {
   if (user == null || user.isUnrestricted) return null;
   const request = new Request(command, argv, dbIndex);
   let denial: Denial = { reason: 'database', position: 0 };
   for (const selector of user.allSelectors) {
-    const found = request.denialBy(selector);
+    const found = request.denialBy(selector, databaseCount);
     if (found === null) return null;
     const isHeavier = WEIGHTS[found.reason] > WEIGHTS[denial.reason];
     if (isHeavier || (found.reason === denial.reason && found.position > denial.position)) denial = found;
@@ -63,6 +64,7 @@ export function mayReadEveryKey(
   { user, dbIndex }: AclClient,
   command: KnownCommand,
   argv: readonly ByteString[],
+  databaseCount: number,
 ): boolean {
   if (user == null || user.isUnrestricted) return true;
   const request = new Request(command, argv, dbIndex);
@@ -70,7 +72,7 @@ export function mayReadEveryKey(
     const readsAll =
       selector.allKeys ||
       selector.keyPatterns.some(({ read, pattern }) => read && asCString(pattern) === '*');
-    return readsAll && request.denialBy(selector) === null;
+    return readsAll && request.denialBy(selector, databaseCount) === null;
   });
 }
 
@@ -97,8 +99,8 @@ class Request {
     this.#argv = argv;
   }
 
-  denialBy(selector: Selector): Denial | null {
-    const database = deniedDatabase(selector, this.#command, this.#argv, this.#dbIndex);
+  denialBy(selector: Selector, databaseCount: number): Denial | null {
+    const database = deniedDatabase(selector, this.#command, this.#argv, this.#dbIndex, databaseCount);
     if (database !== null) return { reason: 'database', position: database };
     if (!this.#mayRun(selector)) return { reason: 'command', position: 0 };
     if (!selector.allKeys && hasKeys(this.#command)) {

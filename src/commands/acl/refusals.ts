@@ -25,7 +25,7 @@ export function refusalOf(
 ): ErrorReply | null {
   const { user } = session;
   const dbIndex = session.transaction?.dbIndex ?? session.dbIndex;
-  const denial = denialOf({ user, dbIndex }, command, argv);
+  const denial = denialOf({ user, dbIndex }, command, argv, node.keyspace.databases.length);
   if (denial === null || user === null) return null;
   logDenial(node, session, command, argv, { ...denial, context: contextOf(session), sent: argv });
   return noPermission(refusalText(node.version, user, command, denial));
@@ -68,6 +68,18 @@ export function logIn(
   logEvent(node, session, argv, { reason: 'auth', context: contextOf(session), object: argv[0]!, userName });
   const hasPendingReplies = (session.queuedBytes ?? 0) > 0 || session.transaction !== null;
   return forgetsAnswer(node.version) && hasPendingReplies ? NO_REPLY : WRONG_PASS;
+}
+
+/** tls-auth-clients-user: the client is the first user that its certificate names, or else stays who any client is. */
+export function logInByCertificate(node: NodeContext, session: Session, names: readonly ByteString[]): void {
+  const user = names.map((name) => node.acl.userOf(name)).find((named) => named?.enabled);
+  const userName = names.at(-1);
+  if (user !== undefined) {
+    session.user = user;
+    session.authenticated = true;
+  } else if (userName !== undefined) {
+    logEvent(node, session, [], { reason: 'tls-cert', context: 'toplevel', object: '', userName });
+  }
 }
 
 function logEvent(

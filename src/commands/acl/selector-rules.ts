@@ -8,6 +8,9 @@ import { commandOfRule, everyCommand, isAclCategory } from './categories.js';
 import type { RuleError } from './rule-errors.js';
 import { type KeyPattern, Selector } from './selector.js';
 
+/** A pattern behind % that may be neither read nor written. */
+const refusesIdlePatterns = since({ redis: '8.0.0', valkey: '8.1.0' });
+
 /** `db=0,1`, `alldbs`, `resetdbs`. */
 export const limitsDatabases = since({ valkey: '9.1.0' });
 const MAX_DATABASE = 0x7fffffff;
@@ -64,7 +67,7 @@ export function applySelectorRule(
       return null;
     }
   }
-  if (text.startsWith('~') || text.startsWith('%')) return addKeyPattern(selector, rule);
+  if (text.startsWith('~') || text.startsWith('%')) return addKeyPattern(context, selector, rule);
   if (text.startsWith('&')) return addChannelPattern(selector, rule.slice(1));
   if (text.startsWith('+@') || text.startsWith('-@')) return setCategory(context, selector, text);
   if (text.startsWith('+')) {
@@ -106,7 +109,7 @@ export function hasSpaces(text: ByteString): boolean {
   return /[\t-\r \0]/.test(text);
 }
 
-function addKeyPattern(selector: Selector, rule: ByteString): RuleError | null {
+function addKeyPattern({ commands }: RuleContext, selector: Selector, rule: ByteString): RuleError | null {
   if (selector.allKeys) return 'after-all-keys';
   let read = true;
   let write = true;
@@ -121,6 +124,7 @@ function addKeyPattern(selector: Selector, rule: ByteString): RuleError | null {
       else if (letter === 'W' && !write) write = true;
       else return 'syntax';
     }
+    if (!read && !write && refusesIdlePatterns(commands.version)) return 'syntax';
     start++;
   }
   const pattern = rule.slice(start);

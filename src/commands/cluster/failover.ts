@@ -1,4 +1,5 @@
 /** CLUSTER FAILOVER: a replica is told to take over from its master. https://redis.io/docs/latest/commands/cluster-failover/ */
+
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -10,26 +11,34 @@ import {
 } from '../../resp/errors/index.js';
 import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
+import { loggedRequester } from '../connection/logged-client.js';
 import type { CommandContext } from '../context.js';
 import { inClusterMode, tooManyArguments } from './subcommand.js';
 
 const takesBothWords = since({ valkey: '9.1.0' });
 
-function failover(cluster: ClusterBrain, argv: readonly ByteString[], { node }: CommandContext): Reply {
+function failover(
+  cluster: ClusterBrain,
+  argv: readonly ByteString[],
+  { node, session }: CommandContext,
+): Reply {
   if (argv.length > 3 && !takesBothWords(node.version)) return tooManyArguments(argv);
   const words = argv.slice(2).map((word) => word.toLowerCase());
+  const isOfMaster = session.kind === 'master-link';
+  // A master that shuts down tells all its replicas which of them it means.
+  if (isOfMaster && words.at(-2) === 'replicaid' && words.splice(-2)[1] !== cluster.state.myself.id)
+    return OK;
   if (words.some((word) => word !== 'force' && word !== 'takeover')) return SYNTAX_ERROR;
   const mode = words.includes('takeover') ? 'takeover' : words.includes('force') ? 'force' : 'default';
   const { myself } = cluster.state;
   const master = myself.replicaOf;
   if (myself.isMaster) return FAILOVER_ON_MASTER;
   if (master === null) return FAILOVER_MASTER_UNKNOWN;
-  if (mode === 'force' || mode === 'takeover') {
-    cluster.requestFailover(mode);
-    return OK;
-  }
-  if (master.isFailing || !master.hasLink) return FAILOVER_MASTER_DOWN;
-  cluster.requestFailover('default');
+  if (mode === 'default' && (master.isFailing || !master.hasLink)) return FAILOVER_MASTER_DOWN;
+  cluster.requestFailover(mode, {
+    who: isOfMaster ? 'primary' : 'user',
+    client: loggedRequester(session, node.config),
+  });
   return OK;
 }
 

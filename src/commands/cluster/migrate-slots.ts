@@ -1,4 +1,5 @@
 /** CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS of Valkey 9. https://valkey.io/commands/cluster-migrateslots/ */
+
 import type { ClusterBrain } from '../../cluster/brain.js';
 import type { ClusterNode } from '../../cluster/cluster-node.js';
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
@@ -16,6 +17,7 @@ import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { type ErrorReply, MapReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
+import { loggedRequester } from '../connection/logged-client.js';
 import type { CommandContext } from '../context.js';
 import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
@@ -82,7 +84,7 @@ function migrateSlots(
   migrations: ValkeyMigrations,
   cluster: ClusterBrain,
   argv: readonly ByteString[],
-  { session }: CommandContext,
+  { session, node }: CommandContext,
 ): Reply {
   const refusal = refusalToBegin(cluster);
   if (refusal !== null) return refusal;
@@ -94,7 +96,7 @@ function migrateSlots(
     requests.push(parsed);
     index = parsed.next;
   }
-  migrations.migrate(requests, `addr=${session.address} laddr=${session.localAddress}`);
+  migrations.migrate(requests, loggedRequester(session, node.config));
   return OK;
 }
 

@@ -115,14 +115,18 @@ export function parseClientFilter(
 ): ClientFilter | ErrorReply {
   const { version } = context.node;
   const filters = new Map<string, ClientFilter>();
+  const idsOf = new Map<string, ReadonlySet<number>>();
   let skips = skipsMe;
   for (let index = at; index < argv.length; ) {
     const word = toLowerAscii(asCString(argv[index]!));
     if (word === 'id' || (word === 'not-id' && isSince(version, MORE))) {
       const ids = readIds(argv, index + 1, version);
       if (ids instanceof ErrorReply) return ids;
-      filters.set(word, ({ id }) => ids.has(id) === (word === 'id'));
-      index += 1 + (takesSeveralIds(version) ? ids.size : 1);
+      // Where a filter takes several ids, those of all its kind count together.
+      const all = new Set([...(takesSeveralIds(version) ? (idsOf.get(word) ?? []) : []), ...ids]);
+      idsOf.set(word, all);
+      filters.set(word, ({ id }) => all.has(id) === (word === 'id'));
+      index += 1 + ids.length;
       continue;
     }
     const value = argv[index + 1];
@@ -153,18 +157,18 @@ function readOption(context: CommandContext, word: string, value: ByteString): C
 }
 
 /** One id; where there may be several, those up to the next word. */
-function readIds(argv: readonly ByteString[], at: number, version: RedisVersion): Set<number> | ErrorReply {
-  const ids = new Set<number>();
+function readIds(argv: readonly ByteString[], at: number, version: RedisVersion): number[] | ErrorReply {
+  const ids: number[] = [];
   if (!takesSeveralIds(version)) {
     if (argv[at] === undefined) return SYNTAX_ERROR;
     const id = parseInteger(argv[at]);
-    return id === null || id < 1 ? CLIENT_ID_NOT_POSITIVE : ids.add(Number(id));
+    return id === null || id < 1 ? CLIENT_ID_NOT_POSITIVE : [Number(id)];
   }
   for (let index = at; index < argv.length; index++) {
     const id = parseInteger(argv[index]!);
     if (id === null) break;
     if (id < 1) return CLIENT_ID_NOT_POSITIVE;
-    ids.add(Number(id));
+    ids.push(Number(id));
   }
   return ids;
 }

@@ -23,6 +23,8 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import type { ClientTracking } from '../session.js';
 
+const stopsAtAnyCollision = since({ valkey: '9.1.0' });
+
 export const clientTrackingCommands = [
   {
     name: 'tracking',
@@ -103,7 +105,7 @@ function setTracking(context: CommandContext, argv: readonly ByteString[]): Repl
     const collision = prefixCollision(options.prefixes, kept);
     if (collision !== null) {
       // Redis stops only for a collision that the first prefix has; for a later one it says so and goes on.
-      if (collision.stops) return collision.error;
+      if (collision.stops || stopsAtAnyCollision(context.node.version)) return collision.error;
       session.send(collision.error);
     }
   }

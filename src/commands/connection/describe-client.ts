@@ -132,5 +132,13 @@ function seconds(nowMs: number, sinceMs: number): number {
 
 /** Bytes of a request as clients write it. */
 export function requestLength(argv: readonly ByteString[]): number {
-  return argv.reduce((sum, arg) => sum + `$${arg.length}\r\n${arg}\r\n`.length, `*${argv.length}\r\n`.length);
+  return argv.reduce(
+    (sum, arg) => sum + headerLength(arg.length) + arg.length + 2,
+    headerLength(argv.length),
+  );
+}
+
+/** A sign, the number, and a line break. */
+function headerLength(count: number): number {
+  return String(count).length + 3;
 }

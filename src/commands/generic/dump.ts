@@ -1,7 +1,13 @@
 /** DUMP, RESTORE and RESTORE-ASKING: values as bytes, from node to node. https://redis.io/docs/latest/commands/restore/ */
 
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
-import { createDumpPayload, readDumpPayload, verifyDumpPayload } from '../../rdb/dump-payload.js';
+import {
+  createDumpPayload,
+  readDumpPayload,
+  verifyDumpPayload,
+  versionOfPayload,
+} from '../../rdb/dump-payload.js';
+import { isForeignType } from '../../rdb/rdb-file.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
@@ -115,9 +121,11 @@ function parseRestoreOptions(argv: readonly ByteString[]): RestoreOptions | Erro
 
 function valueOfPayload(context: CommandContext, text: ByteString): StoredValue | ErrorReply {
   const payload = byteStringToBytes(text);
-  const { debugSwitches } = context.node;
-  if (!verifyDumpPayload(payload, rdbVersionOf(context.node.version), debugSwitches?.skipsChecksums))
-    return WRONG_PAYLOAD;
+  const { debugSwitches, config, version } = context.node;
+  const own = rdbVersionOf(version);
+  const isRelaxed = config.values['rdb-version-check'] === 'relaxed';
+  if (!verifyDumpPayload(payload, own, debugSwitches?.skipsChecksums, isRelaxed)) return WRONG_PAYLOAD;
+  if (isForeignType(payload[0] as number, versionOfPayload(payload), own)) return BAD_DATA_FORMAT;
   if (context.node.config.values['sanitize-dump-payload'] === 'yes') context.node.stats.sanitizedDumps++;
   if (!knowsNewStreams(context.node.version) && (payload[0] as number) > LAST_TYPE_OF_70)
     return BAD_DATA_FORMAT;

@@ -44,7 +44,7 @@ export function parseSortOptions(
   // Since patterns may name one slot: whether keys of this one can be in another.
   const mayLeaveSlot = (pattern: ByteString): boolean =>
     node.cluster !== null && !(knowsSlots(node.version) && slotOfPattern(pattern) === slotOfKey(argv[1]!));
-  const mayReadAll = mayReadEveryKey(session, command, argv);
+  const mayReadAll = mayReadEveryKey(session, command, argv, node.keyspace.databases.length);
   const gets: ByteString[] = [];
   let isDescending = false;
   let isAlphabetic = false;

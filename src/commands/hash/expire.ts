@@ -52,6 +52,7 @@ function expireFields(
   const deleted = changed(DELETED);
   if (deleted.length > 0) {
     propagateFieldDeletions(context, argv[1]!, deleted);
+    context.node.keyspace.expiredFields += deleted.length;
     afterFieldChange(context, argv[1]!, hash, deleted.length, isValkey ? 'hexpired' : 'hdel');
   } else if (set.length > 0) {
     const head = ['HPEXPIREAT', argv[1]!, String(atMs), ...argv.slice(3, start - 1)];

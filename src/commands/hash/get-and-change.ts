@@ -72,6 +72,7 @@ function runHgetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (isDeleting) propagateFieldDeletions(context, key, changed);
   else if (persist) context.propagateAs(['HPERSIST', key, 'FIELDS', String(named.length), ...named]);
   else context.propagateAs(['HPEXPIREAT', key, String(atMs), 'FIELDS', String(named.length), ...named]);
+  if (isDeleting) context.node.keyspace.expiredFields += changed.length;
   const deletion = isValkey ? 'hexpired' : 'hdel';
   afterFieldChange(
     context,

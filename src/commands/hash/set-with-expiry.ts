@@ -101,6 +101,7 @@ function deleteFields(
     if (hash.delete(field) || !isValkey) fields.push(field);
   }
   if (fields.length > 0) propagateFieldDeletions(context, argv[1]!, fields);
+  context.node.keyspace.expiredFields += (end - start) / 2;
   const events = isValkey ? ['hset', 'hexpire', 'hexpired'] : ['hset', 'hdel'];
   afterFieldChange(context, argv[1]!, hash, fields.length, ...events);
 }

@@ -1,4 +1,5 @@
 /** DEBUG: for tests of clients and of clusters; needs enable-debug-command. Its subcommands are no commands of their own. https://redis.io/docs/latest/commands/debug/ */
+
 import type { RedisVersion } from '../../releases/releases.js';
 import { type ReleaseTrait, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -6,6 +7,7 @@ import { unknownSubcommandOrArity } from '../../resp/errors/index.js';
 import type { Command, CommandHandler } from '../command.js';
 import { rewriteAll } from './config.js';
 import { configureReplyBuffers, describeClientEviction } from './debug/buffers.js';
+import { switching, switchMigrations } from './debug/cluster-switches.js';
 import { crash } from './debug/crash.js';
 import { describeObject, describeText, digest, digestValues, populate } from './debug/data.js';
 import { help } from './debug/help.js';
@@ -13,7 +15,6 @@ import {
   accept,
   allowAllInScripts,
   changeReplicationId,
-  closeLinkOnDrop,
   dropPackets,
   error,
   killClusterLink,
@@ -92,8 +93,19 @@ const SUBCOMMANDS: Readonly<Partial<Record<string, DebugSubcommand>>> = {
   'close-cluster-link-on-packet-drop': {
     counts: [3],
     holds: since({ valkey: '8.0.0' }),
-    run: closeLinkOnDrop,
+    run: switching('closesLinkOnDrop'),
   },
+  'disable-cluster-random-ping': {
+    counts: [3],
+    holds: since({ valkey: '8.1.0' }),
+    run: switching('skipsRandomPings'),
+  },
+  'disable-cluster-reconnection': {
+    counts: [3],
+    holds: since({ valkey: '9.0.0' }),
+    run: switching('skipsReconnects'),
+  },
+  slotmigration: { counts: [4], holds: since({ valkey: '9.0.0' }), run: switchMigrations },
   clusterlink: { counts: [5], run: killClusterLink },
   'dict-resizing': { counts: [3], holds: since({ redis: '8.0.0', valkey: '8.0.0' }), run: accept },
   'client-enforce-reply-list': { counts: [3], holds: since({ valkey: '8.1.0' }), run: accept },

@@ -18,7 +18,8 @@ const tellsTimeInScripts = until('7.2');
 const US_PER_SECOND = 1_000_000;
 
 /** The last line of each picture. */
-const versionLine = perRelease('Redis ver. ', [since({ valkey: '9.0' }), 'Valkey ver.']);
+const LINE_OF_REDIS = 'Redis ver. ';
+const versionLine = perRelease(LINE_OF_REDIS, [since({ valkey: '9.0' }), 'Valkey ver.']);
 /** The word for a picture, and whether there is one. */
 const PICTURES = ['', '5', '6', '9'];
 
@@ -58,8 +59,8 @@ export const processCommands = [
     group: 'server',
     arity: -1,
     flags: ['readonly', 'fast'],
-    run({ node: { version } }, argv) {
-      const line = versionLine(version);
+    run({ node: { version, saysValkey } }, argv) {
+      const line = saysValkey ? versionLine(version) : LINE_OF_REDIS;
       const space = line.endsWith('.') && PICTURES.includes(argv[2] ?? '') ? ' ' : '';
       return new VerbatimReply('txt', `${line}${space}${releaseOf(version).number}\n`);
     },

@@ -2,7 +2,7 @@
 import type { NodeContext } from '../context.js';
 
 export function resetStats({ stats, keyspace, memory, persistence, cluster }: NodeContext): void {
-  cluster?.state.slots.usage.reset();
+  cluster?.resetStats();
   stats.totalConnectionsReceived = 0;
   stats.rejectedConnections = 0;
   stats.totalCommandsProcessed = 0;
@@ -20,6 +20,9 @@ export function resetStats({ stats, keyspace, memory, persistence, cluster }: No
   stats.sanitizedDumps = 0;
   stats.unexpectedErrorReplies = 0;
   stats.evictedClients = 0;
+  stats.evictedScripts = 0;
+  stats.queryLimitDisconnections = 0;
+  stats.outputLimitDisconnections = 0;
   stats.replyBufferShrinks = 0;
   stats.replyBufferExpands = 0;
   stats.syncFull = 0;
@@ -30,6 +33,7 @@ export function resetStats({ stats, keyspace, memory, persistence, cluster }: No
   keyspace.hits = 0;
   keyspace.misses = 0;
   keyspace.expired = 0;
+  keyspace.expiredFields = 0;
   keyspace.evicted = 0;
   memory.reset();
   persistence.child.resetStats();

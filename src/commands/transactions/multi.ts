@@ -120,7 +120,7 @@ function runFrom(
 function runQueued(context: CommandContext, queued: QueuedCommand, sent: readonly ByteString[]): Reply {
   const { node, session } = context;
   const { command, argv } = queued;
-  const denial = denialOf(session, command, argv);
+  const denial = denialOf(session, command, argv, node.keyspace.databases.length);
   if (denial === null || (denial.reason === 'key' && looksAtKeysOnce(node.version)))
     return context.call(queued);
   logDenial(node, session, command, argv, { ...denial, context: 'multi', sent });

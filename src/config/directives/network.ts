@@ -13,6 +13,8 @@ import {
 } from '../number-directives.js';
 import { choice, text, yesNo } from '../scalar-directives.js';
 
+const passphrase = varying(text(''), [since({ redis: '8.0', valkey: '8.0' }), text('', { sensitive: true })]);
+
 const KB = 1024;
 const MB = 1024 * KB;
 const PORT_MAX = 65535;
@@ -91,10 +93,10 @@ export const NETWORK_DIRECTIVES = directiveTable({
   'tls-session-cache-timeout': integer(300, 0, INT_MAX),
   'tls-cert-file': text('', { volatile: true }),
   'tls-key-file': text('', { volatile: true }),
-  'tls-key-file-pass': text(''),
+  'tls-key-file-pass': passphrase,
   'tls-client-cert-file': text('', { volatile: true }),
   'tls-client-key-file': text('', { volatile: true }),
-  'tls-client-key-file-pass': text(''),
+  'tls-client-key-file-pass': passphrase,
   'tls-dh-params-file': text('', { volatile: true }),
   'tls-ca-cert-file': text('', { volatile: true }),
   'tls-ca-cert-dir': text('', { volatile: true }),

@@ -1,5 +1,5 @@
 // Directives of the process, its log, security, latency tracking and shutdown.
-import { inValkey, type Since, since } from '../../releases/since.js';
+import { inRedis, inValkey, type Since, since } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { keyspaceEvents, oomScoreValues, percentiles } from '../list-directives.js';
 import { INT_MAX, integer, LONG_MAX } from '../number-directives.js';
@@ -62,12 +62,15 @@ export const SERVER_DIRECTIVES = directiveTable({
   'crash-memcheck-enabled': yesNo(true),
   'enable-debug-assert': yesNo(false, { immutable: true, hidden: true, since: { valkey: '8.0' } }),
   'debug-context': text('', { hidden: true, emptyIsValue: true, since: { valkey: '8.1' } }),
-  'lua-enable-deprecated-api': yesNo(false, {
-    hidden: true,
-    protected: true,
-    since: { redis: '8.0', valkey: '8.0' },
-    renamed: { to: 'lua-enable-insecure-api', since: { valkey: '8.0' } },
-  }),
+  'lua-enable-deprecated-api': varying(
+    yesNo(false, {
+      hidden: true,
+      protected: true,
+      since: { redis: '8.0', valkey: '8.0' },
+      renamed: { to: 'lua-enable-insecure-api', since: { valkey: '8.0' } },
+    }),
+    [inRedis, yesNo(false, { hidden: true, immutable: true, since: { redis: '8.0' } })],
+  ),
   'use-exit-on-panic': yesNo(false, { hidden: true }),
   'always-show-logo': yesNo(false, { immutable: true }),
   'set-proc-title': yesNo(true, { immutable: true }),

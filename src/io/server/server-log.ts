@@ -1,20 +1,21 @@
 /** The log of a server: a file or standard output, each line written before the server goes on (serverLogRaw of server.c). */
+
 import { appendFileSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { LogLevel } from '../../node/ports.js';
 import { type ByteString, fromByteString } from '../../resp/byte-string.js';
 import { systemWords } from '../system-words.js';
+import { type LogFormat, logLine } from './log-line.js';
 import type { SystemLog } from './system-log.js';
 
-const SIGNS: Readonly<Record<LogLevel, string>> = { debug: '.', verbose: '-', notice: '*', warning: '#' };
 const LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning', 'nothing'];
-const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 const STDOUT = 1;
 const MAX_MESSAGE = 1024;
 
 export class ServerLog {
   /** The directive loglevel. */
   level = 'notice';
+  format: LogFormat = { 'log-format': 'legacy', 'log-timestamp-format': 'legacy' };
   /** The directive logfile; '' = standard output. */
   file: ByteString = '';
   /** Where relative names begin. */
@@ -44,7 +45,9 @@ export class ServerLog {
     const role = this.isStarting ? 'C' : this.isReplica ? 'S' : 'M';
     const line = text.length > MAX_MESSAGE ? text.slice(0, MAX_MESSAGE) : text;
     this.system?.write(level, line);
-    this.writeRaw(`${process.pid}:${role} ${timestamp(new Date())} ${SIGNS[level]} ${line}\n`);
+    this.writeRaw(
+      `${logLine({ pid: process.pid, role, at: new Date(), level, message: line }, this.format)}\n`,
+    );
   }
 
   /** What is told of a signal, at whatever level: Redis may not format a date there. */
@@ -61,12 +64,4 @@ export class ServerLog {
       // Nobody reads it, or it cannot be opened: Redis goes on without a log.
     }
   }
-}
-
-/** `22 Nov 2026 14:03:07.004`, in local time. */
-function timestamp(at: Date): string {
-  const two = (number: number): string => String(number).padStart(2, '0');
-  const day = `${two(at.getDate())} ${MONTHS[at.getMonth()]} ${at.getFullYear()}`;
-  const time = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
-  return `${day} ${time}.${String(at.getMilliseconds()).padStart(3, '0')}`;
 }

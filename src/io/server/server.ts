@@ -53,6 +53,7 @@ export class Server {
     log.directory = dir;
     log.file = logfile;
     log.level = loglevel;
+    log.format = this.#values;
     this.#checkLogFile();
     if (this.#values['syslog-enabled'])
       log.system = new SystemLog(
@@ -150,6 +151,7 @@ export class Server {
     if (this.#process.isRunning) {
       const { node } = this.#process;
       this.#log.level = node.config.values.loglevel;
+      this.#log.format = node.config.values;
       this.#log.directory = this.#storage.directory;
       this.#log.isReplica = node.isReplica;
     }

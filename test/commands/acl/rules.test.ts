@@ -74,6 +74,7 @@ describe('a command', () => {
       { user: acl.userOf('u'), dbIndex: 0 },
       commandTableOf('7.2').resolve(argv)!,
       argv,
+      16,
     );
     expect(denial === null ? null : `${denial.reason} ${denial.position}`).toBe(refused);
   });
@@ -83,9 +84,9 @@ describe('a command', () => {
     const argv = ['SORT', 'a', 'BY', 'w*'];
     const sort = commandTableOf('7.2').resolve(argv)!;
     acl.setUser('u', ['+sort', '~a', '(%R~* +get)']);
-    expect(mayReadEveryKey({ user: acl.userOf('u'), dbIndex: 0 }, sort, argv)).toBe(false);
+    expect(mayReadEveryKey({ user: acl.userOf('u'), dbIndex: 0 }, sort, argv, 16)).toBe(false);
     acl.setUser('u', ['(%R~* +sort)']);
-    expect(mayReadEveryKey({ user: acl.userOf('u'), dbIndex: 0 }, sort, argv)).toBe(true);
+    expect(mayReadEveryKey({ user: acl.userOf('u'), dbIndex: 0 }, sort, argv, 16)).toBe(true);
   });
 
   it('of the default user needs no check', () => {

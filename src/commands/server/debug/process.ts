@@ -86,12 +86,6 @@ export function dropPackets({ node }: CommandContext, argv: readonly ByteString[
   return OK;
 }
 
-/** Of Valkey 8. */
-export function closeLinkOnDrop({ node }: CommandContext, argv: readonly ByteString[]): Reply {
-  if (node.cluster !== null) node.cluster.state.closesLinkOnDrop = Number(argv[2]) !== 0;
-  return OK;
-}
-
 export function killClusterLink({ node, session }: CommandContext, argv: readonly ByteString[]): Reply {
   if (node.cluster === null) return DEBUG_NEEDS_CLUSTER;
   const other = node.cluster.state.nodes.get(argv[4]!);

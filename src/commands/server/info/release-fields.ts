@@ -122,7 +122,12 @@ const ADDED: readonly AddedField[] = [
     since: { valkey: '9.0.0' },
     value: noPercent,
   },
-  { name: 'evicted_scripts', after: 'evicted_clients', since: both('8.0.0'), value: zero },
+  {
+    name: 'evicted_scripts',
+    after: 'evicted_clients',
+    since: both('8.0.0'),
+    value: ({ node }) => node.stats.evictedScripts,
+  },
   ...['freed_objects', 'accept_processed', 'poll_processed'].map((name, index, all) => ({
     name: `io_threaded_${name}`,
     after: `io_threaded_${index === 0 ? 'writes_processed' : all[index - 1]}`,
@@ -151,19 +156,19 @@ const ADDED: readonly AddedField[] = [
     name: 'client_query_buffer_limit_disconnections',
     after: 'io_threaded_total_prefetch_entries',
     since: both('8.0.0'),
-    value: zero,
+    value: ({ node }) => node.stats.queryLimitDisconnections,
   },
   {
     name: 'client_output_buffer_limit_disconnections',
     after: 'client_query_buffer_limit_disconnections',
     since: both('8.0.0'),
-    value: zero,
+    value: ({ node }) => node.stats.outputLimitDisconnections,
   },
   {
     name: 'acl_access_denied_tls_cert',
     after: 'acl_access_denied_channel',
     since: { redis: '8.6.0', valkey: '9.1.0' },
-    value: zero,
+    value: ({ node }) => node.stats.aclDenied['tls-cert'],
   },
 
   {

@@ -1,6 +1,6 @@
 /** INFO server, clients and cpu: the process and who is connected to it. */
 import { compatibleNumberOf, type RedisVersion, releaseOf } from '../../../releases/releases.js';
-import { inValkey, perRelease, since } from '../../../releases/since.js';
+import { inValkey, since } from '../../../releases/since.js';
 import { allClientsOf, clientTypeOf } from '../../connection/client-type.js';
 import type { CommandContext } from '../../context.js';
 import type { InfoLines } from './section.js';
@@ -26,7 +26,6 @@ const VALKEY_LINES = (version: RedisVersion): InfoLines =>
       ]
     : [];
 const tellsStage = since({ valkey: '8.1' });
-const MODE_FIELD = perRelease('redis_mode', [inValkey, 'server_mode']);
 const tellsZone = since({ valkey: '8.0' });
 const listsListeners = since('7.2');
 
@@ -37,7 +36,7 @@ export function serverSection({ node, nowMs }: CommandContext): InfoLines {
     ['redis_version', compatibleNumberOf(node.version)],
     ...VALKEY_LINES(node.version),
     ...BUILD_LINES,
-    [MODE_FIELD(node.version), node.cluster === null ? 'standalone' : 'cluster'],
+    [node.saysValkey ? 'server_mode' : 'redis_mode', node.cluster === null ? 'standalone' : 'cluster'],
     ['os', 'Linux 6.1.0 x86_64'],
     ['arch_bits', 64],
     ['monotonic_clock', 'POSIX clock_gettime'],

@@ -1,0 +1,23 @@
+/** How the log names a client: Valkey leaves its name and its user out, unless hide-user-data-from-log says no. */
+import type { Config } from '../../config/config.js';
+import { inValkey } from '../../releases/since.js';
+import type { Session } from '../session.js';
+import { describeClient } from './describe-client.js';
+
+const HIDDEN_IN_LOG = '*redacted*';
+const OF_REQUESTER = /^(?:id|addr|laddr|fd|name|user|lib-name|lib-ver)=/;
+
+export function hidesUserData({ version, values }: Config): boolean {
+  return inValkey(version) && values['hide-user-data-from-log'];
+}
+
+export function loggedClient(session: Session, config: Config, nowMs: number): string {
+  const line = describeClient(session, config.version, nowMs);
+  return hidesUserData(config) ? line.replace(/ (name|user)=[^ ]*/g, ` $1=${HIDDEN_IN_LOG}`) : line;
+}
+
+/** Who asked for something, in short (catClientInfoShortString of Valkey). */
+export function loggedRequester(session: Session, config: Config): string {
+  const fields = loggedClient(session, config, session.lastInteractionMs).split(' ');
+  return fields.filter((field) => OF_REQUESTER.test(field)).join(' ');
+}

@@ -1,0 +1,31 @@
+/** What DEBUG of Valkey turns on and off in the cluster, each by a number in its last argument. */
+import { type ByteString, toLowerAscii } from '../../../resp/byte-string.js';
+import { unknownSubcommandOrArity } from '../../../resp/errors/index.js';
+import { OK, type Reply } from '../../../resp/reply.js';
+import type { CommandHandler } from '../../command.js';
+import type { CommandContext } from '../../context.js';
+
+type ClusterSwitch =
+  | 'closesLinkOnDrop'
+  | 'skipsRandomPings'
+  | 'skipsReconnects'
+  | 'preventsMigrationPause'
+  | 'preventsMigrationFailover';
+
+export function switching(name: ClusterSwitch): CommandHandler {
+  return ({ node }, argv) => {
+    if (node.cluster !== null) node.cluster.state[name] = Boolean(Number.parseInt(argv.at(-1)!, 10));
+    return OK;
+  };
+}
+
+const OF_MIGRATIONS = new Map([
+  ['prevent-pause', switching('preventsMigrationPause')],
+  ['prevent-failover', switching('preventsMigrationFailover')],
+]);
+
+export function switchMigrations(context: CommandContext, argv: readonly ByteString[]): Reply {
+  return (
+    OF_MIGRATIONS.get(toLowerAscii(argv[2]!))?.(context, argv) ?? unknownSubcommandOrArity(argv[0]!, argv[1]!)
+  );
+}

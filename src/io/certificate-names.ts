@@ -1,0 +1,18 @@
+/** What the certificate of a client calls it, for tls-auth-clients-user. */
+import type { TLSSocket } from 'node:tls';
+import { type ByteString, toByteString } from '../resp/byte-string.js';
+
+const URI = 'URI:';
+
+/** @param field as the directive names it. @returns none of a certificate that nobody vouches for. */
+export function certificateNamesOf(socket: TLSSocket, field: string): ByteString[] {
+  if (field === 'off' || !socket.authorized) return [];
+  const { subject, subjectaltname = '' } = socket.getPeerCertificate();
+  if (field === 'CN') return [subject?.CN ?? []].flat().slice(0, 1).map(toByteString);
+  // Node.js writes a name that has a comma or a quote as JSON, with the comma escaped.
+  return subjectaltname
+    .split(', ')
+    .filter((name) => name.startsWith(URI))
+    .map((name) => name.slice(URI.length))
+    .map((name) => (name.startsWith('"') ? (JSON.parse(name) as string) : name));
+}

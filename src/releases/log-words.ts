@@ -1,0 +1,16 @@
+/** Lines of the log about masters and replicas, in the words of a release's family. */
+import type { RedisVersion } from './releases.js';
+import { inValkey } from './since.js';
+
+const IN_VALKEY: Readonly<Record<string, string>> = {
+  MASTER: 'PRIMARY',
+  Master: 'Primary',
+  master: 'primary',
+  'redis.conf': 'valkey.conf',
+};
+/** What a line quotes (a client, the error of another server), or else a word that is no part of a name or an address. */
+const QUOTE_OR_WORD = / '[^']*'|: -.*|(?<=^| )(?:MASTER|[Mm]aster|redis\.conf)(?=[.,:]*(?: |$))/gs;
+
+export function inLogWordsOf(version: RedisVersion, line: string): string {
+  return inValkey(version) ? line.replace(QUOTE_OR_WORD, (found) => IN_VALKEY[found] ?? found) : line;
+}

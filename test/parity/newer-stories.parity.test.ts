@@ -1,0 +1,159 @@
+// What newer releases do in their own way, and what no single call shows: each story is told to a real server and to a node of its release.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { MemoryStorage } from '../../src/network/memory-storage.js';
+import { createDumpPayload } from '../../src/rdb/dump-payload.js';
+import { sha1Hex } from '../../src/scripting/script-digest.js';
+import { everyServer } from '../support/newer-servers.js';
+import { type Argument, type RealConnection, startRealRedis } from '../support/real-redis.js';
+import { startStandaloneNode } from './standalone-node.js';
+
+class Client {
+  readonly connection: RealConnection;
+  readonly seen: unknown[];
+
+  constructor(connection: RealConnection, seen: unknown[]) {
+    this.connection = connection;
+    this.seen = seen;
+  }
+
+  /** The reply, or the text of the error. */
+  ask(line: string, ...more: readonly Argument[]): Promise<unknown> {
+    return this.connection.command(...line.split(' '), ...more).catch((error: Error) => error.message);
+  }
+
+  /** As ask(), and both sides have to answer the same. */
+  async same(line: string, ...more: readonly Argument[]): Promise<void> {
+    this.seen.push([line, await this.ask(line, ...more)]);
+  }
+
+  async all(lines: string): Promise<void> {
+    for (const line of lines.split(/;\s*/)) await this.same(line);
+  }
+
+  async info(fields: RegExp): Promise<void> {
+    this.seen.push(String(await this.ask('INFO everything')).match(fields));
+  }
+}
+
+const STORIES: Record<string, (client: Client, another: () => Promise<Client>) => Promise<void>> = {
+  async 'scripts of EVAL make room for others'(client) {
+    const script = (number: number): string => `return ${number}`;
+    await client.same('SCRIPT LOAD', script(0));
+    for (let number = 1; number <= 500; number++) await client.ask('EVAL', script(number), 0);
+    await client.same('EVALSHA', sha1Hex(script(1)), 0);
+    await client.same('SCRIPT LOAD', script(2));
+    for (let number = 501; number <= 503; number++) await client.same('EVAL', script(number), 0);
+    await client.same('SCRIPT EXISTS', ...[0, 1, 2, 3, 4, 5].map(script).map(sha1Hex));
+    await client.same('EVAL', script(3), 0);
+    await client.info(/evicted_scripts:\d+|number_of_cached_scripts:\d+/g);
+  },
+  async 'a script is shown with its first line'(client) {
+    await client.same('SCRIPT SHOW', String(await client.ask('SCRIPT LOAD', '#!lua\nreturn 1')));
+  },
+  async 'scripts make up codes of errors'(client) {
+    for (let code = 0; code < 140; code++)
+      await client.ask('EVAL', 'return {err = ARGV[1]}', 0, `E${code} x`);
+    await client.all('EXEC');
+    await client.info(/errorstat_.*/g);
+    await client.all('CONFIG RESETSTAT; EXEC');
+    await client.info(/errorstat_.*/g);
+  },
+  async 'a script waits for its clock'(client) {
+    await client.same('EVAL', 'local t = os.clock() while os.clock() - t < 0.001 do end return 1', 0);
+  },
+  async 'deprecated functions of Lua'(client) {
+    // Debian took them out of its 7.0.
+    if (String(await client.ask('INFO server')).includes('redis_version:7.0')) return client.all('PING');
+    await client.all('EVAL return(type(setfenv)) 0; CONFIG SET lua-enable-deprecated-api yes');
+    await client.all('EVAL return(type(setfenv)..type(getfenv)..type(newproxy)) 0');
+  },
+  async 'a master that imports lets nothing expire'(client) {
+    await client.all(`CONFIG SET import-mode yes; SET k v; PEXPIREAT k 1; DBSIZE; GET k; CLIENT IMPORT-SOURCE on;
+      GET k; TTL k; CLIENT IMPORT-SOURCE off; APPEND k new; SET l v; PEXPIREAT l 1; CONFIG SET import-mode no; GET l; DBSIZE;
+      CONFIG SET import-mode yes; CONFIG SET maxmemory-policy allkeys-lru maxmemory 1; SET m v; DBSIZE`);
+  },
+  async 'payloads of other releases'(client) {
+    for (const check of ['strict', 'relaxed']) {
+      await client.same('CONFIG SET rdb-version-check', check);
+      for (const version of [11, 13, 80, 81])
+        await client.same('RESTORE k 0', createDumpPayload('v', version), 'REPLACE');
+    }
+  },
+  async 'ACL LOAD and the clients of users'(client, another) {
+    const [kept, gone] = [await another(), await another()];
+    await client.all(
+      'ACL SETUSER kept on nopass +ping; ACL SAVE; ACL SETUSER kept +echo; ACL SETUSER gone on nopass',
+    );
+    await kept.all('AUTH kept any; ECHO before');
+    await gone.all('AUTH gone any');
+    await client.all('ACL LOAD');
+    client.seen.push(String(await client.ask('CLIENT LIST')).match(/user=\w+/g));
+    client.seen.push(String(await kept.ask('ECHO after')).startsWith('NOPERM'));
+  },
+  async 'users that are kept to databases'(client) {
+    await client.all(`ACL SETUSER u on nopass +@all ~* db=0,1; AUTH u any; SET k v; COPY k l DB 1 DB 2; SELECT 99;
+      SWAPDB 2 99; SELECT 2; FLUSHALL; ACL SETUSER u db=0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15; FLUSHALL`);
+  },
+  async 'clients by several ids'(client, another) {
+    const ids: number[] = [];
+    for (let count = 0; count < 3; count++) ids.push(Number(await (await another()).ask('CLIENT ID')));
+    const [first = 0, second = 0, third = 0] = ids;
+    await client.same('CLIENT KILL ID', first, 'ID', second);
+    await client.same('CLIENT KILL ID', third, third, 'SKIPME', 'yes');
+  },
+  async 'fields whose time has passed are counted'(client) {
+    await client.all(
+      'HSET h a 1 b 2 c 3; HEXPIRE h 0 FIELDS 1 a; HGETEX h EXAT 1 FIELDS 1 b; HSETEX h EXAT 1 FIELDS 1 d 4',
+    );
+    await client.info(/expired_(fields|subkeys):\d+/g);
+    await client.all('CONFIG RESETSTAT');
+    await client.info(/expired_(fields|subkeys):\d+/g);
+  },
+  async 'a master that turns replica sends its clients on'(client, another) {
+    const [queuing, waiting] = [await another(), await another()];
+    await queuing.all('CLIENT CAPA redirect; MULTI; SET k v');
+    await waiting.all('CLIENT CAPA redirect');
+    const waited = waiting.ask('BLPOP list 0');
+    await expect.poll(() => client.ask('INFO clients')).toContain('blocked_clients:1');
+    await client.all('REPLICAOF 127.0.0.1 0');
+    client.seen.push(await waited);
+    await queuing.all('EXEC; GET k');
+  },
+  async 'what the slow log tells of scripts and secrets'(client) {
+    await client.all('CLIENT SETNAME me; CONFIG SET slowlog-log-slower-than 0; EVAL redis.call("ping") 0');
+    await client.same('CONFIG SET tls-key-file-pass', '');
+    const entries = (await client.ask('SLOWLOG GET 3')) as unknown[][];
+    client.seen.push(entries.map(([, , , argv, , name]) => [argv, name]));
+  },
+  async 'Valkey passes for Redis'(client) {
+    await client.all('CONFIG SET extended-redis-compatibility yes');
+    await client.info(/^(redis|server)_mode:\w+/gm);
+  },
+};
+
+describe.each(everyServer())('beside %s', (_, path) => {
+  it.each(Object.entries(STORIES))('%s', async (_title, story) => {
+    const folder = mkdtempSync(join(tmpdir(), 'stories-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const config = { aclfile: join(folder, 'users.acl'), 'enable-protected-configs': 'yes' };
+    writeFileSync(config.aclfile, '');
+    const args = Object.entries(config).flatMap(([name, value]) => [`--${name}`, value]);
+    await using real = await startRealRedis({ path, args });
+    const storage = new MemoryStorage();
+    storage.write('users.acl', new Uint8Array(), true);
+    await using ours = await startStandaloneNode(real.ours, { ...config, aclfile: 'users.acl' }, storage);
+    // The handle of the real one has a connection of its own.
+    await ours.connect();
+
+    const told = async (server: { connect(): Promise<RealConnection> }): Promise<unknown[]> => {
+      const seen: unknown[] = [];
+      const connect = async (): Promise<Client> => new Client(await server.connect(), seen);
+      await story(await connect(), connect);
+      return seen;
+    };
+    expect(await told(ours)).toEqual(await told(real));
+  });
+});

@@ -1,0 +1,108 @@
+// Where the brains of the releases differ: a node that hand-driven peers talk to, beside a real server of its release.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { BusMessage } from '../../src/cluster/message.js';
+import { NodeFlag } from '../../src/cluster/node-flags.js';
+import { SlotBitmap, type SlotSet } from '../../src/cluster/slot-bitmap.js';
+import { keyForSlot, type RedisVersion, startCluster } from '../../src/index.js';
+import { inValkey } from '../../src/releases/since.js';
+import { HandDrivenPeer } from '../io/hand-driven-peer.js';
+import { everyServer } from '../support/newer-servers.js';
+import { RealConnection, startRealRedis } from '../support/real-redis.js';
+
+const HOST = '127.0.0.1';
+const CONFIG = { 'cluster-node-timeout': '60000', 'cluster-ping-interval': '100' };
+const PATIENT = { timeout: 10_000, interval: 20 };
+
+interface Subject {
+  readonly port: number;
+  readonly version: RedisVersion;
+}
+
+function slotsOf(first: number, last: number): SlotSet {
+  const slots = new SlotBitmap();
+  slots.addRange(first, last);
+  return slots.snapshot();
+}
+
+async function clientOf({ port }: Subject): Promise<RealConnection> {
+  const client = await RealConnection.open(port);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+/** A master that the subject has met, and that can send it any message. */
+async function masterBeside(subject: Subject, digit: string, configEpoch: number, slots: SlotSet) {
+  const peer = await HandDrivenPeer.listen(digit, subject.version);
+  onTestFinished(() => peer.close());
+  // Who wants to replicate from it comes to itself, and no further.
+  peer.header = { ...peer.header, currentEpoch: configEpoch, configEpoch, slots, port: subject.port };
+  const client = await clientOf(subject);
+  await client.command('CLUSTER', 'MEET', HOST, subject.port, peer.busPort);
+  const line = async (): Promise<string> =>
+    new RegExp(`^${peer.id} .*`, 'm').exec(String(await client.command('CLUSTER', 'NODES')))?.[0] ?? '';
+  await expect.poll(line, PATIENT).toMatch(/master .* connected \d/);
+  const socket = connect({ host: HOST, port: subject.port + 10_000, noDelay: true });
+  peer.use(socket);
+  await once(socket, 'connect');
+  const send = (message: Partial<BusMessage> & Pick<BusMessage, 'type'>): void => peer.send(socket, message);
+  return { id: peer.id, peer, line, send };
+}
+
+/** A master that has become the replica of another shard says something other than a heartbeat. @returns the epoch that its old slots have then. */
+async function borrowedEpoch(subject: Subject): Promise<string | undefined> {
+  const former = await masterBeside(subject, 'e', 5, slotsOf(0, 99));
+  const other = await masterBeside(subject, 'f', 9, slotsOf(100, 199));
+  const { configEpoch, slots } = other.peer.header;
+  const answered = former.peer.next(({ type }) => type === 'pong');
+  former.send({
+    type: 'update',
+    ...{ replicaOf: other.id, flags: NodeFlag.REPLICA, currentEpoch: configEpoch, configEpoch, slots },
+    ...{ subject: other.id, subjectConfigEpoch: configEpoch, subjectSlots: slots },
+  });
+  former.send({ type: 'ping' });
+  await answered;
+  return / master - \d+ \d+ (\d+) connected 0-99$/.exec(await former.line())?.[1];
+}
+
+/** @returns the shard channels that a replica has left when it follows another master. */
+async function channelsAfterMove(subject: Subject): Promise<unknown> {
+  const one = await masterBeside(subject, 'e', 5, slotsOf(0, 99));
+  const other = await masterBeside(subject, 'f', 9, slotsOf(100, 16_383));
+  const [client, subscriber] = [await clientOf(subject), await clientOf(subject)];
+  await client.command('CLUSTER', 'REPLICATE', one.id);
+  await subscriber.command('SSUBSCRIBE', keyForSlot(7));
+  await client.command('CLUSTER', 'REPLICATE', other.id);
+  return await client.command('PUBSUB', 'SHARDCHANNELS');
+}
+
+describe.each(everyServer())('beside %s', (_, path) => {
+  async function both<T>(
+    story: (subject: Subject) => Promise<T>,
+  ): Promise<{ seen: T; version: RedisVersion }> {
+    await using real = await startRealRedis({ path, args: ['--cluster-enabled', 'yes'] });
+    const version = real.ours;
+    await using cluster = await startCluster({ masters: 1, replicas: 0, formed: false, version });
+    const [theirs, ours] = await Promise.all(
+      [real.port, cluster.nodes[0]?.port ?? 0].map(async (port) => {
+        const client = await clientOf({ port, version });
+        // 7.0 has no interval to set, and pings once a second.
+        for (const setting of Object.entries(CONFIG)) await client.raw('CONFIG', 'SET', ...setting);
+        return await story({ port, version });
+      }),
+    );
+    expect(ours).toEqual(theirs);
+    return { seen: theirs as T, version };
+  }
+
+  it("Redis takes the epoch in a replica's message for that of the master which it was", async () => {
+    const { seen, version } = await both(borrowedEpoch);
+    expect(seen).toBe(inValkey(version) ? '5' : '9');
+  });
+
+  it('newer replicas end the subscriptions of the shard that they leave', async () => {
+    const { seen, version } = await both(channelsAfterMove);
+    expect(seen).toEqual(version.startsWith('7.') ? [keyForSlot(7)] : []);
+  });
+});

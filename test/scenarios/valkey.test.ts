@@ -1,0 +1,69 @@
+// What clusters of Valkey do in their own way; the functions are those of its cluster_legacy.c.
+import { describe, expect, it } from 'vitest';
+import { keyForNode } from '../../src/index.js';
+import { eventsOf, fieldsOf, masters, replicaOf, startScenario, viewOf } from './scenario.js';
+
+describe('SHUTDOWN FAILOVER (clusterAutoFailoverOnShutdown)', () => {
+  it('lets one replica take over at once, with every write', async () => {
+    const cluster = await startScenario({ version: 'valkey-9.1', replicas: 2 });
+    const [master] = masters(cluster);
+    const { replicas } = master;
+    const key = keyForNode(master);
+    await master.command('SET', key, 'last');
+    const ended = master.command('SHUTDOWN', 'FAILOVER').catch(() => undefined);
+    await cluster.advance('1s');
+    await ended;
+    expect(replicas.map(({ role }) => role).sort()).toEqual(['master', 'replica']);
+    expect(eventsOf(cluster, 'election-started')).toHaveLength(1);
+    expect(await cluster.nodeForKey(key).command('GET', key)).toBe('last');
+  });
+
+  it('leaves it to the node timeout where a replica is of an older release', async () => {
+    const cluster = await startScenario({ version: 'valkey-9.1' });
+    const [master] = masters(cluster);
+    await cluster.addNode({ replicaOf: master, version: 'valkey-8.1' });
+    const ended = master.command('SHUTDOWN', 'FAILOVER').catch(() => undefined);
+    await cluster.advance('5s');
+    await ended;
+    expect(master.isRunning).toBe(false);
+    expect(eventsOf(cluster, 'promoted')).toEqual([]);
+  });
+});
+
+it.each([
+  ['7.2', true],
+  ['valkey-8.1', false],
+] as const)(
+  'a master without slots counts itself for a FAIL in %s: %s (markNodeAsFailingIfNeeded)',
+  async (version, counts) => {
+    const cluster = await startScenario({ version, replicas: 0 });
+    const [one, two] = masters(cluster);
+    const empty = await cluster.addNode();
+    await one.kill();
+    await two.kill();
+    await cluster.advance('60s');
+    expect(viewOf(empty, one).isFailing).toBe(counts);
+  },
+);
+
+it('logs of primaries, and leaves out who the client is', async () => {
+  const lines: string[] = [];
+  const cluster = await startScenario({ version: 'valkey-9.1', onLog: ({ text }) => void lines.push(text) });
+  const replica = replicaOf(masters(cluster)[0]);
+  await cluster.failover(replica);
+  expect(lines).toContain(`Connecting to PRIMARY ${replica.name}`);
+  expect(lines).toContain('PRIMARY <-> REPLICA sync started');
+  expect(lines.join('\n')).toMatch(
+    /accepted \(user request from 'id=\d+ addr=.* name=\*redacted\* user=\*redacted\* /,
+  );
+  expect(lines.filter((line) => /\bmaster\b/i.test(line))).toEqual([]);
+});
+
+it('counts the messages of the bus anew after CONFIG RESETSTAT (resetClusterStats)', async () => {
+  const cluster = await startScenario({ version: 'valkey-9.1' });
+  const [node] = masters(cluster);
+  await cluster.advance('5s');
+  await node.command('CONFIG', 'RESETSTAT');
+  const counts = { cluster_stats_messages_sent: '0', cluster_stats_bytes_received: '0' };
+  expect(await fieldsOf(node, 'CLUSTER', 'INFO')).toMatchObject(counts);
+});
