@@ -53,7 +53,7 @@ export interface SlotKeys {
   /** Keys in the whole dataset (DB 0). */
   totalKeys(): number;
   /** True when the key exists and has not expired; touches nothing. */
-  keyExists(key: ByteString): boolean;
+  keyExists(key: ByteString, dbIndex?: number): boolean;
   /** Removes the whole dataset without propagating (CLUSTER RESET of a replica). */
   emptyDataset(): void;
 }

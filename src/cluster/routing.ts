@@ -29,6 +29,10 @@ import {
 export interface RoutingRequest {
   /** Keys or shard channels in the order of the arguments; of EXEC those of every queued command. */
   readonly keys: readonly ByteString[];
+  /** The database of each key; absent = 0. */
+  readonly dbIndexes?: readonly number[];
+  /** MOVE, or COPY to another database: the key could slip past whoever moves the slot, one database after the other. */
+  readonly crossesDatabases?: boolean;
   /** The command has the write flag, or it is EXEC and a queued command has it. */
   readonly isWrite: boolean;
   /** The request is EXEC. A cluster that is down but allows reads looks at the flags of EXEC itself. */
@@ -65,6 +69,7 @@ const LOCAL: RoutingResult = { kind: 'local' };
 const looksAtKeysInExec = since({ valkey: '9.0.0' });
 /** Replicas know of moving slots, too, and send those who read from them after a key that has left. */
 const replicasAsk = since({ valkey: '8.0.0' });
+const hasDatabases = since({ valkey: '9.0.0' });
 const seesOtherSlotsFirst = since({ redis: '8.4.0', valkey: '9.0.0' });
 const seesOtherSlotsInScripts = since({ valkey: '9.0.0' });
 
@@ -112,15 +117,17 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
       hasOtherKeys = true;
     }
     if (!countsKeys) continue;
-    if (state.host.keys.keyExists(key)) existingKeys++;
+    if (state.host.keys.keyExists(key, request.dbIndexes?.[index])) existingKeys++;
     else missingKeys++;
   }
+  const isOpen = target !== undefined || isImporting;
+  if (isOpen && request.crossesDatabases === true && hasDatabases(state.version)) return { kind: 'tryagain' };
 
   const refusal = refuseWhenDown(state, request);
   if (refusal !== null) return refusal;
 
   // MIGRATE works on the keys that are here: that is how the slot is moved.
-  if ((target !== undefined || isImporting) && request.isMigrate) return LOCAL;
+  if (isOpen && request.isMigrate) return LOCAL;
   if (target !== undefined && missingKeys > 0) {
     if (existingKeys > 0) return { kind: 'tryagain' };
     // SETSLOT MIGRATING takes the node's own id too; nobody is sent to where it is already.

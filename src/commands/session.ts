@@ -80,8 +80,8 @@ export interface Session {
   readonly replyPeak: number;
   /** What it listens to; null or absent = nothing. Set by the node's pub/sub port only. */
   subscriptions?: Subscriptions | null;
-  /** What feeds commands in: a user's connection, the link to our master, an append-only file, a script, or the node itself. */
-  readonly kind: 'normal' | 'master-link' | 'aof' | 'script' | 'internal';
+  /** What feeds commands in: a user's connection, the link to our master, an append-only file, a script, or the source of a slot. */
+  readonly kind: 'normal' | 'master-link' | 'aof' | 'script' | 'import';
   /** The client is a replica of ours (it sent PSYNC or SYNC). */
   isReplica: boolean;
   /** It is the source of a slot migration, which takes all that comes in; null = it is not. */
@@ -116,9 +116,9 @@ export interface Session {
   waitsWith: QueuedCommand | null;
 }
 
-/** What our master did, or we ourselves before a restart, is never questioned (mustObeyClient of server.c). */
+/** What our master did, the source of a slot, or we ourselves before a restart, is never questioned (mustObeyClient of server.c). */
 export function isObeyed({ kind }: Session): boolean {
-  return kind === 'master-link' || kind === 'aof';
+  return kind === 'master-link' || kind === 'aof' || kind === 'import';
 }
 
 /** What CLIENT TRACKING ON asked for (https://redis.io/docs/latest/develop/reference/client-side-caching/). */

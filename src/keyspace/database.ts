@@ -2,6 +2,7 @@
  * One database: keys with their values and expiry. Lookups know about expiry; whoever changes a value says so with
  * `signalModified`. db.c of Redis; https://redis.io/docs/latest/develop/use/keyspace/
  */
+
 import type { ByteString } from '../resp/byte-string.js';
 import { dictTableBytes } from '../structures/allocation-size.js';
 import {
@@ -13,6 +14,7 @@ import {
   initialAccess,
 } from './access-times.js';
 import { ExpiryTable } from './expiry-table.js';
+import type { HiddenSlots } from './hidden-slots.js';
 import type { KeyspaceHost } from './host.js';
 import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
@@ -36,6 +38,7 @@ export interface DatabaseOwner {
   /** CLIENT NO-TOUCH is on for whom the command runs: lookups leave access times alone. */
   readonly noTouch: boolean;
   readonly ownExpiries: OwnExpiries;
+  readonly hidden: HiddenSlots;
   dirty: number;
   hits: number;
   misses: number;
@@ -55,9 +58,9 @@ export class Database implements WatchedData {
   readonly index: number;
   readonly #owner: DatabaseOwner;
   #keys = new KeyTable();
-  #expiry = new ExpiryTable();
+  #expiry: ExpiryTable;
   /** Hashes with fields that expire, by the time of the first of them. */
-  #fieldExpiry = new ExpiryTable();
+  #fieldExpiry: ExpiryTable;
   /** What the entries tell of their use: changes with the eviction policy. */
   #accessKind: AccessPolicy['kind'] = 'lru';
   /** What all entries take. */
@@ -67,11 +70,35 @@ export class Database implements WatchedData {
   constructor(owner: DatabaseOwner, index: number) {
     this.#owner = owner;
     this.index = index;
+    this.#expiry = new ExpiryTable(owner.hidden);
+    this.#fieldExpiry = new ExpiryTable(owner.hidden);
   }
 
   /** Keys, with those that expired but were not deleted yet. */
   get size(): number {
     return this.#keys.size;
+  }
+
+  /** As `size`, without the keys of hidden slots. */
+  get visibleSize(): number {
+    let { size } = this.#keys;
+    for (const slot of this.#owner.hidden.slots) size -= this.#keys.countInSlot(slot);
+    return size;
+  }
+
+  /** As `expiringCount`, without the keys of hidden slots. */
+  get visibleExpiringCount(): number {
+    let { size } = this.#expiry;
+    for (const slot of size === 0 ? [] : this.#owner.hidden.slots) {
+      for (const key of this.keysInSlot(slot, Number.POSITIVE_INFINITY))
+        if (this.#expiry.get(key) !== undefined) size--;
+    }
+    return size;
+  }
+
+  /** Use `keyspace.hide`. */
+  onHiddenChanged(): void {
+    for (const table of [this.#keys, this.#expiry, this.#fieldExpiry]) table.onHiddenChanged();
   }
 
   /** What keys, values and tables take of memory, about. */
@@ -296,11 +323,12 @@ export class Database implements WatchedData {
 
   /** A key that has not expired, or null when there is none. */
   randomKey(): ByteString | null {
+    const { hidden, host } = this.#owner;
     for (let tries = 1; ; tries++) {
-      const key = this.#keys.randomKey(this.#owner.host.random);
+      const key = hidden.isEmpty ? this.#keys.randomKey(host.random) : this.drawKey(false);
       if (key === null) return null;
       // Where expired keys stay, drawing might never end; Redis gives up there and answers an expired one.
-      if (tries >= RANDOM_KEY_TRIES && this.#expiry.size === this.#keys.size) return key;
+      if (tries >= RANDOM_KEY_TRIES && (this.#expiry.size === this.#keys.size || !hidden.isEmpty)) return key;
       if (this.#expiry.size === 0 || !this.#expireIfNeeded(key, false)) return key;
     }
   }
@@ -327,7 +355,7 @@ export class Database implements WatchedData {
   /** Any key, or any that has an expiry, expired or not; null when there is none. */
   drawKey(expiring: boolean): ByteString | null {
     const { random } = this.#owner.host;
-    return expiring ? this.#expiry.drawKey(random) : this.#keys.drawKey(random);
+    return expiring ? this.#expiry.drawKey(random) : this.#keys.drawKey(random, this.#owner.hidden);
   }
 
   /** Deletes the fields of a hash that have expired, with the last of them the key, and tells everybody (dbReclaimExpiredFields of Valkey). */

@@ -66,9 +66,7 @@ export class Eviction {
       let found = false;
       for (const database of this.#keyspace.databases) {
         const size = isVolatile(policy) ? database.expiringCount : database.size;
-        if (size === 0) continue;
-        found = true;
-        this.#sample(database, policy, Math.min(samples, size));
+        if (this.#sample(database, policy, Math.min(samples, size))) found = true;
       }
       if (!found) return null;
       const victim = this.#takeBest(policy);
@@ -76,11 +74,14 @@ export class Eviction {
     }
   }
 
-  #sample(database: Database, policy: EvictionPolicy, samples: number): void {
+  /** @returns false when there is nothing to draw. */
+  #sample(database: Database, policy: EvictionPolicy, samples: number): boolean {
     for (let sample = 0; sample < samples; sample++) {
       const key = database.drawKey(isVolatile(policy));
-      if (key !== null) this.#offer({ database, key, score: scoreOf(database, key, policy) });
+      if (key === null) return false;
+      this.#offer({ database, key, score: scoreOf(database, key, policy) });
     }
+    return samples > 0;
   }
 
   #offer(candidate: Candidate): void {
@@ -100,6 +101,7 @@ export class Eviction {
       const candidate = this.#pool.pop();
       if (candidate === undefined) return null;
       const { database, key } = candidate;
+      if (this.#keyspace.hidden.hides(key)) continue;
       if (isVolatile(policy) ? database.expiresAtMs(key) !== null : database.isStored(key)) return candidate;
     }
   }

@@ -1,19 +1,27 @@
 /** When the keys of one database expire, by key and by due time. https://redis.io/docs/latest/commands/expire/#how-redis-expires-keys */
+
 import type { ByteString } from '../resp/byte-string.js';
 import { DueHeap } from '../structures/due-heap.js';
 import type { Random } from '../time/random.js';
+import { HiddenSlots } from './hidden-slots.js';
 
 /** Outdated heap entries that are no reason yet to build the heap anew. */
 const FREE_OUTDATED = 64;
+const NONE_HIDDEN = new HiddenSlots();
 
 export class ExpiryTable {
   #times: Map<ByteString, number> | null = null;
-  /** Holds an entry for each key, and outdated ones of keys whose time changed. */
+  /** Holds an entry for each key that is not hidden, and outdated ones of keys whose time changed. */
   #due: DueHeap | null = null;
   /** Times that a number does not hold exactly: they lie some 285,000 years ahead, but EXPIRETIME tells them. */
   #exact: Map<ByteString, bigint> | null = null;
 
   #sumMs = 0;
+  readonly #hidden: HiddenSlots;
+
+  constructor(hidden = NONE_HIDDEN) {
+    this.#hidden = hidden;
+  }
 
   get size(): number {
     return this.#times === null ? 0 : this.#times.size;
@@ -41,7 +49,7 @@ export class ExpiryTable {
     }
     this.#sumMs += rounded - (this.#times.get(key) ?? 0);
     this.#times.set(key, rounded);
-    this.#due.add(rounded, key);
+    if (!this.#hidden.hides(key)) this.#due.add(rounded, key);
     if (this.#due.size > 2 * this.#times.size + FREE_OUTDATED) this.#rebuildHeap();
   }
 
@@ -72,6 +80,7 @@ export class ExpiryTable {
   drawKey(random: Random): ByteString | null {
     const due = this.#due;
     if (due === null || this.#times === null) return null;
+    if (!this.#hidden.isEmpty && this.nextDueAtMs === null) return null;
     for (;;) {
       const place = random.below(due.size);
       const key = due.nameAt(place);
@@ -95,9 +104,13 @@ export class ExpiryTable {
     return null;
   }
 
+  onHiddenChanged(): void {
+    if (this.#times !== null) this.#rebuildHeap();
+  }
+
   #rebuildHeap(): void {
     const heap = new DueHeap();
-    for (const [key, atMs] of this.#times ?? []) heap.add(atMs, key);
+    for (const [key, atMs] of this.#times ?? []) if (!this.#hidden.hides(key)) heap.add(atMs, key);
     this.#due = heap;
   }
 }

@@ -2,8 +2,10 @@
  * The keys of one database: one map for the lookup that every command does, and an index by hash slot from the moment on
  * that somebody asks for it. Without slot commands a key costs one entry in one map.
  */
+
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
+import type { HiddenSlots } from './hidden-slots.js';
 import { SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
 
@@ -90,20 +92,26 @@ export class KeyTable {
   }
 
   /** Any key, about as likely as the others, at the same cost however many share a slot; null when there is none. */
-  drawKey(random: Random): ByteString | null {
+  drawKey(random: Random, hidden: HiddenSlots): ByteString | null {
     const entries = this.#entries;
     if (entries === null || entries.size === 0) return null;
     if (this.#drawn === null || this.#drawn.length > 2 * entries.size + FREE_OUTDATED) {
       this.#drawn = [...entries.keys()];
     }
     const drawn = this.#drawn;
-    for (;;) {
+    while (drawn.length > 0) {
       const place = random.below(drawn.length);
       const key = drawn[place] as ByteString;
-      if (entries.has(key)) return key;
+      if (entries.has(key) && !hidden.hides(key)) return key;
       const last = drawn.pop() as ByteString;
       if (place < drawn.length) drawn[place] = last;
     }
+    return null;
+  }
+
+  /** Keys that were hidden can be drawn again. */
+  onHiddenChanged(): void {
+    this.#drawn = null;
   }
 
   /** One step of SCAN: about `count` keys, and the cursor to go on from (0 = all seen). */

@@ -1,7 +1,9 @@
 /** All data of a node: its databases, what they share, and what happens to all of them at once. */
+
 import type { ByteString } from '../resp/byte-string.js';
 import type { AccessPolicy } from './access-times.js';
 import { Database, type DatabaseOwner } from './database.js';
+import { HiddenSlots } from './hidden-slots.js';
 import type { KeyspaceHost } from './host.js';
 import { OwnExpiries } from './own-expiries.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
@@ -26,6 +28,7 @@ export class Keyspace implements DatabaseOwner {
   /** INFO evicted_keys. */
   evicted = 0;
   readonly ownExpiries = new OwnExpiries();
+  readonly hidden = new HiddenSlots();
   /** Where the next active expire cycle begins, so that one database cannot starve the others. */
   #nextToExpire = 0;
 
@@ -54,6 +57,12 @@ export class Keyspace implements DatabaseOwner {
     let total = 0;
     for (const database of this.databases) total += database.size;
     return total;
+  }
+
+  /** These slots are hidden from now on, and no others. */
+  hide(slots: ReadonlySet<number>): void {
+    this.hidden.slots = slots;
+    for (const database of this.databases) database.onHiddenChanged();
   }
 
   /** WATCH. Sessions have `watchedKeyChanged` set when the key changes, and are unwatched by that. */

@@ -24,6 +24,7 @@ import type { Memory } from './memory.js';
 import type { Monitors } from './monitors.js';
 import type { OwnOutput } from './own-output.js';
 import type { PauseState } from './pause.js';
+import { routedKeysOf } from './routed-keys.js';
 import type { Scripts } from './scripts.js';
 import { logLargeCommand } from './slow-commands.js';
 import type { Tracking } from './tracking.js';
@@ -298,17 +299,18 @@ export class Dispatcher {
     const { transaction } = session;
     const commands: readonly QueuedCommand[] =
       command.fullName === 'exec' ? (transaction?.queue ?? []) : [{ command, argv, traits }];
-    const keys: ByteString[] = [];
     let isWrite = false;
     let isShardedPubsub = false;
     for (const queued of commands) {
-      for (const position of queued.command.keyPositions(queued.argv))
-        keys.push(queued.argv[position] as ByteString);
       isWrite ||= traitsOf(queued).isWrite;
       isShardedPubsub ||= queued.command.declaration.channelPositions !== undefined;
     }
+    const { databases } = this.#host.context.keyspace;
+    const { keys, dbIndexes, crossesDatabases } = routedKeysOf(commands, session.dbIndex, databases.length);
     const result = routeRequest(cluster.state, {
       keys,
+      dbIndexes,
+      crossesDatabases,
       isWrite,
       isExec: command.fullName === 'exec',
       isQueued: transaction !== null && command.fullName !== 'exec',

@@ -46,14 +46,16 @@ export function createKeyspaceHost(
   runsForMaster: () => boolean,
 ): KeyspaceHost {
   const isImporting = (): boolean => node.config.values['import-mode'] && !node.replication.isReplica;
+  // Whether a key of a slot on its way has expired is for the source to say.
+  const isReplayed = (): boolean => node.replaying || node.executor.runsFor?.kind === 'import';
   return {
     random: host.random,
     nowMs: () => (node.isInScript ? node.executor.nowMs : host.clock.nowMs()),
     // For expiry a master in import-mode is a writable replica of the clients that say that they are its source.
-    isReplica: () => node.replication.isReplica || node.replaying || isImporting(),
+    isReplica: () => node.replication.isReplica || isReplayed() || isImporting(),
     isWritableReplica: () => !node.config.values['replica-read-only'] || isImporting(),
     isMasterLink: () =>
-      runsForMaster() || node.replaying || (isImporting() && node.executor.runsFor?.isImportSource === true),
+      runsForMaster() || isReplayed() || (isImporting() && node.executor.runsFor?.isImportSource === true),
     expiryPaused: () => node.pause.active !== null,
     // What the node deletes by itself is deleted on its replicas by its word.
     propagateDeletion: (dbIndex, key, reason) => {

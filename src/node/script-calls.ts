@@ -26,6 +26,7 @@ import type { ClientSession } from './client-session.js';
 import type { Executor } from './execution.js';
 import type { ScriptingHost } from './ports.js';
 import type { PropagationTarget } from './propagation.js';
+import { routedKeysOf } from './routed-keys.js';
 import { slotOfQueue } from './slot-of-command.js';
 
 const tellsReasons = allOf(since({ redis: '8.0.0', valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
@@ -317,12 +318,19 @@ export class RunningScript implements ScriptRun {
     const fixedSlot = slotOfFixedKeys(command, argv);
     if (fixedSlot !== null && servesLocally(cluster.state, fixedSlot))
       return this.#crossSlotRefusalOf(fixedSlot);
-    const keys = command.keyPositions(argv).map((position) => argv[position] as ByteString);
+    const { databases } = this.#host.context.keyspace;
+    const { keys, dbIndexes, crossesDatabases } = routedKeysOf(
+      [{ command, argv }],
+      this.session.dbIndex,
+      databases.length,
+    );
     const [firstKey] = keys;
     if (firstKey === undefined) return null;
     const { session } = this.caller;
     const route = routeRequest(cluster.state, {
       keys,
+      dbIndexes,
+      crossesDatabases,
       isWrite: command.isWrite,
       asking: session.asking || command.flags.has('asking'),
       readonlyMode: session.readonlyMode,

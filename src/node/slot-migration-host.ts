@@ -1,6 +1,7 @@
 /** Gives atomic slot migrations what they need of their node (cluster/slot-migration/ports.ts). */
+
 import type { ClusterBrain } from '../cluster/brain.js';
-import type { Argv, MigrationHost } from '../cluster/slot-migration/ports.js';
+import type { Importer, MigrationHost } from '../cluster/slot-migration/ports.js';
 import { type SlotRange, slotsOf } from '../cluster/slot-migration/slot-ranges.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Config } from '../config/config.js';
@@ -12,6 +13,7 @@ import type { Persistence } from '../persistence/persistence.js';
 import { rewriteCommands } from '../persistence/rewrite-commands.js';
 import type { WritableDatabase } from '../rdb/write-rdb.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { ErrorReply } from '../resp/reply.js';
 import { ClientSession, type SessionOwner } from './client-session.js';
 import type { Executor } from './execution.js';
 import type { PauseState } from './pause.js';
@@ -27,12 +29,15 @@ interface MigratingNode extends SessionOwner {
   readonly propagation: Propagation;
   readonly executor: Executor;
   readonly pause: PauseState;
+  readonly memory: { makeRoom(): boolean };
+  readonly isInScript: boolean;
+  readonly loading: boolean;
+  readonly replaying: boolean;
   log(level: LogLevel, text: string): void;
 }
 
 export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): MigrationHost {
   const { config } = node;
-  let session: ClientSession | null = null;
   return {
     get state() {
       return (node.cluster as ClusterBrain).state;
@@ -55,10 +60,13 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
       }
       return count;
     },
-    apply(commands) {
-      session ??= new ClientSession(node, 0, 'internal', null);
-      session.dbIndex = 0;
-      for (const argv of commands) run(node, session, argv);
+    createImporter: (keepsMaxmemory) => createImporter(node, keepsMaxmemory),
+    hide: (ranges) => node.keyspace.hide(new Set(slotsOf(ranges))),
+    get isDatasetHeld() {
+      return node.pause.active !== null || node.isInScript;
+    },
+    get isLoading() {
+      return node.loading || node.replaying;
     },
     propagate: (argv) => node.propagation.add(-1, argv),
     pauseWrites: (untilMs) => node.pause.pause('slot-migration', 'write', untilMs),
@@ -70,14 +78,25 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
   };
 }
 
-/** A command of the source: it was checked there. */
-function run(node: MigratingNode, session: ClientSession, argv: Argv): void {
-  const command = node.commands.resolve(argv);
-  if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) {
-    node.log('warning', `A slot migration brought a command that does not exist here: ${argv[0]}`);
-    return;
-  }
-  node.executor.execute(session, command, argv);
+/** Routing and permissions were checked at the source. */
+function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer {
+  const session = new ClientSession(node, 0, 'import', null);
+  return (argv) => {
+    const command = node.commands.resolve(argv);
+    if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) {
+      node.log('warning', `A slot migration brought a command that does not exist here: ${argv[0]}`);
+      return 'failed';
+    }
+    const isFull = keepsMaxmemory && node.config.values.maxmemory !== 0 && !node.memory.makeRoom();
+    if (isFull && command.flags.has('denyoom')) return 'out-of-memory';
+    const reply = node.executor.execute(session, command, argv);
+    if (!(reply instanceof ErrorReply)) return 'done';
+    node.log(
+      'warning',
+      `A slot migration brought a command that fails here, ${command.fullName}: ${reply.text}`,
+    );
+    return 'failed';
+  };
 }
 
 /** The databases as if they had nothing but the keys of these slots. */

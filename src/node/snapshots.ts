@@ -1,5 +1,7 @@
 /** The dataset as an RDB file, for replicas and for the disk: written from the keyspace, read into it. */
+
 import { openSlotsText, takeOpenSlots } from '../cluster/open-slots-text.js';
+import type { ValkeyMigrations } from '../cluster/slot-migration/valkey-migrations.js';
 import type { NodeContext } from '../commands/context.js';
 import { valueLimitsOf } from '../commands/value-limits.js';
 import type { ExpiredKey, LoadedRdb, LoadRdbOptions, RdbToWrite } from '../persistence/ports.js';
@@ -59,6 +61,7 @@ export class Snapshots {
       });
       const openSlots = info.aux.get(AUX_OPEN_SLOTS);
       if (cluster !== null && openSlots !== undefined) takeOpenSlots(cluster.state, openSlots);
+      this.#migrations?.onLoaded(info.slotImports);
       return info;
     } catch (error) {
       keyspace.flush(null);
@@ -88,6 +91,7 @@ export class Snapshots {
       },
       onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
     });
+    this.#migrations?.onLoaded(info.slotImports);
     return { ...info, keys: info.keys - expired.length, expired };
   }
 
@@ -110,6 +114,7 @@ export class Snapshots {
       functions: what.excludeFunctions ? [] : (functions?.codes ?? []),
       isAofBase: what.isAofBase,
       openSlots: what.openSlots ?? null,
+      slotImports: what.isForOlder === true || what.excludeData ? [] : (this.#migrations?.imports ?? []),
       use: useKeptUnder(config.values['maxmemory-policy']),
       compress: config.values.rdbcompression,
       checksum: config.values.rdbchecksum,
@@ -125,6 +130,12 @@ export class Snapshots {
       checksum: config.values.rdbchecksum,
       limits: valueLimitsOf(this.#context),
     });
+  }
+
+  /** Only Valkey tells of them in its files. */
+  get #migrations(): ValkeyMigrations | null {
+    const { slotMigrations } = this.#context;
+    return slotMigrations?.family === 'valkey' ? slotMigrations : null;
   }
 
   get #rdbVersion(): number {

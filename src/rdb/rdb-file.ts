@@ -64,3 +64,9 @@ export function isForeignType(type: number, rdbVersion: number, own: number): bo
   if (type < FIRST_UNSHARED || type > LAST_UNSHARED || isReadable(rdbVersion, own)) return false;
   return Math.min(own, rdbVersion) < RDB_VERSION_VALKEY;
 }
+
+/** An atomic slot migration of Valkey that was filling these slots when the file was made. */
+export interface SlotImportRecord {
+  readonly name: string;
+  readonly ranges: readonly (readonly [first: number, last: number])[];
+}

@@ -1,8 +1,10 @@
 /** Reads a whole RDB file (rdbLoadRioWithLoadingCtx in rdb.c) and hands its contents over one by one. */
+
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { asBuffer, type ByteString } from '../resp/byte-string.js';
 import { parseSafeInteger } from '../resp/integer.js';
 import { crc64 } from './crc64.js';
+import type { SlotImportRecord } from './rdb-file.js';
 import {
   FIRST_VERSION_WITH_CHECKSUM,
   isForeignType,
@@ -19,6 +21,7 @@ const MAGICS = ['REDIS', 'VALKEY'] as const;
 const HEADER_LENGTH = 9;
 const LONGEST_MAGIC = 6;
 const CHECKSUM_LENGTH = 8;
+const LAST_SLOT = 16_383;
 
 /** Whether a file begins as an RDB file does, whatever its version is. */
 export function beginsAsRdb(file: Uint8Array): boolean {
@@ -63,6 +66,7 @@ export interface RdbInfo {
   readonly rdbVersion: number;
   /** The AUX fields by their names, in the order of the file. */
   readonly aux: ReadonlyMap<ByteString, ByteString>;
+  readonly slotImports: readonly SlotImportRecord[];
   readonly keys: number;
   /** Where the RDB ends: what follows in the file is no part of it. */
   readonly bytes: number;
@@ -79,6 +83,7 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
   const reader = new RdbReader(file);
   const rdbVersion = readHeader(reader, options);
   const aux = new Map<ByteString, ByteString>();
+  const slotImports: SlotImportRecord[] = [];
   let dbIndex = 0;
   let keys = 0;
   let emptyKeysSkipped = 0;
@@ -114,9 +119,7 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
         for (let number = 0; number < 3; number++) reader.len();
         break;
       case OPCODE.slotImport:
-        // What was not imported to its end is sent again.
-        reader.string();
-        for (let slots = 2 * reader.count(2); slots > 0; slots--) reader.len();
+        slotImports.push(readSlotImport(reader));
         break;
       case OPCODE.aux:
         aux.set(reader.string(), reader.string());
@@ -146,6 +149,7 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
   return {
     rdbVersion,
     aux,
+    slotImports,
     keys,
     bytes: reader.position,
     emptyKeysSkipped,
@@ -166,6 +170,17 @@ function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }:
   if (!isReadable(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))
     throw new RdbFormatError(`Can't handle RDB format version ${version}`);
   return version;
+}
+
+function readSlotImport(reader: RdbReader): SlotImportRecord {
+  const name = reader.string();
+  const ranges = Array.from({ length: reader.count(2) }, () => {
+    const [first, last] = [reader.len(), reader.len()];
+    if (first > last || last > LAST_SLOT)
+      throw new RdbFormatError(`Invalid slot import range in RDB: start=${first} end=${last}`);
+    return [first, last] as const;
+  });
+  return { name, ranges };
 }
 
 /** -1 is how Redis marks a key without expiry. */

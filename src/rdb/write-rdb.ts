@@ -1,7 +1,9 @@
 /** Writes a whole RDB file (rdbSaveRio in rdb.c). https://rdb.fnordig.de/file_format.html */
+
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { CRC64_START } from './crc64.js';
+import type { SlotImportRecord } from './rdb-file.js';
 import { AUX_OPEN_SLOTS, OPCODE, type ReplicationPoint, signatureOf } from './rdb-file.js';
 import { RdbWriter } from './rdb-writer.js';
 import { writableValue } from './value-codecs.js';
@@ -34,6 +36,7 @@ export interface WriteRdbOptions {
   readonly isAofBase?: boolean;
   /** Slots that the master has open for a move; see cluster/open-slots-text.ts. */
   readonly openSlots?: string | null;
+  readonly slotImports?: readonly SlotImportRecord[];
   /** Code of the function libraries. */
   readonly functions?: Iterable<ByteString>;
   /** What eviction goes by is kept with each key; absent: neither (maxmemory-policy). */
@@ -51,6 +54,12 @@ export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRd
   for (const code of options.functions ?? []) {
     writer.byte(OPCODE.function);
     writer.string(code);
+  }
+  for (const { name, ranges } of options.slotImports ?? []) {
+    writer.byte(OPCODE.slotImport);
+    writer.string(name);
+    writer.len(ranges.length);
+    for (const slot of ranges.flat()) writer.len(slot);
   }
   for (const database of databases) {
     if (database.size > 0) writeDatabase(writer, database, options);

@@ -58,6 +58,7 @@ class OwnAccess implements NodeAccess {
   }
 
   keyNames(): Promise<readonly ByteString[]> {
-    return Promise.resolve([...this.#process.node.keyspace.database(0).keys()]);
+    const { keyspace } = this.#process.node;
+    return Promise.resolve([...keyspace.database(0).keys()].filter((key) => !keyspace.hidden.hides(key)));
   }
 }

@@ -47,6 +47,7 @@ describe.each([
   {
     version: 'valkey-9.1',
     beforeSnapshot: 'waiting-to-snapshot',
+    afterSnapshot: 'replicating',
     whilePaused: 'failover-paused',
     done: 'success',
     cancelled: 'cancelled',
@@ -54,6 +55,7 @@ describe.each([
   {
     version: '8.6',
     beforeSnapshot: 'syncslots-reply',
+    afterSnapshot: 'wait-stream-eof',
     whilePaused: 'handoff',
     done: 'completed',
     cancelled: 'canceled',
@@ -88,6 +90,20 @@ describe.each([
     expect(await refusal(target.command('GET', first))).toContain('MOVED');
     await move.continue();
     expect(await target.command('MGET', first, second)).toEqual(['changed', null]);
+  });
+
+  it('keeps a key whose time to live was renewed on the way', async () => {
+    const { cluster, source, target, keys } = await start(version);
+    const [renewed, expired] = keys as [string, string];
+    for (const key of [renewed, expired]) await source.command('EXPIRE', key, 2);
+    const pauseAt = states.afterSnapshot;
+    const move = await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target, pauseAt });
+    await source.command('EXPIRE', renewed, 100);
+    await cluster.advance('3s');
+    await move.continue();
+    expect(await target.command('MGET', renewed, expired)).toEqual([`value of ${renewed}`, null]);
+    await cluster.advance('100s');
+    expect(await countAt(target)).toBe(3);
   });
 
   it('has its writers wait at the end, who then learn of the new owner', async () => {
@@ -142,6 +158,57 @@ describe.each([
     expect(await countAt(source)).toBe(5);
     expect(await source.command('SET', keysForSlot(SLOT, 1)[0]!, 'x')).toBe('OK');
     expect(move.slot).toBe(SLOT);
+  });
+});
+
+describe('the keys that a target of Valkey has got so far (cluster_migrateslots.c)', () => {
+  async function halfWay() {
+    const shards = await start('valkey-9.1');
+    const { cluster, target } = shards;
+    const move = await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target, pauseAt: 'replicating' });
+    await cluster.advance(100);
+    return { ...shards, move, replica: replicaOf(target) };
+  }
+
+  it('are stored and hidden, also on a replica that syncs anew', async () => {
+    const { cluster, target, replica, move } = await halfWay();
+    const late = await cluster.addNode({ replicaOf: target });
+    for (const node of [target, replica, late]) {
+      expect(await countAt(node)).toBe(5);
+      expect(await node.command('DBSIZE')).toBe(0);
+      expect(await node.command('KEYS', '*')).toEqual([]);
+      expect(await node.command('SCAN', 0)).toEqual(['0', []]);
+      expect(await node.command('RANDOMKEY')).toBeNull();
+    }
+    await move.continue();
+    await cluster.advance(100);
+    for (const node of [target, replica, late]) expect(await node.command('DBSIZE')).toBe(5);
+  });
+
+  it.each(['allkeys-lru', 'volatile-random'])('are not evicted by %s: the move fails', async (policy) => {
+    const { cluster, source, target, replica, keys } = await halfWay();
+    await target.command('CONFIG', 'SET', 'maxmemory-policy', policy, 'maxmemory', 1);
+    expect(await countAt(target)).toBe(5);
+    await source.command('SET', keys[0]!, 'more');
+    await cluster.advance(200);
+    expect(field(await jobOf(target), 'message')).toBe('Ran out of memory (OOM) during slot import');
+    expect(await Promise.all([source, target, replica].map(countAt))).toEqual([5, 0, 0]);
+  });
+
+  it('are deleted by the replica that takes over', async () => {
+    const { cluster, source, target, replica } = await halfWay();
+    await target.kill();
+    await cluster.advance('30s');
+    expect(field(await jobOf(replica), 'message')).toBe('A failover occurred during slot import');
+    expect(await Promise.all([source, replica].map(countAt))).toEqual([5, 0]);
+  });
+
+  it('may take longer to come than repl-timeout', async () => {
+    const { cluster, source, target } = await start('valkey-9.1');
+    await target.command('CONFIG', 'SET', 'repl-timeout', 2);
+    await source.command('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
+    const move = await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target });
+    expect(move.state).toBe('success');
   });
 });
 

@@ -1,7 +1,16 @@
 // What clusters of Valkey do in their own way; the functions are those of its cluster_legacy.c.
 import { describe, expect, it } from 'vitest';
-import { keyForNode } from '../../src/index.js';
-import { eventsOf, fieldsOf, masters, replicaOf, startScenario, viewOf } from './scenario.js';
+import { keyForNode, keyForSlot } from '../../src/index.js';
+import {
+  connectionTo,
+  eventsOf,
+  fieldsOf,
+  masters,
+  refusal,
+  replicaOf,
+  startScenario,
+  viewOf,
+} from './scenario.js';
 
 describe('SHUTDOWN FAILOVER (clusterAutoFailoverOnShutdown)', () => {
   it('lets one replica take over at once, with every write', async () => {
@@ -66,4 +75,20 @@ it('counts the messages of the bus anew after CONFIG RESETSTAT (resetClusterStat
   await node.command('CONFIG', 'RESETSTAT');
   const counts = { cluster_stats_messages_sent: '0', cluster_stats_bytes_received: '0' };
   expect(await fieldsOf(node, 'CLUSTER', 'INFO')).toMatchObject(counts);
+});
+
+it('looks for the keys of an open slot in the selected database (getNodeByQuery)', async () => {
+  const cluster = await startScenario({ version: 'valkey-9.1', config: { 'cluster-databases': '4' } });
+  const [source, target] = masters(cluster);
+  const key = keyForSlot(7);
+  const client = connectionTo(cluster, source);
+  await client.run(['SELECT', '2']);
+  await client.run(['SET', key, 'in two']);
+  await source.command('CLUSTER', 'SETSLOT', 7, 'MIGRATING', target.id);
+  expect(await client.run(['GET', key])).toBe('in two');
+  expect(await refusal(client.run(['MOVE', key, '1']))).toMatch(/^TRYAGAIN/);
+  await client.run(['SELECT', '0']);
+  expect(await refusal(client.run(['GET', key]))).toMatch(/^ASK/);
+  for (const argv of [['MULTI'], ['SELECT', '2'], ['GET', key]]) await client.run(argv);
+  expect(await client.run(['EXEC'])).toEqual(['OK', 'in two']);
 });

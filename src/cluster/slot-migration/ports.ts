@@ -29,9 +29,14 @@ export interface MigrationSession {
 
 /** Takes the commands of a connection instead of the node. */
 export interface MigrationInput {
+  /** What CLIENT LIST marks the connection with. */
+  readonly clientFlag?: string;
   receive(argv: Argv): void;
   onClosed(): void;
 }
+
+/** Runs a command of the source, and replicates it. */
+export type Importer = (argv: Argv) => 'done' | 'out-of-memory' | 'failed';
 
 export interface MigrationConfig {
   readonly 'repl-timeout': number;
@@ -59,8 +64,14 @@ export interface MigrationHost {
   /** Commands that make the keys of the slots as they are now, with SELECT before those of each database. */
   snapshot(ranges: readonly SlotRange[]): Iterable<Argv>;
   countKeys(ranges: readonly SlotRange[]): number;
-  /** Runs commands that came from the source, and replicates them. */
-  apply(commands: Iterable<Argv>): void;
+  /** For the commands of one source. @param keepsMaxmemory false: they run however full the node is. */
+  createImporter(keepsMaxmemory: boolean): Importer;
+  /** Clients see no keys of these slots, and all others. */
+  hide(ranges: readonly SlotRange[]): void;
+  /** Nothing may change the dataset now: writes are held back, or a script is in the middle of its run. */
+  readonly isDatasetHeld: boolean;
+  /** An RDB file or the AOF is being read. */
+  readonly isLoading: boolean;
   /** Sends a command to the replicas and the AOF, of no database. */
   propagate(argv: Argv): void;
   /** Holds back the writes of clients. */

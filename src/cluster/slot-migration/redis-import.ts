@@ -174,7 +174,8 @@ export class ImportTask extends MigrationTask {
 
   #takeOver(): void {
     const keys = this.host.countKeys(this.what.ranges);
-    this.host.apply(this.#received);
+    const run = this.host.createImporter(false);
+    for (const argv of this.#received) run(argv);
     takeOverSlots(this.host.state, this.what.ranges);
     this.lastError = '';
     this.#leave();

@@ -82,6 +82,8 @@ export class SlotExport extends SlotMigrationJob {
 
   /** Once a second, while nothing else is sent. */
   sendAck(): void {
+    // A real child sends key after key, which keeps the target from timing out.
+    if (this.state === 'snapshotting') this.#stream?.write(syncSlots('ACK'));
     const isReady = this.state === 'waiting-to-snapshot' || this.state === 'replicating';
     if (isReady || this.state === 'waiting-to-pause' || this.state === 'failover-paused') this.#send('ACK');
   }

@@ -1,8 +1,10 @@
 /** A slot migration at its target, which takes what comes (cluster_migrateslots.c, "TARGET"), and at the target's replicas. */
+
 import { encodeRequest } from '../../resp/request-encoder.js';
 import type { ClusterNode } from '../cluster-node.js';
+import { Todo } from '../cluster-state.js';
 import type { Holds } from './holds.js';
-import type { Argv, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
+import type { Argv, Importer, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
 import { type SlotRange, slotsOf } from './slot-ranges.js';
 import { takeOverSlots } from './takeover.js';
 import { type Outcome, SlotMigrationJob } from './valkey-job.js';
@@ -12,15 +14,21 @@ interface ImportWhat {
   readonly ranges: readonly SlotRange[];
 }
 
-/**
- * Valkey stores the keys as they come and hides them until the slots are its own. Here they wait beside the dataset, which
- * comes to the same: nobody sees them before that, and a migration that fails leaves nothing behind.
- */
+const FAILURES = {
+  'out-of-memory': 'Ran out of memory (OOM) during slot import',
+  failed: 'Failed to process command during slot migration. Check logs for more information',
+} as const;
+
+/** Keys are stored and replicated as they come, hidden until the slots are this node's, and deleted if that does not come about. */
 export class SlotImport extends SlotMigrationJob implements MigrationInput {
   readonly operation = 'IMPORT';
   readonly #source: ClusterNode | null;
   readonly #session: MigrationSession | null;
-  #received: Argv[] = [];
+  readonly clientFlag = 'i';
+  readonly #onEnded: () => void;
+  #importer: Importer | null = null;
+  /** What came while the dataset was not to be changed. */
+  #waiting: Argv[] = [];
   #lastInputS: number;
 
   /** @param session the source's connection; null: the migration is our master's, and told by its stream. */
@@ -30,12 +38,14 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
     source: ClusterNode | null,
     what: ImportWhat,
     session: MigrationSession | null,
+    onEnded: () => void,
   ) {
     const nodes = source === null ? null : { source: source.id, target: host.state.myself.id };
     const state = session === null ? 'occurring-on-primary' : 'waiting-for-ack';
     super(host, holds, { ...what, state }, nodes, source);
     this.#source = source;
     this.#session = session;
+    this.#onEnded = onEnded;
     this.#lastInputS = this.nowS;
     host.log('notice', `New slot import job created: ${this.description}.`);
     if (session !== null) session.migration = this;
@@ -45,8 +55,14 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   receive(argv: Argv): void {
     this.#lastInputS = this.nowS;
     const isControl = argv[0]?.toLowerCase() === 'cluster' && argv[1]?.toLowerCase() === 'syncslots';
+    if (this.#waiting.length > 0 || (!isControl && this.host.isDatasetHeld)) {
+      this.#waiting.push(argv);
+      return;
+    }
     if (!isControl) {
-      this.#received.push(argv);
+      this.#importer ??= this.host.createImporter(true);
+      const result = this.#importer(argv);
+      if (result !== 'done') this.finish('failed', FAILURES[result]);
       return;
     }
     const what = argv[2]?.toLowerCase();
@@ -65,12 +81,16 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   }
 
   proceed(): void {
-    if (this.state === 'cleaning-up') {
-      this.#end('failed');
-      return;
+    const { host } = this;
+    if (host.isLoading) return;
+    if (this.state === 'occurring-on-primary' && host.state.myself.isMaster)
+      this.finish('failed', 'Process restarted');
+    if (!host.isDatasetHeld) {
+      for (const argv of this.#waiting.splice(0)) if (this.isInProgress) this.receive(argv);
+      if (this.state === 'cleaning-up') this.#cleanUp();
     }
     if (this.state === 'failover-granted') this.#step(() => this.#takeOver());
-    if (!this.isInProgress || this.#session === null) return;
+    if (!this.isInProgress || this.state === 'occurring-on-primary') return;
     if (this.nowS - this.#lastInputS <= this.host.config['repl-timeout']) return;
     this.host.log(
       'warning',
@@ -80,21 +100,22 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   }
 
   sendAck(): void {
-    if (this.#session !== null && this.isInProgress && this.state !== 'waiting-for-ack') this.#send('ACK');
+    if (this.#session?.migration === this && this.state !== 'waiting-for-ack') this.#send('ACK');
   }
 
   onOwnershipChanged(): void {
     const { myself, slots } = this.host.state;
-    if (!this.isInProgress) return;
+    if (this.isFinished) return;
     if (!myself.isMaster) {
-      if (this.#session === null) return;
+      if (this.state === 'occurring-on-primary') return;
       // What becomes of it now is the new master's affair.
       this.enter('occurring-on-primary');
       this.nodes = null;
       this.#leaveSession();
       return;
     }
-    if (this.#source === null) {
+    if (!this.isInProgress) return;
+    if (this.state === 'occurring-on-primary') {
       this.finish('failed', 'A failover occurred during slot import');
       return;
     }
@@ -113,30 +134,38 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
 
   finish(outcome: Outcome, message = ''): void {
     this.message = message;
-    const isMine = this.host.state.myself.isMaster;
+    const isMine = this.host.state.myself.isMaster && !this.host.isLoading;
     if (outcome !== 'success' && isMine) {
       // Replicas hear of the end when nothing is left of it.
       this.enter('cleaning-up');
+      this.host.state.doBeforeSleep(Todo.HANDLE_SLOT_MIGRATION);
       this.#leaveSession();
       return;
     }
     this.#end(outcome);
   }
 
+  #cleanUp(): void {
+    const { myself, slots, host } = this.host.state;
+    this.host.log('notice', `Cleaning up slot migration ${this.description} after failed`);
+    for (const slot of slotsOf(this.ranges))
+      if (slots.ownerOf(slot) !== myself) host.keys.deleteKeysInSlot(slot);
+    this.#end('failed');
+  }
+
   #end(outcome: Outcome): void {
-    if (this.state === 'cleaning-up')
-      this.host.log('notice', `Cleaning up slot migration ${this.description} after ${outcome}`);
     this.enter(outcome);
+    this.#onEnded();
     this.#leaveSession();
     this.logOutcome();
-    if (!this.host.state.myself.isMaster) return;
+    if (!this.host.state.myself.isMaster || this.host.isLoading) return;
     const state = outcome === 'success' ? 'SUCCESS' : 'FAILED';
     const end = ['CLUSTER', 'SYNCSLOTS', 'FINISH', 'STATE', state, 'NAME', this.name];
     this.host.propagate([...end, 'MESSAGE', this.message]);
   }
 
   #leaveSession(): void {
-    this.#received = [];
+    this.#waiting = [];
     const session = this.#session;
     if (session === null || session.migration !== this) return;
     session.migration = null;
@@ -180,7 +209,6 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
 
   #takeOver(): void {
     if (this.host.state.preventsMigrationFailover) return;
-    this.host.apply(this.#received);
     takeOverSlots(this.host.state, this.ranges);
     this.host.log(
       'notice',

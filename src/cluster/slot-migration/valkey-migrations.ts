@@ -40,8 +40,13 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     return this.#exports.some((job) => !job.isFinished);
   }
 
+  /** Those that are not over. */
+  get imports(): readonly SlotMigrationJob[] {
+    return this.#jobs.filter((job) => job.operation === 'IMPORT' && !job.isFinished);
+  }
+
   get isAnyImporting(): boolean {
-    return this.#jobs.some((job) => job.operation === 'IMPORT' && !job.isFinished);
+    return this.imports.length > 0;
   }
 
   isExporting(slot: number): boolean {
@@ -95,7 +100,16 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     ranges: readonly SlotRange[],
     session: MigrationSession | null,
   ): void {
-    this.#jobs.unshift(new SlotImport(this.#host, this.holds, source, { name, ranges }, session));
+    const hide = (): void => this.#host.hide(this.imports.flatMap((job) => job.ranges));
+    this.#jobs.unshift(new SlotImport(this.#host, this.holds, source, { name, ranges }, session, hide));
+    hide();
+  }
+
+  /** An RDB file was loaded: its imports take the place of those that were known, and the records go. */
+  onLoaded(imports: readonly Pick<SlotMigrationJob, 'name' | 'ranges'>[]): void {
+    for (const job of this.imports) job.finish('failed', 'A new RDB is being loaded');
+    this.#dropOld(0);
+    for (const { name, ranges } of imports) this.establish(null, name, ranges, null);
   }
 
   /** CLUSTER SYNCSLOTS FINISH, from our master. @returns false when there is no such migration. */
@@ -120,7 +134,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
   }
 
   proceed(): void {
-    this.#dropOld();
+    this.#dropOld(this.#host.config['cluster-slot-migration-log-max-len'] ?? DEFAULT_LOG_LENGTH);
     if (!this.isActive) return;
     const nowS = Math.floor(this.#host.nowMs() / 1000);
     const isAckDue = nowS !== this.#lastAckS;
@@ -139,8 +153,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     if (this.#exports.every((job) => job.pausedUntilMs === 0)) this.#host.endPause();
   }
 
-  #dropOld(): void {
-    const most = this.#host.config['cluster-slot-migration-log-max-len'] ?? DEFAULT_LOG_LENGTH;
+  #dropOld(most: number): void {
     let surplus = this.#jobs.length - most;
     for (let index = this.#jobs.length - 1; index >= 0 && surplus > 0; index--) {
       if (this.#jobs[index]?.isFinished !== true) continue;

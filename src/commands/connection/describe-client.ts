@@ -122,6 +122,7 @@ export function flagsOf(session: Session): string {
   if (session.noEvict) flags += 'e';
   if (session.noTouch) flags += 'T';
   if (session.isImportSource) flags += 'I';
+  flags += session.migration?.clientFlag ?? '';
   return flags === '' ? 'N' : flags;
 }
 

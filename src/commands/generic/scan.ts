@@ -16,6 +16,7 @@ function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
   const pattern = argv[1]!;
   const found: ByteString[] = [];
   for (const key of context.db.keys()) {
+    if (context.node.keyspace.hidden.hides(key)) continue;
     if ((pattern === '*' || globMatches(pattern, key)) && !context.db.isExpired(key)) found.push(key);
   }
   return found;
@@ -37,7 +38,7 @@ export function keysThatMatch(
   options: ScanOptions,
 ): ByteString[] {
   return candidates.filter((key) => {
-    if (!matchesPattern(options, key)) return false;
+    if (!matchesPattern(options, key) || context.node.keyspace.hidden.hides(key)) return false;
     return options.type === null ? !context.db.expireIfNeeded(key) : isOfType(context, key, options.type);
   });
 }

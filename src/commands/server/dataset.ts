@@ -28,7 +28,7 @@ export const datasetCommands = [
     flags: ['readonly', 'fast'],
     aclCategories: ['keyspace'],
     tips: ['request_policy:all_shards', 'response_policy:agg_sum'],
-    run: ({ db }) => db.size,
+    run: ({ db }) => db.visibleSize,
   },
   {
     name: 'flushall',

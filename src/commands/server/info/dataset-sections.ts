@@ -36,12 +36,12 @@ export function clusterInfoSection({ node }: CommandContext): InfoLines {
 
 export function keyspaceSection({ node }: CommandContext): InfoLines {
   return node.keyspace.databases
-    .filter(({ size }) => size > 0)
+    .filter(({ visibleSize }) => visibleSize > 0)
     .map(
-      ({ index, size, expiringCount, averageTtlMs, expiringHashCount }) =>
+      ({ index, visibleSize, visibleExpiringCount, averageTtlMs, expiringHashCount }) =>
         [
           `db${index}`,
-          `keys=${size},expires=${expiringCount},avg_ttl=${averageTtlMs}${fieldTimes(node.version, expiringHashCount)}`,
+          `keys=${visibleSize},expires=${visibleExpiringCount},avg_ttl=${averageTtlMs}${fieldTimes(node.version, expiringHashCount)}`,
         ] as const,
     );
 }

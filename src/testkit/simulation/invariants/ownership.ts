@@ -149,6 +149,7 @@ export class Ownership implements Invariant {
     for (const slot of slotsInUse) {
       // One that is importing has said so: after its start it does for every slot of others with keys.
       if (openSlots.has(slot) || slots.importingFrom.has(slot)) continue;
+      if (master.process.node.keyspace.hidden.slots.has(slot)) continue;
       if (slots.ownerOf(slot) !== myself && host.keys.countKeysInSlot(slot) > 0)
         this.#watched.report('S16', `${master.name} has keys of slot ${slot}, which it does not own`);
     }
