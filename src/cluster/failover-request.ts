@@ -17,13 +17,13 @@ const namesRequester = since({ valkey: '8.0.0' });
 /** Who asked, as log lines show it. */
 export interface Requester {
   readonly who: 'user' | 'primary';
-  readonly client: string;
+  readonly client: () => string;
 }
 
 export function requestFailover(
   state: ClusterState,
   mode: FailoverMode,
-  { who, client }: Requester = { who: 'user', client: '' },
+  { who, client }: Requester = { who: 'user', client: () => '' },
 ): void {
   const { host, manualFailover, myself } = state;
   if (myself.isMaster || myself.replicaOf === null) {
@@ -32,7 +32,7 @@ export function requestFailover(
   resetManualFailover(state);
   manualFailover.endMs = host.nowMs() + manualFailoverTimeoutMs(state);
   host.emit({ kind: 'manual-failover', step: 'started' });
-  const request = namesRequester(state.version) ? `${who} request from '${client}'` : 'user request';
+  const request = namesRequester(state.version) ? `${who} request from '${client()}'` : 'user request';
   const byRequester = namesRequester(state.version) ? ` (${request})` : '';
   if (mode === 'takeover') {
     host.log('notice', `Taking over the ${wordsOf(state.version).primary} (${request}).`);

@@ -313,7 +313,7 @@ export class Database implements WatchedData {
 
   /** One step of SCAN: about `count` keys, expired ones too, and the next cursor (0 = all seen). */
   scan(cursor: number, count: number): { readonly cursor: number; readonly keys: ByteString[] } {
-    return this.#keys.scan(cursor, count);
+    return this.#keys.scan(cursor, count, this.#owner.hidden);
   }
 
   /** As `scan`, through the slots up to `last` only. @returns where to go on; null = all seen. */

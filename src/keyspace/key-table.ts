@@ -115,8 +115,12 @@ export class KeyTable {
   }
 
   /** One step of SCAN: about `count` keys, and the cursor to go on from (0 = all seen). */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly keys: ByteString[] } {
-    return this.size === 0 ? { cursor: 0, keys: [] } : this.#slotIndex().scan(cursor, count);
+  scan(
+    cursor: number,
+    count: number,
+    hidden: HiddenSlots,
+  ): { readonly cursor: number; readonly keys: ByteString[] } {
+    return this.size === 0 ? { cursor: 0, keys: [] } : this.#slotIndex().scan(cursor, count, hidden.slots);
   }
 
   /** As `scan`, through the slots up to `last` only. */

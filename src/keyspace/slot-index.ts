@@ -113,16 +113,21 @@ export class SlotIndex {
   }
 
   /** One step of SCAN: about `count` keys, and the cursor to go on from (0 = all seen). */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly keys: ByteString[] } {
+  scan(
+    cursor: number,
+    count: number,
+    skipped?: ReadonlySet<number>,
+  ): { readonly cursor: number; readonly keys: ByteString[] } {
     const from = { slot: Math.floor(cursor / SLOT_STEP), position: cursor % SLOT_STEP };
-    const { keys, next } = this.scanSlots(from, SLOT_COUNT - 1, count);
+    const { keys, next } = this.scanSlots(from, SLOT_COUNT - 1, count, skipped);
     return { cursor: next === null ? 0 : next.slot * SLOT_STEP + next.position, keys };
   }
 
-  scanSlots(from: SlotPlace, last: number, count: number): SlotScan {
+  scanSlots(from: SlotPlace, last: number, count: number, skipped?: ReadonlySet<number>): SlotScan {
     const found: ByteString[] = [];
     let { position } = from;
     for (let slot = this.#occupiedFrom(from.slot); slot <= last; slot = this.#occupiedFrom(slot + 1)) {
+      if (skipped?.has(slot)) continue;
       // What was begun was in a slot that is empty now.
       if (slot !== from.slot) position = 0;
       if (found.length >= count) return { next: { slot, position }, keys: found };

@@ -120,7 +120,7 @@ function* entriesOf(
   keys: readonly ByteString[],
 ): Generator<readonly [ByteString, StoredValue]> {
   for (const key of keys) {
-    const value = database.peek(key);
+    const value = database.peekStored(key);
     if (value !== undefined) yield [key, value];
   }
 }

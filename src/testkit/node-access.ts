@@ -53,8 +53,10 @@ class OwnAccess implements NodeAccess {
   }
 
   filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>> {
-    const database = this.#process.node.keyspace.database(0);
-    return Promise.resolve(new Set(slots.filter((slot) => database.keysInSlot(slot, 1).length > 0)));
+    const { databases } = this.#process.node.keyspace;
+    return Promise.resolve(
+      new Set(slots.filter((slot) => databases.some((each) => each.countInSlot(slot) > 0))),
+    );
   }
 
   keyNames(): Promise<readonly ByteString[]> {

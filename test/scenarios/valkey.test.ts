@@ -92,3 +92,15 @@ it('looks for the keys of an open slot in the selected database (getNodeByQuery)
   for (const argv of [['MULTI'], ['SELECT', '2'], ['GET', key]]) await client.run(argv);
   expect(await client.run(['EXEC'])).toEqual(['OK', 'in two']);
 });
+
+it('moves the keys of every database with their slot', async () => {
+  const cluster = await startScenario({ version: 'valkey-9.1', config: { 'cluster-databases': '4' } });
+  const [source, target, third] = masters(cluster);
+  const key = keyForSlot(7);
+  await source.command('SELECT', 2);
+  await source.command('SET', key, 'in two');
+  await cluster.migrateSlot({ slot: 7, to: target });
+  await cluster.reshard({ from: target, to: third, slots: 10 });
+  await third.command('SELECT', 2);
+  expect(await third.command('GET', key)).toBe('in two');
+});

@@ -1,5 +1,4 @@
 /** CLUSTER FAILOVER: a replica is told to take over from its master. https://redis.io/docs/latest/commands/cluster-failover/ */
-
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -37,7 +36,7 @@ function failover(
   if (mode === 'default' && (master.isFailing || !master.hasLink)) return FAILOVER_MASTER_DOWN;
   cluster.requestFailover(mode, {
     who: isOfMaster ? 'primary' : 'user',
-    client: loggedRequester(session, node.config),
+    client: () => loggedRequester(session, node.config),
   });
   return OK;
 }

@@ -38,7 +38,7 @@ export function keysThatMatch(
   options: ScanOptions,
 ): ByteString[] {
   return candidates.filter((key) => {
-    if (!matchesPattern(options, key) || context.node.keyspace.hidden.hides(key)) return false;
+    if (!matchesPattern(options, key)) return false;
     return options.type === null ? !context.db.expireIfNeeded(key) : isOfType(context, key, options.type);
   });
 }

@@ -1,6 +1,8 @@
 /** Commands that the test kit itself sends to nodes, as an operator's redis-cli would: each on a connection of its own. */
+
 import { RedisTestClusterError } from '../../../fixtures/error.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { Database } from '../../keyspace/database.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { type CommandArgument, CommandClient, type CommandReply } from '../command-client.js';
 import { invalid, show } from '../faults/message-filter.js';
@@ -42,7 +44,7 @@ export async function pipelineOn(
   }
 }
 
-/** MIGRATE of some keys. @param options such as REPLACE. */
+/** MIGRATE of some keys, in every database that has one of them. @param options such as REPLACE. */
 export async function migrateKeys(
   pump: RealTimePump,
   from: TestNode,
@@ -51,9 +53,18 @@ export async function migrateKeys(
   ...options: readonly string[]
 ): Promise<void> {
   const { host, port } = accessTo(to.process).addressForNodes;
-  const place = [host, port, '', 0, MIGRATE_TIMEOUT_MS];
   const names = keys.map((key) => Buffer.from(key, 'latin1'));
-  await runOn(from, pump, 'MIGRATE', ...place, ...options, ...loginOf(to), 'KEYS', ...names);
+  const migrate = (dbIndex: number): CommandArgument[] => [
+    ...['MIGRATE', host, port, '', dbIndex, MIGRATE_TIMEOUT_MS],
+    ...[...options, ...loginOf(to), 'KEYS', ...names],
+  ];
+  const others = databasesOf(from).filter(
+    (database) => database.index > 0 && keys.some((key) => database.isStored(key)),
+  );
+  await pipelineOn(from, pump, [
+    migrate(0),
+    ...others.flatMap(({ index }) => [['SELECT', index], migrate(index)]),
+  ]);
 }
 
 /** Keys of a slot that a node has, those that have expired and are not gone yet included. */
@@ -62,7 +73,14 @@ export function keysOfSlot(
   slot: number,
   most: number = Number.POSITIVE_INFINITY,
 ): ByteString[] {
-  return node.isRunning ? node.process.node.keyspace.database(0).keysInSlot(slot, most) : [];
+  return [...new Set(databasesOf(node).flatMap((database) => database.keysInSlot(slot, most)))].slice(
+    0,
+    most,
+  );
+}
+
+function databasesOf(node: TestNode): readonly Database[] {
+  return node.isRunning ? node.process.node.keyspace.databases : [];
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT unless it is one of the cluster's nodes. */
