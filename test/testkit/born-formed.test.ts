@@ -45,7 +45,14 @@ async function viewOf(cluster: Cluster, node: TestNode): Promise<unknown> {
     ...(state?.nodes.list ?? [])
       .map((seen) =>
         [
-          ...[seen.id, seen.flags, seen.configEpoch, seen.slots.count, seen.replicaOf?.id, seen.hostname],
+          ...[
+            seen.id,
+            seen.flags.toString(16),
+            seen.configEpoch,
+            seen.slots.count,
+            seen.replicaOf?.id,
+            seen.hostname,
+          ],
           ...[seen.link !== null, seen.inboundLink !== null, seen.pingSentMs, seen.hasFailReports],
           ...[seen.replicas.map(({ id }) => id), seen.replicationOffset > 0, seen.failTimeMs > 0],
         ].join(' '),

@@ -1,13 +1,15 @@
 /** A cluster of six real servers that the library did not start: what attachCluster() is tried on. */
+
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { createCertificate, type Identity } from '../../../src/io/certificate.js';
 import { ServerGuard } from '../../../src/testkit/engines/server-guard.js';
 import { nodesConfsOf, planCluster } from '../../../src/testkit/formation.js';
 import { choosePort, giveBackPort } from '../../../src/testkit/port-range.js';
 import { Random } from '../../../src/time/random.js';
+import { isListening } from '../testkit.js';
 
 export interface SixServers {
   readonly ports: readonly number[];
@@ -100,6 +102,7 @@ export async function startSixServers({
     prepare(port, confs[index] as string);
     start(port);
   }
+  for (const port of ports) await expect.poll(() => isListening(port), { timeout: 10_000 }).toBe(true);
   return {
     ports: ports.slice(),
     identity,
