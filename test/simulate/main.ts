@@ -1,6 +1,6 @@
 /**
  * `npm run simulate -- --seeds 1000 [--from n] [--masters m] [--replicas r] [--steps s] [--jobs j]
- * [--faults crash,clock,identity] [--version 8.6] [--digest]`: random faults on clusters
+ * [--faults all|crash,clock] [--version 8.6] [--digest]`: random faults on clusters
  * of 3 to 7 shards with up to 2 replicas each, unless the options say otherwise, in a thread for each processor. Prints how
  * it goes and how much virtual time a second of wall time and of processor time was worth; at a broken invariant prints how
  * to repeat the run, and exits with 1. With `--digest` all that is printed is a digest of everything that happened in the runs,
@@ -18,15 +18,21 @@ import {
   simulate,
 } from '../../src/index.js';
 import { runPlan } from '../../src/testkit/simulation/simulate.js';
-import { planRuns } from '../../src/testkit/simulation/simulation-options.js';
+import { FAULT_KINDS, planRuns } from '../../src/testkit/simulation/simulation-options.js';
 import { Tally } from './tally.js';
 import type { Share, ThreadMessage } from './thread-message.js';
 
 const PROGRESS_EVERY_MS = 5000;
 const DIGEST_LENGTH = 16;
+/** Room for a whole run to die young, without being copied by the collector. */
+const HEAP = { maxYoungGenerationSizeMb: 192 };
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
+}
+
+function faultsOf(names: string): readonly FaultKind[] {
+  return names === 'all' ? FAULT_KINDS : (names.split(',') as FaultKind[]);
 }
 
 /** Every thread takes its turn in the row of seeds. */
@@ -54,7 +60,7 @@ function sharesOf(args: readonly string[]): Share[] {
   const options: SimulateOptions = {
     masters: values.masters === undefined ? [3, 7] : Number(values.masters),
     replicas: values.replicas === undefined ? [0, 2] : Number(values.replicas),
-    ...(values.faults === undefined ? {} : { faults: values.faults.split(',') as FaultKind[] }),
+    ...(values.faults === undefined ? {} : { faults: faultsOf(values.faults) }),
     ...(values.steps === undefined ? {} : { steps: Number(values.steps) }),
     ...(values.version === undefined ? {} : { cluster: { version: values.version as RedisVersion } }),
   };
@@ -66,7 +72,9 @@ function sharesOf(args: readonly string[]): Share[] {
 
 /** @returns what kept the threads from their end; null when all of them came there. */
 async function runAll(shares: readonly Share[], tally: Tally): Promise<string | null> {
-  const workers = shares.map((share) => new Worker(new URL(import.meta.url), { workerData: share }));
+  const workers = shares.map(
+    (share) => new Worker(new URL(import.meta.url), { workerData: share, resourceLimits: HEAP }),
+  );
   let printedAt = performance.now();
   const ends = workers.map(
     (worker) =>

@@ -39,7 +39,7 @@ const USUAL_FAULTS: readonly FaultKind[] = [
   'drop',
 ];
 
-const FAULT_KINDS: readonly FaultKind[] = [...USUAL_FAULTS, 'clock', 'identity'];
+export const FAULT_KINDS: readonly FaultKind[] = [...USUAL_FAULTS, 'clock', 'identity'];
 
 /** A number, or a range, both ends inclusive, from which each seed draws one. */
 export type CountOrRange = number | readonly [least: number, most: number];

@@ -1,6 +1,8 @@
 // simulate() and checkDeterminism(): runs that hold, runs that fail and say how to have the failure again.
+
 import { describe, expect, it } from 'vitest';
 import { checkDeterminism, keyForSlot, type SimulationFailure, simulate } from '../../../src/index.js';
+import { FAULT_KINDS } from '../../../src/testkit/simulation/simulation-options.js';
 
 async function failureOf(run: Promise<unknown>): Promise<SimulationFailure> {
   return await run.then(
@@ -27,6 +29,15 @@ describe('simulate()', () => {
       expect(run.masters).toBeGreaterThanOrEqual(3);
     }
   });
+
+  it.each([{ seeds: [60_000_108] }, { seeds: [50_001_281, 50_001_787], faults: FAULT_KINDS }])(
+    'comes to an end where Redis leaves slots without an owner: $seeds',
+    { timeout: 60_000 },
+    async (options) => {
+      const runs = await simulate({ ...options, masters: [3, 7], replicas: [0, 2] });
+      expect(runs.map(({ seed }) => seed)).toEqual(options.seeds);
+    },
+  );
 
   it.each(['valkey-9.1', '8.6'] as const)(
     'moves slots in one piece where the release can: %s',
