@@ -2,6 +2,7 @@
  * Makes dist/: the code as CommonJS, which loads synchronously and so can load what a process needs at its first use (parts.js), the
  * same names for `import`, and the declarations.
  */
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
@@ -11,6 +12,7 @@ import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
 import { bundle, PACKAGES } from './bundle.js';
 import { loadLate } from './late.js';
+import { lateBuiltins } from './late-builtins.js';
 import { LATE_PACKAGES, LATE_PARTS } from './late-parts.js';
 import { plainExports } from './plain-exports.js';
 
@@ -52,7 +54,7 @@ await bundle(
   },
   // Packages that are ES modules only are part of the bundle.
   /^(node:|wasmoon-lua5\.1)/,
-  [late.plugin, ofHooks(), plainExports()],
+  [late.plugin, ofHooks(), plainExports(), lateBuiltins()],
 );
 await Promise.all(Object.keys(FOR_BOTH).map(importable));
 await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);

@@ -341,7 +341,7 @@ export class RequestDecoder {
     if (isOwn && needed * 2 <= this.#buffer.length) return this.#buffer; // most of it is read: move the rest to the front
     const bulkBytes = this.#bulkLength + 2;
     const isWithinBulk = this.#bulkLength >= 0 && needed <= bulkBytes;
-    const size = isWithinBulk ? Math.min(needed * BULK_GROWTH, bulkBytes) : isOwn ? needed * 2 : needed;
+    const size = isWithinBulk ? stepTowards(bulkBytes, needed) : isOwn ? needed * 2 : needed;
     return asBuffer(Buffer.allocUnsafeSlow(size));
   }
 
@@ -489,4 +489,11 @@ export class RequestDecoder {
     }
     return this.#window.slice(start - this.#windowStart, end - this.#windowStart);
   }
+}
+
+/** The steps are counted down from the whole, so that the last one copies a small part of it, and not nearly all. */
+function stepTowards(bulkBytes: number, needed: number): number {
+  let size = bulkBytes;
+  while (size > BULK_GROWTH && size >= needed * BULK_GROWTH) size = Math.ceil(size / BULK_GROWTH);
+  return size;
 }

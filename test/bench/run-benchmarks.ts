@@ -9,6 +9,7 @@ import { benchEngines } from './parts/engines.js';
 import { benchFailover } from './parts/failover.js';
 import { benchMemory } from './parts/memory.js';
 import { benchProcess } from './parts/process.js';
+import { benchProfile } from './parts/profile.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
 import { benchStart } from './parts/start.js';
@@ -32,10 +33,11 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   suite: benchSuite,
   curves: benchCurves,
   engines: benchEngines,
+  profile: benchProfile,
 };
 
 /** There is nothing to show without a comparison. */
-const NEEDS_REDIS: ReadonlySet<Part> = new Set(['throughput', 'values', 'scripts']);
+const NEEDS_REDIS: ReadonlySet<Part> = new Set(['throughput', 'values', 'scripts', 'profile']);
 
 function described(rows: readonly Row[]): unknown {
   return { node: process.version, cpus: availableParallelism(), model: cpus()[0]?.model, rows };

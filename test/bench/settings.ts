@@ -14,8 +14,12 @@ export const PARTS = [
   'suite',
   'curves',
   'engines',
+  'profile',
 ] as const;
 export type Part = (typeof PARTS)[number];
+
+/** A quick run has them only when they are named. */
+const NOT_QUICK: ReadonlySet<Part> = new Set(['failover', 'profile']);
 
 export interface Settings {
   readonly parts: readonly Part[];
@@ -34,7 +38,7 @@ export interface Settings {
 export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
        npm run bench -- --against REVISION [--quick]
   parts    ${PARTS.join(', ')} (default: all)
-  --quick  fewer repetitions, and 1 s node timeout in the failover of the real cluster
+  --quick  fewer repetitions and commands; profile and failover only by name, the real one at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise`;
@@ -56,7 +60,10 @@ export function readSettings(args: readonly string[], hasRedis: boolean): Settin
     const unknown = positionals.find((part) => !PARTS.some((known) => known === part));
     if (values.help === true || unknown !== undefined) return null;
     return {
-      parts: positionals.length === 0 ? PARTS : PARTS.filter((part) => positionals.includes(part)),
+      parts:
+        positionals.length === 0
+          ? PARTS.filter((part) => !(values.quick === true && NOT_QUICK.has(part)))
+          : PARTS.filter((part) => positionals.includes(part)),
       quick: values.quick === true,
       large: values.large === true,
       hasRedis,

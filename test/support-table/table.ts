@@ -3,6 +3,7 @@
 import { commandTableOf } from '../../src/commands/index.js';
 import type { ResolvedCommand } from '../../src/commands/table.js';
 import { REDIS_VERSIONS, type RedisVersion, releaseOf, wordsOf } from '../../src/releases/releases.js';
+import { IDLE_DIRECTIVES } from './idle-directives.js';
 
 /** By release of the real server (`7.0.15`, `valkey 9.1.2`), as `npm run parity` wrote it. */
 export type Compared = Readonly<Record<string, readonly string[]>>;
@@ -40,6 +41,12 @@ export function supportTable(compared: Compared): string {
     'replies with those of the real server and found no difference.',
     '',
     ...table([['Command', 'Group', ...columns.map(({ title }) => title)], ...lines]),
+    '',
+    '## Directives without effect',
+    '',
+    'These are checked, told by CONFIG GET and written by CONFIG REWRITE as in the release, and change nothing else.',
+    '',
+    ...IDLE_DIRECTIVES.map(([why, names]) => `- ${why}: \`${names.replaceAll(' ', '`, `')}\`.`),
     '',
   ].join('\n');
 }

@@ -5,7 +5,7 @@ import type { Settings } from '../settings.js';
 import { bullmqScript } from './bullmq-script.js';
 import { benchCommands } from './throughput.js';
 
-const HUNDRED_CALLS = "for i = 1, 100 do redis.call('INCR', KEYS[1]) end return 1";
+export const HUNDRED_CALLS = "for i = 1, 100 do redis.call('INCR', KEYS[1]) end return 1";
 
 interface Script {
   readonly source: string;
@@ -17,15 +17,15 @@ interface Script {
 }
 
 const SCRIPTS: Readonly<Record<string, Script>> = {
-  'EVALSHA of return 1': { source: 'return 1', keys: [], requests: 50_000, aim: 2.8 },
+  'EVALSHA of return 1': { source: 'return 1', keys: [], requests: 50_000, aim: 1.3 },
   'EVALSHA of 1e6 additions': {
     source: 'local n = 0 for i = 1, 1000000 do n = n + i end return n',
     keys: [],
     requests: 200,
     aim: 1.3,
   },
-  'EVALSHA of addJob of BullMQ': { ...bullmqScript(), requests: 10_000, aim: 2.5 },
-  'EVALSHA of 100 redis.call': { source: HUNDRED_CALLS, keys: ['counter'], requests: 5000, aim: 1.6 },
+  'EVALSHA of addJob of BullMQ': { ...bullmqScript(), requests: 10_000, aim: 1.5 },
+  'EVALSHA of 100 redis.call': { source: HUNDRED_CALLS, keys: ['counter'], requests: 5000, aim: 1.5 },
 };
 
 export function benchScripts(settings: Settings): Promise<Row[]> {
@@ -38,7 +38,7 @@ export function benchScripts(settings: Settings): Promise<Row[]> {
       ...keys,
       ...args,
     ],
-    requests,
+    requests: settings.quick ? requests / 2 : requests,
     aim,
   }));
   const preparation = Object.values(SCRIPTS).map(({ source }) => ['SCRIPT', 'LOAD', source]);

@@ -10,8 +10,8 @@ import type { Settings } from '../settings.js';
 
 const NODES = 6;
 const AIM_IMPORT_MS = 30;
-const AIM_FIRST_START_MS = 50;
-const AIM_WARM_START_MS = 15;
+const AIM_FIRST_START_MS = 40;
+const AIM_WARM_START_MS = 12;
 const AIM_STOP_MS = 10;
 const AIM_TIMES_FASTER = 100;
 

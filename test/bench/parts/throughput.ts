@@ -30,6 +30,9 @@ const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'MSET (10 keys)': ['MSET', ...MSET_PAIRS],
 };
 
+/** A quick run takes the first of them. */
+const QUICK_COMMANDS = 2;
+
 interface Depth {
   readonly pipeline: number;
   readonly requests: number;
@@ -55,9 +58,10 @@ interface Target {
 
 export async function benchThroughput(settings: Settings): Promise<Row[]> {
   const rounds = settings.quick ? 1 : 3;
+  const commands = Object.entries(COMMANDS).slice(0, settings.quick ? QUICK_COMMANDS : undefined);
   const share = settings.quick ? 0.5 : 1;
   return [
-    ...(await withTargets((targets) => compare(targets, rounds, share))),
+    ...(await withTargets((targets) => compare(targets, commands, rounds, share))),
     ...(await withTargets((targets) => compareBare(targets, rounds, share), 'bare-server')),
   ];
 }
@@ -120,16 +124,21 @@ async function withTargets(
   }
 }
 
-async function compare(targets: Targets, rounds: number, share: number): Promise<Row[]> {
+async function compare(
+  targets: Targets,
+  commands: readonly [name: string, command: readonly string[]][],
+  rounds: number,
+  share: number,
+): Promise<Row[]> {
   // Compiles what is measured below: the compiler works beside the server, and its time would count.
   for (const pipeline of [100, 16, 100]) {
-    for (const command of Object.values(COMMANDS)) {
+    for (const [, command] of commands) {
       await load(targets.ours, command, pipeline, isLong(command) ? 20_000 : 100_000);
     }
   }
   const rows: Row[] = [];
   for (const depth of DEPTHS) {
-    for (const [name, command] of Object.entries(COMMANDS)) {
+    for (const [name, command] of commands) {
       const requests = Math.round((depth.requests * share) / (isLong(command) ? 5 : 1));
       const what = `${name}, pipeline of ${depth.pipeline}`;
       rows.push(await compareOne(targets, what, command, { ...depth, requests }, rounds));
