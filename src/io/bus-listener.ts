@@ -1,7 +1,8 @@
 /** The bus port of one node: accepts links from other nodes and opens links to them, from the same address. */
+
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer } from 'node:tls';
 import { BusTcpLink, type BusTcpOptions, connectBusLink } from './bus-tcp-link.js';
+import { createTlsServer } from './tls-server.js';
 
 export class BusListener {
   readonly #server: Server;
@@ -30,10 +31,7 @@ export class BusListener {
    * @throws the system's error when the port cannot be listened on.
    */
   static listen(ip: string, port: number, options: BusTcpOptions, ipv6Only = false): Promise<BusListener> {
-    const server =
-      options.tls === undefined
-        ? createServer({ noDelay: true })
-        : createTlsServer({ ...options.tls.server, noDelay: true });
+    const server = options.tls === undefined ? createServer({ noDelay: true }) : createTlsServer(options.tls);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
       server.listen({ host: ip, port, ipv6Only }, () => {

@@ -1,7 +1,7 @@
 /** The listener of a node's clients, on TCP or a unix socket: accepted sockets become sessions of the node's process. */
 
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { ClientLink } from '../network/client-link.js';
 import type { NodeProcess } from '../network/node-process.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
@@ -10,6 +10,7 @@ import { watchForHanging } from './hanging-clients.js';
 import { onListening } from './listening.js';
 import { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
+import { createTlsServer } from './tls-server.js';
 import type { TlsSettings } from './tls-settings.js';
 
 export class ClientListener {
@@ -86,7 +87,7 @@ export class ClientListener {
   }
 
   #tlsServer(tls: TlsSettings): Server {
-    const server = createTlsServer({ ...tls.server, noDelay: true }, (socket: TLSSocket) => {
+    const server = createTlsServer(tls).on('secureConnection', (socket: TLSSocket) => {
       if (tls.isWelcome(socket)) this.#accept(socket, true);
       else socket.destroy();
     });

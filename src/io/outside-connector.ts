@@ -33,7 +33,7 @@ export class TcpConnector implements OutsideConnector {
   readonly #busListeners = new Map<string, BusListener>();
   readonly #processes = new Map<string, NodeProcess>();
   readonly #busHandlers = new Map<BusTcpLink, BusTransportHandlers>();
-  readonly #streams = new Set<Socket>();
+  readonly #streams = new Map<Socket, NodeProcess>();
   readonly #blockingSockets = new BlockingSockets();
   /** Whose bus port a link belongs to, by link. */
   readonly #receivers = new Map<BusTcpLink, NodeProcess>();
@@ -105,10 +105,14 @@ export class TcpConnector implements OutsideConnector {
 
   /** Breaks every connection to the outside that is not a bus link. */
   async closeStreams(): Promise<void> {
-    for (const socket of this.#streams) socket.destroy();
+    for (const socket of this.#streams.keys()) socket.destroy();
     this.#streams.clear();
     connectors.delete(this);
     await this.#blockingSockets.stop();
+  }
+
+  dropStreamsOf(process: NodeProcess): void {
+    for (const [socket, owner] of this.#streams) if (owner === process) socket.destroy();
   }
 
   connectBus(
@@ -132,13 +136,14 @@ export class TcpConnector implements OutsideConnector {
     const target = { host, port, ...boundTo(sourceOf(process)), noDelay: true };
     const socket = tls === null ? connect(target) : connectTls({ ...target, ...tls.client });
     socket.unref();
-    this.#streams.add(socket);
+    this.#streams.set(socket, process);
+    const { node } = process;
     let open = true;
     let failure = 'connection closed';
     const input = (run: () => void): void => {
       this.#pump.input(() =>
         process.deliver(() => {
-          if (open) run();
+          if (open && process.node === node) run();
         }),
       );
     };
@@ -155,6 +160,9 @@ export class TcpConnector implements OutsideConnector {
       });
     });
     return {
+      get pendingBytes(): number {
+        return socket.writableLength;
+      },
       write(bytes): void {
         if (typeof bytes === 'string') socket.write(bytes, 'latin1');
         else socket.write(bytes);

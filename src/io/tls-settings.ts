@@ -27,7 +27,7 @@ const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv
 const DEFAULT_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
 
 /** Why TLS cannot be configured, as Redis logs it. */
-export class TlsProblem extends Error {}
+class TlsProblem extends Error {}
 
 /**
  * @param generated what is used where the directives name no files.

@@ -25,6 +25,9 @@ export function connectStream(
     dropExcess: () => process.dropExcess(handlers),
   });
   return {
+    get pendingBytes() {
+      return end.pendingBytes;
+    },
     write: (bytes) => end.send(bytes, bytes.length),
     close: () => end.close(),
   };

@@ -56,6 +56,8 @@ export interface OutsideConnector {
     port: number,
     handlers: ByteStreamHandlers,
   ): ByteStream | null;
+  /** The process has ended. */
+  dropStreamsOf?(process: NodeProcess): void;
   /** As `connectBlocking` of the node's host; real time passes meanwhile. */
   connectBlocking(
     process: NodeProcess,
@@ -262,6 +264,7 @@ export class NodeProcess implements NodeHost {
     node.stop();
     this.#isEnding = false;
     this.network.dropConnectionsOf(this.name);
+    this.outside?.dropStreamsOf?.(this);
     this.#observer.onStateChanged?.(this);
   }
 

@@ -37,6 +37,8 @@ export interface ReplicationStats {
 
 /** The connection to the master, once it was asked for. */
 export interface ByteStream {
+  /** Written, and more than the other end and the way there have taken so far. */
+  readonly pendingBytes?: number;
   write(bytes: ByteString | Uint8Array): void;
   /** Closes without a call of onClose. */
   close(): void;

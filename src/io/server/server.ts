@@ -17,13 +17,13 @@ import { scriptingHostOf } from '../lua-interpreter.js';
 import { realNowMs } from '../natives.js';
 import { TcpConnector } from '../outside-connector.js';
 import { RealTimePump } from '../real-time-pump.js';
-import { TlsProblem, type TlsSettings, tlsSettingsOf } from '../tls-settings.js';
 import { spawnChild } from './child-process.js';
 import { busPortOf, ListenError, ServerListeners } from './listeners.js';
 import { logoOf } from './logo.js';
 import { portRefusal } from './port-refusal.js';
 import { type ServerConfig, UnreadableConfig } from './server-config.js';
 import type { ServerLog } from './server-log.js';
+import { ServerTls } from './server-tls.js';
 import { SystemLog } from './system-log.js';
 
 const PORT_DIRECTIVES = ['port', 'tls-port', 'bind'] as const;
@@ -39,6 +39,7 @@ export class Server {
   readonly #storage: DirectoryStorage;
   readonly #process: NodeProcess;
   readonly #listeners: ServerListeners;
+  readonly #tls: ServerTls;
   readonly #pidFile: string | null;
   #exit: (code: number) => void = () => undefined;
   #interrupts = 0;
@@ -64,7 +65,10 @@ export class Server {
     log.isStarting = false;
     this.#pump = new RealTimePump(new VirtualClock(realNowMs()), 'flowing');
     this.#pump.skipsLostTime = true;
-    const tls = this.#tlsOf(this.#values);
+    const tls = new ServerTls(log);
+    if (!tls.load(this.#values))
+      throw new UnreadableConfig('Failed to configure TLS. Check logs for more info.');
+    this.#tls = tls;
     this.#connector = new TcpConnector(this.#pump, version, true, tls);
     this.#storage = new DirectoryStorage(fromByteString(dir), (run) => this.#input(run));
     const ofMachine = pidfile === '' && daemonize ? DEFAULT_PID_FILE : pidfile;
@@ -210,34 +214,8 @@ export class Server {
     throw new ConfigError(`Can't open the log file: ${problem}`, line?.number ?? null, line?.text ?? null);
   }
 
-  /** Null: no directive asks for TLS. @throws UnreadableConfig when it cannot be configured; the log says why. */
-  #tlsOf(values: ConfigValues): TlsSettings | null {
-    if (values['tls-port'] === 0 && !values['tls-replication'] && !values['tls-cluster']) return null;
-    try {
-      return tlsSettingsOf(values, null);
-    } catch (error) {
-      if (error instanceof TlsProblem) this.#log.write('warning', error.message);
-      throw new UnreadableConfig('Failed to configure TLS. Check logs for more info.', { cause: error });
-    }
-  }
-
-  /** CONFIG SET tls-*: what no connection could be made with is refused (applyTlsCfg of config.c). */
-  #refuseBadTls(): void {
-    const { config } = this.#process.node;
-    config.onChange((names) => {
-      const name = [...names].find((each) => each.startsWith('tls-'));
-      if (name === undefined) return undefined;
-      try {
-        this.#tlsOf(config.values);
-        return undefined;
-      } catch {
-        return { name, refused: 'Unable to update TLS configuration. Check server logs.' };
-      }
-    });
-  }
-
   async #reopen(): Promise<void> {
-    this.#refuseBadTls();
+    this.#tls.follow(this.#process.node.config);
     this.#followPorts();
     if (this.#listeners.isOpen) return;
     await this.#listeners.open(this.#process.node.config.values);

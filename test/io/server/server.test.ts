@@ -1,9 +1,10 @@
 /** `redis-test-cluster server` as process managers and test suites use it. */
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fromByteString } from '../../../src/resp/byte-string.js';
 import { freePort, RealConnection } from '../../support/real-redis.js';
 import { buildCommandLine, removeCommandLine, runToEnd, ServerProcess } from './server-process.js';
@@ -61,6 +62,18 @@ describe('a server', () => {
     await server.stop();
     expect(await started).toBe(0);
     expect(server.log).toBe('');
+  });
+
+  it('closes the connections that it opened when it restarts', async () => {
+    const master = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+    onTestFinished(() => void master.close());
+    await using server = await ServerProcess.create(['enable-debug-command yes']);
+    await server.start();
+    const connected = once(master, 'connection');
+    await server.ask('REPLICAOF', '127.0.0.1', String((master.address() as AddressInfo).port));
+    const [link] = await connected;
+    await server.ask('DEBUG', 'CRASH-AND-RECOVER').catch(() => undefined);
+    await expect.poll(() => link.closed, { timeout: 10_000 }).toBe(true);
   });
 
   it('listens on a unix socket as well', async () => {
