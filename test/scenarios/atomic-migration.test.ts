@@ -203,6 +203,14 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
     expect(await Promise.all([source, replica].map(countAt))).toEqual([5, 0]);
   });
 
+  it('are all that it gets when it stops reading and the output limit of replicas is reached', async () => {
+    const { source, target, keys } = await halfWay();
+    await source.command('CONFIG', 'SET', 'client-output-buffer-limit', 'replica 2mb 0 0');
+    await target.pause();
+    for (let count = 0; count < 20; count++) await source.command('SET', keys[0]!, 'x'.repeat(1_000_000));
+    expect(field(await jobOf(source), 'message')).toMatch(/^Connection lost to target/);
+  });
+
   it('may take longer to come than repl-timeout', async () => {
     const { cluster, source, target } = await start('valkey-9.1');
     await target.command('CONFIG', 'SET', 'repl-timeout', 2);

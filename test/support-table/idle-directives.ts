@@ -2,12 +2,12 @@
 export const IDLE_DIRECTIVES: readonly (readonly [why: string, names: string])[] = [
   ['Strings are compared byte by byte', 'locale-collate'],
   [
-    'Expiry and eviction have no budget of time',
-    'active-expire-effort maxmemory-eviction-tenacity dynamic-hz',
+    'Expiry, eviction and loading have no budget of time',
+    'active-expire-effort maxmemory-eviction-tenacity dynamic-hz loading-process-events-interval-bytes',
   ],
   [
     'Memory is that of Node.js',
-    'active-defrag-* jemalloc-bg-thread disable-thp replica-lazy-flush hash-seed',
+    'activerehashing activedefrag active-defrag-* jemalloc-bg-thread disable-thp replica-lazy-flush hash-seed',
   ],
   [
     'A node has one thread',
@@ -25,8 +25,5 @@ export const IDLE_DIRECTIVES: readonly (readonly [why: string, names: string])[]
     'A full sync goes over one connection',
     'dual-channel-replication-enabled repl-rdb-channel replica-full-sync-buffer-limit',
   ],
-  [
-    'Not built',
-    'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior tls-auto-reload-interval slot-migration-max-failover-repl-bytes cluster-slot-migration-handoff-max-lag-bytes',
-  ],
+  ['Not built', 'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior'],
 ];

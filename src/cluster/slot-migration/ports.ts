@@ -7,6 +7,8 @@ export type Argv = readonly ByteString[];
 
 /** A connection that this node opened to the client port of another. */
 export interface MigrationStream {
+  /** Written, and more than the other end and the way there have taken so far. */
+  readonly pendingBytes?: number;
   write(bytes: ByteString): void;
   /** Closes without a call of onClose. */
   close(): void;
@@ -39,6 +41,9 @@ export interface MigrationInput {
 export type Importer = (argv: Argv) => 'done' | 'out-of-memory' | 'failed';
 
 export interface MigrationConfig {
+  readonly 'client-output-buffer-limit': {
+    readonly replica: Readonly<Record<'hard' | 'soft' | 'softSeconds', number>>;
+  };
   readonly 'repl-timeout': number;
   readonly 'tls-replication': boolean;
   readonly 'cluster-manual-failover-timeout'?: number;

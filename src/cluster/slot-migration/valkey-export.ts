@@ -27,6 +27,8 @@ export class SlotExport extends SlotMigrationJob {
   #snapshotEndsAtMs = 0;
   /** What was written meanwhile goes out after the snapshot. */
   #pending: ByteString[] = [];
+  #bytesAfterSnapshot = 0;
+  #belowSoftLimitAtS = this.nowS;
 
   constructor(
     host: MigrationHost,
@@ -41,9 +43,10 @@ export class SlotExport extends SlotMigrationJob {
     this.#onPauseEnded = onPauseEnded;
   }
 
-  /** Bytes that wait for the end of the snapshot. */
+  /** Bytes of changes that wait: for the end of the snapshot, or for the target to read. */
   get pendingBytes(): number {
-    return this.#pending.reduce((sum, { length }) => sum + length, 0);
+    if (this.state === 'snapshotting') return this.#bytesAfterSnapshot;
+    return Math.min(this.#bytesAfterSnapshot, this.#stream?.pendingBytes ?? 0);
   }
 
   start(): void {
@@ -52,6 +55,7 @@ export class SlotExport extends SlotMigrationJob {
   }
 
   proceed(): void {
+    if (this.isInProgress) this.#keepOutputLimit();
     if (!this.isInProgress) return;
     const silentS = this.nowS - this.acknowledgedAtS;
     if (this.state !== 'failover-granted' && silentS > this.host.config['repl-timeout']) {
@@ -97,6 +101,7 @@ export class SlotExport extends SlotMigrationJob {
       this.#write(encodeRequest(['SELECT', String(dbIndex)]));
     }
     this.#write(encodeRequest(argv));
+    this.#keepOutputLimit();
   }
 
   onOwnershipChanged(): void {
@@ -246,7 +251,8 @@ export class SlotExport extends SlotMigrationJob {
   /** The target has all but what was written last: nothing more may be written until it has that as well. */
   #pause(): void {
     const { host } = this;
-    if (host.state.preventsMigrationPause) {
+    const mostBytes = host.config['slot-migration-max-failover-repl-bytes'] ?? 0;
+    if (host.state.preventsMigrationPause || (mostBytes >= 0 && this.pendingBytes > mostBytes)) {
       if (this.state !== 'waiting-to-pause') this.enter('waiting-to-pause');
       return;
     }
@@ -307,6 +313,21 @@ export class SlotExport extends SlotMigrationJob {
   #write(bytes: ByteString): void {
     if (this.state === 'snapshotting') this.#pending.push(bytes);
     else this.#stream?.write(bytes);
+    this.#bytesAfterSnapshot += bytes.length;
+  }
+
+  /** The limits are those of replicas. */
+  #keepOutputLimit(): void {
+    const { hard, soft, softSeconds } = this.host.config['client-output-buffer-limit'].replica;
+    const bytes = this.pendingBytes;
+    if (soft === 0 || bytes < soft) this.#belowSoftLimitAtS = this.nowS;
+    if ((hard === 0 || bytes < hard) && this.nowS - this.#belowSoftLimitAtS <= softSeconds) return;
+    this.host.log(
+      'warning',
+      `Slot migration ${this.description} closed for overcoming of output buffer limits.`,
+    );
+    this.#stream?.close();
+    this.#onClosed('');
   }
 }
 
