@@ -95,6 +95,8 @@ export interface SlotMigrationsPort {
   onOwnershipChanged(): void;
   /** The source let the slot go: whoever claims it has it, whatever its epoch. */
   isGranted(slot: number): boolean;
+  /** Writes are about to be held back for another reason. */
+  onPause?(cause: 'manual failover'): void;
   /** True while any slot is on its way. */
   readonly isActive: boolean;
   /** What CLUSTER INFO tells of them; absent = nothing. */

@@ -100,7 +100,9 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
   }
   const isReadHere = request.readonlyMode && isReplicaOf(myself, owner) && replicasAsk(state.version);
   const target = owner === myself || isReadHere ? state.slots.migratingTo.get(slot) : undefined;
-  const isImporting = target === undefined && state.slots.importingFrom.has(slot);
+  const isBystander = myself.isReplica && replicasAsk(state.version);
+  const isImporting =
+    target === undefined && (!isBystander || request.readonlyMode) && state.slots.importingFrom.has(slot);
 
   let hasOtherKeys = false;
   let missingKeys = 0;
@@ -127,7 +129,7 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
   if (refusal !== null) return refusal;
 
   // MIGRATE works on the keys that are here: that is how the slot is moved.
-  if (isOpen && request.isMigrate) return LOCAL;
+  if (isOpen && request.isMigrate && !isBystander) return LOCAL;
   if (target !== undefined && missingKeys > 0) {
     if (existingKeys > 0) return { kind: 'tryagain' };
     // SETSLOT MIGRATING takes the node's own id too; nobody is sent to where it is already.

@@ -77,7 +77,10 @@ export function createBrain(node: BrainOwner, host: NodeHost): ClusterBrain {
     replication: node.replication,
     slotMigrations: node.slotMigrations,
     clients: {
-      pauseWritesForFailover: (untilMs) => node.pause.pause('failover', 'write', untilMs),
+      pauseWritesForFailover: (untilMs) => {
+        node.slotMigrations?.onPause?.('manual failover');
+        node.pause.pause('failover', 'write', untilMs);
+      },
       endFailoverPause: () => node.pause.unpause('failover'),
       deliverPublish: (channel, payload, sharded) => void node.pubSub.publish(channel, payload, sharded),
       dropShardChannels: (first, last) => node.pubSub.dropShardChannels(first, last),

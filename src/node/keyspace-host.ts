@@ -25,7 +25,7 @@ interface KeyspaceOwner {
   readonly propagation: Propagation;
   readonly latency: LatencyMonitor;
   readonly tracking: Tracking;
-  readonly slotMigrations: { onFlush(): void } | null;
+  readonly slotMigrations: { onFlush(dbIndex: number | null): void } | null;
   readonly blockedOnKeys: BlockedOnKeys;
   notify(eventClass: NotificationClass, event: string, key: ByteString, dbIndex: number): void;
 }
@@ -84,9 +84,9 @@ export function createKeyspaceHost(
     },
     notify: (eventClass, event, key, dbIndex) => node.notify(eventClass, event, key, dbIndex),
     onKeyModified: (_dbIndex, key, byNode) => node.tracking.onKeyModified(key, byNode),
-    onFlush(): void {
+    onFlush(dbIndex): void {
       node.tracking.onFlush();
-      node.slotMigrations?.onFlush();
+      node.slotMigrations?.onFlush(dbIndex);
     },
     hasKeyWaiters: () => !node.blockedOnKeys.isEmpty,
     onKeyAdded: (dbIndex, key) => {

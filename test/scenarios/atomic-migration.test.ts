@@ -220,6 +220,65 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
   });
 });
 
+describe('tasks of Redis, with the replies of a real 8.6.3', () => {
+  const importAt = (node: TestNode, slot: number) =>
+    node.command('CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
+
+  /** Its snapshot takes five seconds. */
+  async function slowImport(): Promise<Shards> {
+    const shards = await start('8.6');
+    await shards.source.command('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
+    await importAt(shards.target, SLOT);
+    await shards.cluster.advance(100);
+    return shards;
+  }
+
+  it('run one at a time on a node: another target tries until it is its turn', async () => {
+    const { cluster, source, target } = await slowImport();
+    const [, , third] = masters(cluster);
+    expect(await refusal(importAt(target, SLOT))).toContain(
+      'overlapping import exists for slot range: 42-42',
+    );
+    expect(await refusal(importAt(target, 7))).toContain('another ASM task is already in progress');
+    expect(await refusal(source.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE'))).toContain(
+      'active atomic slot migration',
+    );
+    await importAt(third, 7);
+    await cluster.advance(100);
+    expect(field(await jobOf(third), 'state')).toBe('failed');
+    await cluster.advance('10s');
+    expect(cluster.nodeForSlot(7)).toBe(third);
+  });
+
+  it('do not begin beside an open slot', async () => {
+    const { source, target } = await start('8.6');
+    await target.command('CLUSTER', 'SETSLOT', 7, 'IMPORTING', source.id);
+    expect(await refusal(importAt(target, SLOT))).toContain('all slot states must be STABLE');
+  });
+
+  it.each([
+    ['flushdb', (node: TestNode) => node.command('FLUSHDB')],
+    ['client pause requested', (node: TestNode) => node.command('CLIENT', 'PAUSE', 10, 'WRITE')],
+    ['manual failover', (node: TestNode) => replicaOf(node).command('CLUSTER', 'FAILOVER')],
+    ['switching to replica', (node: TestNode) => replicaOf(node).command('CLUSTER', 'FAILOVER', 'TAKEOVER')],
+  ])('are cancelled due to %s', async (cause, disturb) => {
+    const { cluster, target } = await slowImport();
+    await disturb(target);
+    await cluster.advance(200);
+    expect(field(await jobOf(target), 'last_error')).toBe(
+      `Cancelled due to ${cause} (state: accumulate-buffer, rdb_channel_state: rdbchannel-transfer)`,
+    );
+  });
+
+  it('go on with the successor of their source', async () => {
+    const { cluster, source, target } = await slowImport();
+    await replicaOf(source).command('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await cluster.advance('5s');
+    expect(field(await jobOf(target), 'state')).toBe('completed');
+    expect(await countAt(target)).toBe(5);
+  });
+});
+
 it('is refused in words where the release has no such migrations', async () => {
   const cluster = await startScenario();
   const [, target] = masters(cluster);

@@ -61,7 +61,8 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     if (this.isFinished) return;
     if (this.state === 'send-bulk-and-stream') this.step(() => this.#endSnapshot());
     const longestMs = this.host.config['cluster-slot-migration-write-pause-timeout'] ?? DEFAULT_PAUSE_MS;
-    if (this.isPausing && this.host.nowMs() - this.#pausedAtMs >= longestMs) this.fail('Write pause timeout');
+    if (this.isPausing && this.host.nowMs() - this.#pausedAtMs >= longestMs)
+      this.fail('Server paused timeout');
   }
 
   feed(dbIndex: number, argv: Argv, slot: number): void {
@@ -83,7 +84,11 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   onClosed(): void {
     // Whether the destination took over is not known here: writes stay held back until that is heard of, or time is up.
     if (this.state === 'stream-eof') return;
-    this.fail('Main channel - Connection is closed');
+    this.fail(
+      this.state === 'send-bulk-and-stream'
+        ? 'Main and RDB channel clients are disconnected.'
+        : 'Main channel - Connection is closed',
+    );
   }
 
   onOwnershipChanged(): void {
@@ -99,20 +104,20 @@ export class ExportTask extends MigrationTask implements MigrationInput {
       this.enter('completed');
       return;
     }
-    this.fail('The owner of the slots changed');
+    this.cancel('slots configuration updated');
   }
 
   fail(reason: string): void {
     if (this.isFinished) return;
-    this.lastError = `${reason} (state: ${this.state})`;
+    this.setError(reason);
     this.log(`failed: ${this.lastError}`);
     this.#end();
     this.enter('failed');
   }
 
-  cancel(reason: string): void {
+  cancel(cause: string): void {
     if (this.isFinished) return;
-    this.lastError = `${reason} (state: ${this.state})`;
+    this.setError(`Cancelled due to ${cause}`);
     this.#end();
     this.enter('canceled');
   }

@@ -13,7 +13,7 @@ const RETRY_AFTER_MS = 1000;
 /** The keys wait beside the dataset until the slots are this node's: nobody sees them before, and nothing is left of a task that fails. */
 export class ImportTask extends MigrationTask {
   readonly operation = 'import';
-  readonly #source: ClusterNode;
+  #source: ClusterNode;
   #stream: MigrationStream | null = null;
   #reader: AnswerReader;
   #received: Argv[] = [];
@@ -43,37 +43,41 @@ export class ImportTask extends MigrationTask {
     }
     // The source goes by it when it decides to hold back writes.
     if (this.state === 'wait-stream-eof') this.#acknowledge();
+    else if (this.state === 'takeover') this.step(() => this.#takeOver());
   }
 
   onOwnershipChanged(): void {
-    if (this.isFinished || this.state === 'takeover') return;
+    if (this.isFinished) return;
     const { myself, slots } = this.host.state;
     if (!myself.isMaster) {
-      this.cancel('Cancelled because this node is a replica now');
+      this.cancel('switching to replica');
       return;
     }
-    for (const slot of slotsOf(this.what.ranges)) {
-      if (slots.ownerOf(slot) === this.#source) continue;
-      this.cancel('Cancelled because the owner of the slots changed');
+    const [owner, ...others] = new Set([...slotsOf(this.what.ranges)].map((slot) => slots.ownerOf(slot)));
+    if (owner === this.#source && others.length === 0) return;
+    if (owner == null || owner === myself || others.length > 0) {
+      this.cancel('slots configuration updated');
       return;
     }
+    // The next attempt asks whoever took the source's place.
+    this.#source = owner;
+    this.what = { ...this.what, source: owner.id };
+    if (this.state !== 'failed') this.#onClosed();
   }
 
   /** It is tried again a little later. */
   fail(reason: string): void {
     if (this.isFinished) return;
-    this.lastError = `${reason} (state: ${this.state})`;
+    this.setError(reason);
     this.log(`failed, and is tried again: ${this.lastError}`);
     this.#leave();
     this.enter('failed');
-    this.endedAtMs = -1;
-    this.state = 'connecting';
     this.#retryAtMs = this.host.nowMs() + RETRY_AFTER_MS;
   }
 
-  cancel(reason: string): void {
+  cancel(cause: string): void {
     if (this.isFinished) return;
-    this.lastError = `${reason} (state: ${this.state})`;
+    this.setError(`Cancelled due to ${cause}`);
     this.#leave();
     this.enter('canceled');
   }
@@ -108,10 +112,14 @@ export class ImportTask extends MigrationTask {
       onData: (chunk) => this.#reader.push(chunk),
       onClose: () => {
         this.#stream = null;
-        this.fail('Main channel - Connection is closed');
+        this.#onClosed();
       },
     });
     if (this.#stream === null) this.fail('Main channel - Connection refused');
+  }
+
+  #onClosed(): void {
+    this.fail(`${this.state === 'accumulate-buffer' ? 'RDB' : 'Main'} channel - Connection is closed`);
   }
 
   #onConnected(): void {
@@ -137,7 +145,10 @@ export class ImportTask extends MigrationTask {
 
   #onAnswer(line: string): void {
     if (line.startsWith('-')) {
-      this.fail(`Main channel - Source answered: ${line}`);
+      const asked = this.state === 'auth-reply' ? 'AUTH' : 'CLUSTER SYNCSLOTS SYNC';
+      this.fail(
+        `Main channel - Failed to sync with source node: Error reply to ${asked} from the source: ${line}`,
+      );
     } else if (this.state === 'auth-reply') {
       this.#introduce();
     } else if (this.state === 'handshake-reply') {
@@ -173,6 +184,7 @@ export class ImportTask extends MigrationTask {
   }
 
   #takeOver(): void {
+    if (this.host.isDatasetHeld) return;
     const keys = this.host.countKeys(this.what.ranges);
     const run = this.host.createImporter(false);
     for (const argv of this.#received) run(argv);

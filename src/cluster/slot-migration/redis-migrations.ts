@@ -29,8 +29,19 @@ export class RedisMigrations implements SlotMigrationsPort {
     return this.#tasks;
   }
 
+  /** A node has one task at a time. */
+  get current(): MigrationTask | undefined {
+    return this.#tasks.find((task) => !task.isFinished);
+  }
+
   get isActive(): boolean {
-    return this.#tasks.some((task) => !task.isFinished);
+    return this.current !== undefined;
+  }
+
+  /** An import that waits for its next attempt gives way to a new task. @returns false when the node is busy. */
+  makeWayFor(what: 'import' | 'migration'): boolean {
+    if (this.current?.state === 'failed') this.current.cancel(`new ${what} requested`);
+    return !this.isActive;
   }
 
   get isAnyExporting(): boolean {
@@ -53,8 +64,9 @@ export class RedisMigrations implements SlotMigrationsPort {
     return { state, isFinished, hasMoved: state === 'completed', reason: lastError };
   }
 
-  isGranted(slot: number): boolean {
-    return this.#tasks.some((task) => task.state === 'stream-eof' && hasSlot(task.what.ranges, slot));
+  /** Epochs decide, as for any other claim. */
+  isGranted(): boolean {
+    return false;
   }
 
   /** CLUSTER MIGRATION IMPORT. @returns the id of the task. */
@@ -71,7 +83,7 @@ export class RedisMigrations implements SlotMigrationsPort {
   /** CLUSTER MIGRATION CANCEL. @param id null: all. @returns how many ended by it. */
   cancel(id: string | null): number {
     const tasks = this.#tasks.filter((task) => !task.isFinished && (id === null || task.what.id === id));
-    for (const task of tasks) task.cancel('Cancelled due to user request');
+    for (const task of tasks) task.cancel('user request');
     return tasks.length;
   }
 
@@ -102,8 +114,12 @@ export class RedisMigrations implements SlotMigrationsPort {
     for (const task of this.#tasks) if (task instanceof ExportTask) task.feed(dbIndex, argv, slot);
   }
 
-  onFlush(): void {
-    for (const task of this.#tasks) task.cancel('Cancelled because the data was flushed');
+  onFlush(dbIndex: number | null): void {
+    this.current?.cancel(dbIndex === null ? 'flushall' : 'flushdb');
+  }
+
+  onPause(cause: 'client pause requested' | 'manual failover'): void {
+    this.current?.cancel(cause);
   }
 
   onOwnershipChanged(): void {

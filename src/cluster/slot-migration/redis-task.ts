@@ -25,6 +25,16 @@ export type TaskState =
 
 const OUTCOMES: ReadonlySet<TaskState> = new Set(['completed', 'failed', 'canceled']);
 
+const CHANNEL_STATES: Partial<Record<TaskState, string>> = {
+  'accumulate-buffer': 'rdbchannel-transfer',
+  'send-bulk-and-stream': 'rdbchannel-transfer',
+  'wait-stream-eof': 'completed',
+  takeover: 'completed',
+  'send-stream': 'completed',
+  handoff: 'completed',
+  'stream-eof': 'completed',
+};
+
 export interface TaskWhat {
   readonly id: string;
   readonly ranges: readonly SlotRange[];
@@ -35,7 +45,7 @@ export interface TaskWhat {
 
 export abstract class MigrationTask {
   abstract readonly operation: 'import' | 'migrate';
-  readonly what: TaskWhat;
+  what: TaskWhat;
   readonly createdAtMs: number;
   startedAtMs: number;
   /** -1: it has not ended. */
@@ -57,15 +67,21 @@ export abstract class MigrationTask {
     this.startedAtMs = this.createdAtMs;
   }
 
+  /** An import that failed is tried again. */
   get isFinished(): boolean {
-    return OUTCOMES.has(this.state);
+    return OUTCOMES.has(this.state) && !(this.state === 'failed' && this.operation === 'import');
   }
 
   abstract proceed(): void;
   abstract onOwnershipChanged(): void;
   /** @param reason for STATUS. */
   abstract fail(reason: string): void;
-  abstract cancel(reason: string): void;
+  abstract cancel(cause: string): void;
+
+  /** A real server sends the snapshot over a second connection, and tells the state of that too. */
+  protected setError(reason: string): void {
+    this.lastError = `${reason} (state: ${this.state}, rdb_channel_state: ${CHANNEL_STATES[this.state] ?? 'none'})`;
+  }
 
   protected enter(state: TaskState): void {
     this.state = state;
@@ -78,14 +94,14 @@ export abstract class MigrationTask {
       state,
       message: this.lastError,
     });
-    if (this.isFinished) this.holds.forget(this);
+    if (OUTCOMES.has(state)) this.holds.forget(this);
     else this.holds.onState(this, state);
   }
 
   /** Does what moves the task on, unless it ends or a test holds it. */
   protected step(run: () => void): void {
     this.holds.step(this, () => {
-      if (!this.isFinished) run();
+      if (!OUTCOMES.has(this.state)) run();
     });
   }
 

@@ -134,15 +134,14 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
 
   finish(outcome: Outcome, message = ''): void {
     this.message = message;
-    const isMine = this.host.state.myself.isMaster && !this.host.isLoading;
-    if (outcome !== 'success' && isMine) {
+    if (outcome === 'success' || !this.host.state.myself.isMaster) this.#end(outcome);
+    else if (this.host.isLoading) this.#cleanUp();
+    else {
       // Replicas hear of the end when nothing is left of it.
       this.enter('cleaning-up');
       this.host.state.doBeforeSleep(Todo.HANDLE_SLOT_MIGRATION);
       this.#leaveSession();
-      return;
     }
-    this.#end(outcome);
   }
 
   #cleanUp(): void {

@@ -3,7 +3,12 @@ import type { ClusterBrain } from '../../cluster/brain.js';
 import type { ClusterNode } from '../../cluster/cluster-node.js';
 import type { RedisMigrations } from '../../cluster/slot-migration/redis-migrations.js';
 import type { MigrationTask } from '../../cluster/slot-migration/redis-task.js';
-import { printRanges, type SlotRange, slotsOf } from '../../cluster/slot-migration/slot-ranges.js';
+import {
+  overlappingRange,
+  printRanges,
+  type SlotRange,
+  slotsOf,
+} from '../../cluster/slot-migration/slot-ranges.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { type ErrorReply, MapReply, NO_REPLY, OK, type Reply, SimpleString } from '../../resp/reply.js';
@@ -57,12 +62,17 @@ function importSlots(migrations: RedisMigrations, cluster: ClusterBrain, argv: r
   if (cluster.state.myself.isReplica) return errors.MIGRATION_ON_REPLICA_OF_REDIS;
   const ranges = parseRanges(argv.slice(3));
   if (isError(ranges)) return ranges;
+  if (hasOpenSlots(cluster)) return errors.SLOTS_NOT_STABLE;
   const source = sourceOf(cluster, ranges);
   if (isError(source)) return source;
-  for (const slot of slotsOf(ranges)) {
-    if (migrations.isMoving(slot)) return errors.SLOTS_MOVE_ALREADY;
-  }
+  const overlap = ranges.find((range) => overlappingRange(range, migrations.current?.what.ranges ?? []));
+  if (overlap !== undefined) return errors.overlappingImport(...overlap);
+  if (!migrations.makeWayFor('import')) return errors.TARGET_HAS_TASK;
   return migrations.import(source, ranges);
+}
+
+function hasOpenSlots({ state: { slots } }: ClusterBrain): boolean {
+  return slots.importingFrom.size > 0 || slots.migratingTo.size > 0;
 }
 
 /** Pairs of slots, in order; ranges that touch become one. */
@@ -114,8 +124,9 @@ const syncSlots = ofRedis((migrations, cluster, argv, { session }) => {
   if (isError(ranges)) return ranges;
   for (const slot of slotsOf(ranges)) {
     if (cluster.state.slots.ownerOf(slot) !== cluster.state.myself) return errors.notTheSlotOwner(slot);
-    if (migrations.isMoving(slot)) return errors.SLOTS_MOVE_ALREADY;
   }
+  if (hasOpenSlots(cluster)) return errors.SLOTS_NOT_STABLE;
+  if (!migrations.makeWayFor('migration')) return errors.SOURCE_HAS_TASK;
   const begin = migrations.export(session, argv[3]!, ranges);
   if (begin === null) return errors.SYNCSLOTS_FOR_NODES_ONLY;
   // The answer comes before the data.

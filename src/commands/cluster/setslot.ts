@@ -16,6 +16,7 @@ import {
   SLOT_EXPORT_IN_PROGRESS,
   SLOT_IMPORT_IN_PROGRESS,
   slotHoldsKeys,
+  slotInAtomicMigration,
   TARGET_NOT_A_MASTER,
   unknownNode,
 } from '../../resp/errors/index.js';
@@ -43,6 +44,7 @@ function setSlot(cluster: ClusterBrain, argv: readonly ByteString[], context: Co
   if (migrations?.isAnyExporting === true && namesImports(version)) return SLOT_EXPORT_IN_PROGRESS;
   const slot = slotOrError(argv[2]!);
   if (isError(slot)) return slot;
+  if (migrations?.family === 'redis' && migrations.isMoving(slot)) return slotInAtomicMigration(slot);
   const apply = changeOf(cluster, slot, argv);
   if (isError(apply)) return apply;
   if (!movesReplicasToo(version)) {
@@ -51,7 +53,13 @@ function setSlot(cluster: ClusterBrain, argv: readonly ByteString[], context: Co
   }
   const timeoutAtMs = timeoutOf(context, argv);
   if (isError(timeoutAtMs)) return timeoutAtMs;
-  return myself.isMaster ? applyAfterReplicas(context, apply, timeoutAtMs) : applied(apply);
+  if (!myself.isMaster) return applied(apply);
+  // The node may have lost the slot, or its role, while it waited.
+  const checkedAnew = (): Reply => {
+    const change = myself.isReplica ? SETSLOT_ON_REPLICA : changeOf(cluster, slot, argv);
+    return isError(change) ? change : applied(change);
+  };
+  return applyAfterReplicas(context, checkedAnew, timeoutAtMs);
 }
 
 function applied(apply: Apply): Reply {
@@ -60,13 +68,13 @@ function applied(apply: Apply): Reply {
 }
 
 /** Valkey: should this master go down right after, its replicas know as much as it did. */
-function applyAfterReplicas(context: CommandContext, apply: Apply, timeoutAtMs: number): Reply {
+function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeoutAtMs: number): Reply {
   const { session, node } = context;
   const { replication } = node;
   const replicas = replication.replicas.filter(
     ({ state, version }) => state === 'online' && version >= FIRST_REPLICA_VERSION,
   ).length;
-  if (replicas === 0 || !context.mayBlock) return applied(apply);
+  if (replicas === 0 || !context.mayBlock) return apply();
   context.forcePropagation('replicas');
   const waiter = {
     kind: 'memory' as const,
@@ -74,7 +82,7 @@ function applyAfterReplicas(context: CommandContext, apply: Apply, timeoutAtMs: 
     offset: replication.streamOffset + 1,
     replicas,
     local: false,
-    onAcknowledged: () => session.unblock(applied(apply)),
+    onAcknowledged: () => session.unblock(apply()),
     onAofOff: () => undefined,
   };
   replication.acknowledgements.wait(waiter);

@@ -72,6 +72,7 @@ function pause({ node, nowMs }: CommandContext, argv: readonly ByteString[]): Re
   const overflows = BigInt(timeoutMs) > MAX_INT64 - BigInt(nowMs);
   if (overflows && checksTimeouts(node.version)) return TIMEOUT_OUT_OF_RANGE;
   // 0 is a point in time long ago, so it pauses nothing; nor does a sum that is let overflow.
+  if (node.slotMigrations?.family === 'redis') node.slotMigrations.onPause('client pause requested');
   node.pause.pause('client-command', mode, timeoutMs === 0 || overflows ? 0 : nowMs + Number(timeoutMs));
   return OK;
 }

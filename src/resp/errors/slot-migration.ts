@@ -62,7 +62,21 @@ export const MIGRATION_ON_REPLICA_OF_REDIS = new ErrorReply('ERR slot migration 
 export const UNKNOWN_MIGRATION_ARGUMENT = new ErrorReply('ERR unknown argument');
 export const SLOTS_OWNED_ALREADY = new ErrorReply('ERR this node is already the owner of the slot range');
 export const SLOTS_OF_SEVERAL_SOURCES = new ErrorReply('ERR slots belong to different source nodes');
-export const SLOTS_MOVE_ALREADY = new ErrorReply('ERR overlapping import exists');
+export const SLOTS_NOT_STABLE = new ErrorReply(
+  'ERR all slot states must be STABLE to start a slot migration task.',
+);
+export const TARGET_HAS_TASK = new ErrorReply('ERR another ASM task is already in progress');
+export const SOURCE_HAS_TASK = new ErrorReply('ERR Another ASM task is already in progress');
 export const SYNCSLOTS_FOR_NODES_ONLY = new ErrorReply(
   'ERR CLUSTER SYNCSLOTS subcommands are only allowed for internal clients',
 );
+
+export function overlappingImport(first: number, last: number): ErrorReply {
+  return new ErrorReply(`ERR overlapping import exists for slot range: ${first}-${last}`);
+}
+
+export function slotInAtomicMigration(slot: number): ErrorReply {
+  return new ErrorReply(
+    `ERR Slot ${slot} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used at this time. To perform a legacy slot migration instead, first cancel the ongoing task with CLUSTER MIGRATION CANCEL`,
+  );
+}
