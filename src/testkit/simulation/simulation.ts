@@ -9,6 +9,7 @@ import { coverAbandonedSlots } from './abandoned-slots.js';
 import type { Ask } from './ask.js';
 import { RandomClients } from './clients/random-clients.js';
 import type { WireReply } from './clients/wire-reply.js';
+import { attachEmptyWinners } from './empty-winners.js';
 import {
   convergenceProblem,
   meetingProblem,
@@ -246,6 +247,7 @@ export class Simulation {
     );
     await this.#within(() => meetingProblem(nodes), boundMs, 'after all faults were over');
     await this.#migrations.repair(ask, () => this.#agree(ask));
+    await attachEmptyWinners(this.#watched, ask);
     await this.cluster.waitFor('ok', { timeout: boundMs });
     await this.#advanceInRounds(RESTING_TIMEOUTS * nodeTimeoutMs);
     await this.#rest(nodes);

@@ -129,6 +129,12 @@ export class SlotMigrations implements Invariant {
    */
   async repair(ask: Ask, untilAgreed: () => Promise<void>): Promise<void> {
     this.#moves.length = 0;
+    // An import of Redis would be tried again and again.
+    for (const node of this.#masters) {
+      const { slotMigrations } = node.process.node;
+      if (slotMigrations?.family === 'redis' && slotMigrations.isAnyImporting)
+        await ask(node, ['CLUSTER', 'MIGRATION', 'CANCEL', 'ALL']);
+    }
     for (const slot of this.#toRepair) {
       for (const node of this.#masters) await ask(node, ['CLUSTER', 'SETSLOT', String(slot), 'STABLE']);
     }

@@ -39,6 +39,17 @@ describe('simulate()', () => {
     },
   );
 
+  it.each([
+    ['replicas that answer ASK', 'valkey-9.1', 82_000_054],
+    ['ASKING at a target that has become a replica', 'valkey-9.1', 82_000_143],
+    ['claims that cross at the end of an atomic move', 'valkey-9.1', 82_000_047],
+    ['two replicas that both win', 'valkey-9.1', 84_000_312],
+    ['a winner without slots', 'valkey-8.1', 82_000_178],
+  ] as const)('holds with %s (%s)', { timeout: 60_000 }, async (_, version, seed) => {
+    const options = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;
+    expect(await simulate({ ...options, seeds: [seed], cluster: { version } })).toHaveLength(1);
+  });
+
   it.each(['valkey-9.1', '8.6'] as const)(
     'moves slots in one piece where the release can: %s',
     async (version) => {

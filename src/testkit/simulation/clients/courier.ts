@@ -2,13 +2,18 @@
  * Takes errands to nodes as a client library does: follows MOVED and ASK, tries again what was refused, gives up on who does
  * not answer. What redirections say is checked (S17), and what nodes say at all.
  */
+
 import { slotForKey } from '../../../../fixtures/keys.js';
+import { since } from '../../../releases/since.js';
 import type { Random } from '../../../time/random.js';
 import type { TestNode } from '../../test-node.js';
 import { isSlotOpen, stateOf, type Watched } from '../invariants/invariant.js';
 import { pick } from '../pick.js';
 import { WireConnection } from './wire-connection.js';
 import { WireError, type WireReply } from './wire-reply.js';
+
+/** They know of the slots that their masters hand over. */
+const replicasAsk = since({ valkey: '8.0.0' });
 
 /** Some commands for keys of one slot, sent in one piece. */
 export interface Errand {
@@ -302,9 +307,10 @@ export class Courier {
     askedFor: number | null,
   ): void {
     if (!node.isRunning) return;
-    const { slots } = stateOf(node);
+    const { slots, myself } = stateOf(node);
+    const source = myself.isReplica && replicasAsk(node.version) ? myself.replicaOf : myself;
     const where = slots.migratingTo.get(slot);
-    if (!this.#isAt(where, target) || slots.ownerOf(slot)?.id !== node.id)
+    if (!this.#isAt(where, target) || slots.ownerOf(slot) !== source)
       this.#watched.report(
         'S17',
         `${node.name} sent a client to ask ${target.name}, which takes no slot ${slot} from it`,

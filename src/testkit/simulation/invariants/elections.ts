@@ -64,6 +64,7 @@ export class Elections implements Invariant {
         this.#lastLinkMs.set(node, clockOf(node));
         return;
       case 'became-replica':
+      case 'sync-started':
         // It gave up a link that was up.
         if (node.process.node.replication.masterLinkDownSinceMs() === clockOf(node))
           this.#lastLinkMs.set(node, clockOf(node));

@@ -19,7 +19,7 @@ export interface Watched {
   readonly movedSlots: Set<number>;
   /** Who lost its nodes.conf, by the id that it had: others may know it by that for a while, or for ever. */
   readonly formerIds: Map<string, TestNode>;
-  /** Slots that may be nobody's, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch. */
+  /** Slots that may be nobody's, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch or a crossed claim. */
   readonly abandonedSlots: Set<SlotSet>;
   readonly report: Report;
 }

@@ -6,6 +6,7 @@ import type { TestNode } from '../../test-node.js';
 import { Availability } from './availability.js';
 import { BorrowedEpochs } from './borrowed-epochs.js';
 import { Clocks } from './clocks.js';
+import { crossedClaims } from './crossed-claims.js';
 import { Elections } from './elections.js';
 import { Epochs } from './epochs.js';
 import type { Invariant, Watched } from './invariant.js';
@@ -27,7 +28,8 @@ export class Monitor {
     this.ledger = new WriteLedger(watched, borrowed);
     this.availability = new Availability(watched);
     const own = [new Elections(watched), new Epochs(watched), new Ownership(watched), new Clocks(watched)];
-    this.#invariants = [...own, borrowed, this.availability, this.ledger];
+    const crossed = crossedClaims(watched, (slot) => this.ledger.doubt(slot));
+    this.#invariants = [...own, borrowed, crossed, this.availability, this.ledger];
     for (const node of watched.cluster.nodes) this.#nodes.set(node.name, node);
     watched.cluster.parts.log.onEvent((entry) => this.#onEvent(entry));
     this.#watchMessages();

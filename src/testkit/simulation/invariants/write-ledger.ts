@@ -8,12 +8,16 @@
  */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
+import { since } from '../../../releases/since.js';
 import type { Cluster } from '../../cluster.js';
 import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
 import type { BorrowedEpochs } from './borrowed-epochs.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 import type { Report } from './violations.js';
+
+/** Masters vote about one failed master as often as they are asked: several of its replicas can win, each in its own epoch. */
+const electsRivals = since({ valkey: '8.1.0' });
 
 interface Write {
   readonly key: string;
@@ -46,6 +50,8 @@ export class WriteLedger implements Invariant {
   readonly #held = new Map<TestNode, Set<Write>>();
   readonly #ids = new Map<TestNode, string>();
   readonly #byKey = new Map<string, Write>();
+  /** By the id of a master: who took its place last. */
+  readonly #successors = new Map<string, TestNode>();
   /** When a node's slots went to another one. */
   readonly #replacedAtMs = new Map<TestNode, number>();
   /** A plain CLUSTER FAILOVER has what it needs, and no fault has come between since. */
@@ -217,9 +223,24 @@ export class WriteLedger implements Invariant {
 
   #onPromotion(winner: TestNode, formerMasterId: string, epoch: number): void {
     const former = this.#cluster.nodes.find(({ id }) => id === formerMasterId);
+    const rival = electsRivals(winner.version) ? this.#successors.get(formerMasterId) : undefined;
+    this.#successors.set(formerMasterId, winner);
+    this.#replace(former, winner, epoch);
+    if (rival !== undefined && rival !== winner && this.#hadSlotsOf(rival, winner))
+      this.#replace(rival, winner, epoch);
+  }
+
+  #hadSlotsOf(rival: TestNode, winner: TestNode): boolean {
+    const { slots } = stateOf(winner).myself;
+    return [...this.#heldBy(rival)].some(({ slot }) => slots.has(slot));
+  }
+
+  #replace(former: TestNode | undefined, winner: TestNode, epoch: number): void {
     const { myself } = stateOf(winner);
     const { replication } = winner.process.node;
     const graceful = this.#graceful.delete(winner);
+    // Elections without a delay can follow each other within one instant.
+    const isReplacedAlready = myself.isReplica && electsRivals(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // It won with the votes of an earlier time: the others do not follow it, and what it accepts is lost.
       this.#replacedAtMs.set(winner, this.#cluster.now());
@@ -231,7 +252,7 @@ export class WriteLedger implements Invariant {
     const got = replication.secondReplicationOffset - 1;
     // What some other node holds was accepted by it after it had been replaced, which its demotion will show.
     for (const write of [...this.#heldBy(former)]) {
-      if (!myself.slots.has(write.slot)) continue;
+      if (!myself.slots.has(write.slot) && !isReplacedAlready) continue;
       if (isStored(winner, write.key)) {
         this.#hand(write, winner);
         write.replicationId = replication.replicationId;
