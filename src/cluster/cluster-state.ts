@@ -95,6 +95,8 @@ export class ClusterState {
   census: { readonly at: number; readonly count: ReplicaCensus } | null = null;
   /** Intervals by which NodeTable.lookAtMs was set. */
   watchedWithMs = 0;
+  /** When the cron last looked: what it planned does not hold on a clock that was set back. */
+  watchedAtMs = 0;
   /** When the state was first computed since start; 0 = not yet. */
   firstStateUpdateMs = 0;
   lastMinorityMs = 0;

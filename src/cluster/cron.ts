@@ -154,7 +154,8 @@ function watchNodes(state: ClusterState): boolean {
   const pausedFor = myself.isMaster && manualFailover.endMs !== 0 ? manualFailover.replica : null;
   const { list, rows, rowAt } = nodes;
   const restMs = Math.min(pingIntervalMs, halfTimeoutMs);
-  if (restMs !== state.watchedWithMs || pausedFor !== null) nodes.lookAtAll();
+  if (restMs !== state.watchedWithMs || nowMs < state.watchedAtMs || pausedFor !== null) nodes.lookAtAll();
+  state.watchedAtMs = nowMs;
   state.watchedWithMs = restMs;
   let foundSuspect = false;
   for (const place of nodes.takePlacesToLookAt(nowMs)) {

@@ -67,3 +67,15 @@ describe('a node whose clock jumps', () => {
       expect(() => cluster.nodes[0]?.jumpClock(by)).toThrow('jumpClock(by) must be milliseconds');
   });
 });
+
+it('a master whose clock was set back still notices that it is cut off (clusterCron)', async () => {
+  const cluster = await startScenario({ replicas: 0 });
+  const [master] = masters(cluster);
+  await cluster.advance('10s');
+  await master.jumpClock(-3_600_000);
+  // Its random pings are answered, which brings the times of the last pongs back as well.
+  await cluster.advance('10s');
+  cluster.isolate(master);
+  await cluster.advance('30s');
+  expect(await master.command('CLUSTER', 'INFO')).toContain('cluster_state:fail');
+});
