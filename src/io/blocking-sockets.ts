@@ -84,6 +84,8 @@ function open({ id, host, port, localAddress, timeoutMs, tls }) {
 port.on('message', (request) => {
   if (request.step === 'connect') return open(request);
   const socket = sockets.get(request.id);
+  // It belonged to a thread that was given up.
+  if (socket === undefined) return answer('closed');
   if (request.step === 'close') {
     socket.connection.destroy();
     sockets.delete(request.id);
@@ -108,7 +110,7 @@ export class BlockingSockets {
   #worker: Worker | null = null;
   #port: MessagePort | null = null;
   /** Counts the answers. */
-  readonly #turn = new Int32Array(new SharedArrayBuffer(4));
+  #turn = new Int32Array(new SharedArrayBuffer(4));
   #lastId = 0;
 
   /** Connects, waiting for it. */
@@ -148,9 +150,10 @@ export class BlockingSockets {
     const port = this.#port ?? this.#start();
     const before = Atomics.load(this.#turn, 0);
     port.postMessage(request);
-    const waited = Atomics.wait(this.#turn, 0, before, request.timeoutMs + GRACE_MS);
+    // The thread counts an answer and then wakes this one: a late call for the answer before does not end the wait for this one.
+    while (Atomics.wait(this.#turn, 0, before, request.timeoutMs + GRACE_MS) === 'ok');
     const message = receiveMessageOnPort(port);
-    if (waited === 'timed-out' || message === undefined) {
+    if (message === undefined || Atomics.load(this.#turn, 0) === before) {
       // It does not answer in time: what it holds is lost.
       void this.stop();
       return 'closed';
@@ -159,6 +162,7 @@ export class BlockingSockets {
   }
 
   #start(): MessagePort {
+    this.#turn = new Int32Array(new SharedArrayBuffer(4));
     const { port1, port2 } = new MessageChannel();
     const worker = new Worker(THREAD, {
       eval: true,
