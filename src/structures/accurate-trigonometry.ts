@@ -1,5 +1,5 @@
 /**
- * Sine, cosine and arc sine, rounded as the C library rounds them in all but a handful of cases. JavaScript engines may
+ * Sine, cosine and their inverses, rounded as the C library rounds them in all but a handful of cases. JavaScript engines may
  * be wrong in the last digit, and distances that GEOSEARCHSTORE keeps as scores are printed with all of theirs. The
  * numbers are computed as unevaluated sums of two doubles (T. J. Dekker, A floating-point technique for extending the
  * available precision, 1971), and rounded once at the end.
@@ -44,6 +44,15 @@ export function arcSine(value: number): number {
   if (!(Math.abs(value) < 1) || value === 0) return estimate;
   const { high, low } = sinePair(estimate);
   return estimate + (value - high - low) / cosinePair(estimate).high;
+}
+
+/** As atan2, with the same step. */
+export function arcTangent(y: number, x: number): number {
+  const estimate = Math.atan2(y, x);
+  if (x === 0 || y === 0) return estimate;
+  const [sin, cos] = [sinePair(estimate), cosinePair(estimate)];
+  const across = add(multiply({ high: y, low: 0 }, cos), multiply({ high: -x, low: 0 }, sin));
+  return estimate + across.high / (x * cos.high + y * sin.high);
 }
 
 function sinePair(angle: number): Pair {

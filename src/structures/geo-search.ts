@@ -1,5 +1,5 @@
 /** Distances on the globe, and the cells of the geohash grid that cover an area (geohash_helper.c). */
-import { arcSine, cosine, sine } from './accurate-trigonometry.js';
+import { arcSine, arcTangent, cosine, sine } from './accurate-trigonometry.js';
 import { areaOf, type Cell, cellOf, MAX_STEP, neighbourOf, type Position } from './geohash.js';
 
 /** A circle or a rectangle around a position, or a polygon with its center; sizes in units of `unitMeters`. */
@@ -165,7 +165,7 @@ export function centerOfPolygon(polygon: readonly Position[]): Position {
     y += cosine(north) * sine(east);
     z += sine(north);
   }
-  return { longitude: degrees(Math.atan2(y, x)), latitude: degrees(Math.atan2(z, Math.sqrt(x * x + y * y))) };
+  return { longitude: degrees(arcTangent(y, x)), latitude: degrees(arcTangent(z, Math.sqrt(x * x + y * y))) };
 }
 
 function boundsOfPolygon(polygon: readonly Position[]): Bounds {

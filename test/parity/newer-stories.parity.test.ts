@@ -39,6 +39,18 @@ class Client {
 }
 
 const STORIES: Record<string, (client: Client, another: () => Promise<Client>) => Promise<void>> = {
+  async 'a long member that is not added, the last entry of an unused stream, the middle of a polygon'(
+    client,
+  ) {
+    await client.all(`ZADD z 1 a; ZADD z XX 1 ${'m'.repeat(70)}; OBJECT ENCODING z`);
+    await client.all('XGROUP CREATE s g 0 MKSTREAM; XREAD STREAMS s +');
+    await client.same('GEOADD places 10 10.474 a');
+    await client.same(
+      'GEOSEARCHSTORE near places BYPOLYGON 3 10.1714642 10.3347 10 22.7595118 10 10 STOREDIST',
+    );
+    await client.same('ZSCORE near a');
+  },
+
   async 'scripts of EVAL make room for others'(client) {
     const script = (number: number): string => `return ${number}`;
     await client.same('SCRIPT LOAD', script(0));

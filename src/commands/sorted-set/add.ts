@@ -60,9 +60,12 @@ export function addMembers(context: CommandContext, argv: readonly ByteString[],
   const found = sortedSetForWrite(context, key);
   if (found instanceof ErrorReply) return found;
   if (found === null && xx) return options.incr ? null : 0;
-  const set = found ?? createdSet(context, key, decidingMember(context, argv, first));
-  if (convertsAhead(context.node.version) && count > sortedSetLimits(context).maxListpackEntries)
-    set.convertToSkiplist();
+  const deciding = decidingMember(context, argv, first);
+  const set = found ?? createdSet(context, key, deciding);
+  const { version } = context.node;
+  const limits = sortedSetLimits(context);
+  const isTooLong = looksAtLongest(version) && deciding.length > limits.maxListpackValue;
+  if (isTooLong || (convertsAhead(version) && count > limits.maxListpackEntries)) set.convertToSkiplist();
   return applyScores(context, set, options, scores, argv, first);
 }
 

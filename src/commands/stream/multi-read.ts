@@ -3,7 +3,7 @@
 import type { ConsumerGroup } from '../../keyspace/values/consumer-group.js';
 import type { StreamValue } from '../../keyspace/values/stream-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { inValkey, since, until } from '../../releases/since.js';
+import { allOf, inValkey, since, until } from '../../releases/since.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import {
   BLOCKED_GROUP_GONE,
@@ -11,6 +11,7 @@ import {
   DOLLAR_IN_XREADGROUP,
   GREATER_IN_XREAD,
   INVALID_STREAM_ID,
+  LAST_ID_IS_ZERO,
   noSuchGroupToRead,
   PLUS_IN_XREADGROUP,
 } from '../../resp/errors/index.js';
@@ -23,6 +24,9 @@ import { claimableEntries, consumerOf, deliverClaimed, deliverNew, deliverPendin
 import { parseStreamId } from './id-arguments.js';
 import { keyPositionsOfRead, parseReadArguments, type ReadArguments, streamKeys } from './read-arguments.js';
 import { countChange, entriesReply, streamForRead } from './stream-lookup.js';
+
+/** XREAD + of a stream that never had an entry. */
+const refusesUnusedStream = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 /** A consumer comes to be when it is given something. */
 const createsConsumersLate = until('7.2');
@@ -96,6 +100,7 @@ function parseAfter(
   if (id === '>') return isGroupRead ? null : GREATER_IN_XREAD;
   if (id === '+' && hasLastEntry(version)) {
     if (isGroupRead) return PLUS_IN_XREADGROUP;
+    if (stream?.lastId === MIN_STREAM_ID && refusesUnusedStream(version)) return LAST_ID_IS_ZERO;
     // Valkey begins before the last ID, whose entry may be deleted.
     const lastId = inValkey(version) && stream !== null && stream.length > 0 ? stream.lastId : stream?.topId;
     return lastId === undefined || lastId === MIN_STREAM_ID ? MIN_STREAM_ID : lastId - 1n;

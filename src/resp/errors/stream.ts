@@ -162,3 +162,5 @@ export const MIN_IDLE_NEGATIVE = new ErrorReply('ERR min-idle-time must be a pos
 export const PLUS_IN_XREADGROUP = new ErrorReply(
   'ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.',
 );
+
+export const LAST_ID_IS_ZERO = new ErrorReply('ERR the stream last element ID is 0-0');

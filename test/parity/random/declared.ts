@@ -26,9 +26,12 @@ const KEYS_OF: Partial<Record<CommandGroup, string>> = {
   generic: 'any',
 };
 
-/** What chooses at random, waits, goes by a cursor or looks beyond the data; the patterns of families.ts have most of it. */
+/**
+ * What chooses at random, waits, goes by a cursor or looks beyond the data; the patterns of families.ts have most of it. Ranges by
+ * name among unequal scores depend on the random levels of a skiplist.
+ */
 const LEFT_OUT =
-  /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[a-z]*scan|object\|.*|.*\|help|xinfo\|.*|keys|dump)$/;
+  /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[a-z]*scan|object\|.*|.*\|help|xinfo\|.*|keys|dump|zlexcount|z[a-z]*bylex)$/;
 
 const COMPARISONS: Readonly<Record<string, Comparison>> = {
   smembers: 'items',
@@ -94,8 +97,8 @@ const WORDS: Readonly<Record<string, string>> = {
 const MEMBERS: Partial<Record<CommandGroup, string>> = { 'sorted-set': 'zmember', geo: 'place' };
 /** Redis 8.6.3 does not survive a field that it is given twice. */
 const CRASHES_ON_REPEATED = new Set(['hsetex']);
-/** They would block, name another database, or take the time for an ID. */
-const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*']);
+/** They would block, name another database, take the time for an ID, or range by name. */
+const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*', 'BYLEX']);
 
 export interface DeclaredCommand {
   readonly call: readonly string[];
