@@ -1,6 +1,5 @@
 /** DUMP and RESTORE: replies and errors, and payloads that go from one server to the other. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { allOf, inValkey, until } from '../../src/releases/since.js';
 import {
   describeParity,
   type RealConnection,
@@ -13,8 +12,6 @@ import { withoutTimes } from './stream-replies.js';
 import { parseTypedReply } from './typed-reply.js';
 
 const FARTHEST = '9223372036854775807';
-/** It adds the present to it, and what C makes of that is not defined: the key lives, and ends the server when its time is asked for. */
-const overflowsExpiry = allOf(inValkey, until({ valkey: '9.1.0' }));
 
 describeParity('DUMP and RESTORE answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
@@ -28,8 +25,8 @@ describeParity('DUMP and RESTORE answer as redis-server does', () => {
       for (const [name, calls] of Object.entries(TABLES)) {
         it(name, async () => {
           await pair.same(['FLUSHALL']);
-          const isSpoilt = overflowsExpiry(pair.version);
-          await pair.sameAll(calls.filter((call) => !isSpoilt || !call.includes(FARTHEST)));
+          // A time to live that overflows is undefined in C: builds of one release differ, and Valkey 8.1 crashes.
+          await pair.sameAll(calls.filter((call) => !call.includes(FARTHEST)));
         });
       }
     });

@@ -76,6 +76,8 @@ async function writeEverything(master: Member, slot: number): Promise<string[]> 
     ['XADD', stream!, '5-1', 'f', 'v'],
     ['XGROUP', 'CREATE', stream!, 'group', '0'],
     ['XREADGROUP', 'GROUP', 'group', 'me', 'STREAMS', stream!, '>'],
+    // A replica takes no time of delivery that is ahead of its clock, which lags on a busy machine.
+    ['XCLAIM', stream!, 'group', 'me', 0, '5-1', 'IDLE', 600_000],
     ['PFADD', hll!, 'a', 'b', 'c'],
     ['GEOADD', geo!, 13.361389, 38.115556, 'Palermo'],
     ['RPUSH', large!, ...Array.from({ length: 200 }, (_, index) => `element ${index}`)],
