@@ -4,7 +4,7 @@ import type { ClusterNode } from './cluster-node.js';
 import type { ClusterState } from './cluster-state.js';
 import { WRITABLE_DELAY_MS } from './constants.js';
 import { myExtensions } from './extensions.js';
-import { buildHeartbeat } from './header.js';
+import { buildHeader } from './header.js';
 import { updateClusterState } from './health.js';
 import type { PingMessage } from './message.js';
 import { receiveMessage } from './receive.js';
@@ -18,7 +18,7 @@ export function followMyMaster(state: ClusterState): void {
 
 /** What the others have to know of this node. */
 export function introductionOf(state: ClusterState): PingMessage {
-  return buildHeartbeat(state, 'pong', [], myExtensions(state));
+  return { type: 'pong', ...buildHeader(state), gossip: [], extensions: myExtensions(state) };
 }
 
 /** The node serves. A master that has just started would wait for news of its failover first: there was none. */

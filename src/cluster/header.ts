@@ -1,7 +1,7 @@
 /** The header of my messages: who I am and what I claim (cluster.c, clusterBuildMessageHdr; specification, "Heartbeat packet content"). */
 import { announcedPorts } from './announced-address.js';
 import type { ClusterState } from './cluster-state.js';
-import type { Gossip, MessageHeader, PingExtensions, PingMessage } from './message.js';
+import type { MessageHeader } from './message.js';
 
 /** @param forceAck asks for votes although the master is up; only in the vote requests of a manual failover. */
 export function buildHeader(state: ClusterState, forceAck = false): MessageHeader {
@@ -27,34 +27,5 @@ export function buildHeader(state: ClusterState, forceAck = false): MessageHeade
     stateOk: state.ok,
     paused: myself.isMaster && state.manualFailover.endMs !== 0,
     forceAck,
-  };
-}
-
-/** Field by field: nearly all messages are heartbeats, and a spread would take longer than all else about their header. */
-export function buildHeartbeat(
-  state: ClusterState,
-  type: PingMessage['type'],
-  gossip: Gossip,
-  extensions: PingExtensions,
-): PingMessage {
-  const header = buildHeader(state);
-  return {
-    type,
-    sender: header.sender,
-    currentEpoch: header.currentEpoch,
-    configEpoch: header.configEpoch,
-    offset: header.offset,
-    slots: header.slots,
-    replicaOf: header.replicaOf,
-    ip: header.ip,
-    port: header.port,
-    secondaryPort: header.secondaryPort,
-    busPort: header.busPort,
-    flags: header.flags,
-    stateOk: header.stateOk,
-    paused: header.paused,
-    forceAck: header.forceAck,
-    gossip,
-    extensions,
   };
 }
