@@ -9,6 +9,7 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  readSync,
   renameSync,
   statSync,
   truncateSync,
@@ -50,7 +51,7 @@ export class DirectoryStorage implements NodeStorage {
   }
 
   read(file: string): Uint8Array | null {
-    return orNull(() => readFileSync(this.#absolute(file)));
+    return orNull(() => readAll(this.#absolute(file)));
   }
 
   size(file: string): number | null {
@@ -189,8 +190,28 @@ export class DirectoryStorage implements NodeStorage {
   }
 }
 
+/** Node.js reads and writes less than 2 GB at once. */
+const BYTES_AT_ONCE = 2 ** 30;
+
+function readAll(path: string): Uint8Array {
+  const { size } = statSync(path);
+  if (size <= BYTES_AT_ONCE) return readFileSync(path);
+  const content = Buffer.allocUnsafe(size);
+  const descriptor = openSync(path, 'r');
+  try {
+    for (let end = 0; ; ) {
+      const count = readSync(descriptor, content.subarray(end, end + BYTES_AT_ONCE));
+      end += count;
+      if (count === 0 || end === size) return content.subarray(0, end);
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 function writeAll(descriptor: number, content: Uint8Array): void {
-  for (let written = 0; written < content.length; ) written += writeSync(descriptor, content, written);
+  for (let written = 0; written < content.length; )
+    written += writeSync(descriptor, content.subarray(written, written + BYTES_AT_ONCE));
 }
 
 /** The name of a file is durable when its directory is. */

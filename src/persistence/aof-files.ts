@@ -30,6 +30,11 @@ export class AofFiles {
       return;
     }
     const content = storage.read(this.pathOf(this.#manifestName));
+    if (content === null && storage.size(this.pathOf(this.#manifestName)) !== null) {
+      const text = `Fatal error: can't open the AOF manifest file ${this.#manifestName} for reading`;
+      log('warning', text);
+      throw new StartError(text);
+    }
     if (content === null) {
       log('debug', `The AOF manifest file ${this.#manifestName} doesn't exist`);
       return;

@@ -46,7 +46,7 @@ export class AofLoader {
         this.#host.log('warning', 'Fatal error: the truncated file is not the last file');
         result = 'failed';
       }
-      if (result === 'failed' || result === 'missing') return 'failed';
+      if (result === 'failed') return 'failed';
     }
     return result;
   }
@@ -73,8 +73,8 @@ export class AofLoader {
     const { storage, config, log } = this.#host;
     const content = storage.read(this.#files.pathOf(name));
     if (content === null) {
-      log('warning', `The append log file ${name} doesn't exist: No such file or directory`);
-      return 'missing';
+      log('warning', `Fatal error: can't open the append log file ${name} for reading`);
+      return 'failed';
     }
     if (content.length === 0) return 'empty';
     let start = 0;

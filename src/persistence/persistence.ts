@@ -111,7 +111,12 @@ export class Persistence {
   #loadRdb(options: LoadRdbOptions, fails?: typeof failReload): LoadedRdb | 'failed' | null {
     const { storage, config, clock } = this.#host;
     const file = storage.read(config.dbfilename);
-    if (file === null) return null;
+    if (file === null) {
+      if (storage.size(config.dbfilename) === null) return null;
+      // Who went on without the data would write over them with the next save.
+      this.#host.log('warning', `Fatal error: can't open the RDB file ${config.dbfilename} for reading`);
+      return 'failed';
+    }
     const loaded = loadRdbFile(this.#host, file, options, fails);
     this.lastLoad = {
       startedAtMs: clock.nowMs(),

@@ -12,7 +12,7 @@ export interface Storage {
   /** Absolute: what CONFIG GET dir prints. */
   readonly directory: ByteString;
   changeDirectory(path: string): void;
-  /** Null: there is no such file. */
+  /** Null: there is no such file or, if it has a size, it cannot be read. */
   read(file: string): Uint8Array | null;
   /** Bytes; null: there is no such file. */
   size(file: string): number | null;

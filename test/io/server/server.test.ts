@@ -1,6 +1,6 @@
 /** `redis-test-cluster server` as process managers and test suites use it. */
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -254,6 +254,17 @@ describe('what keeps a server from starting', () => {
       stderr:
         '\n*** FATAL CONFIG FILE ERROR (Redis 7.2.4) ***\nReading the configuration file, at line 3\n>>> \'no-such-thing "x"\'\nBad directive or wrong number of arguments\n',
     });
+  });
+
+  it.each([
+    ['dump.rdb', 'no', 'RDB file dump.rdb'],
+    ['appendonlydir/appendonly.aof.manifest', 'yes', 'AOF manifest file appendonly.aof.manifest'],
+  ])('a %s that is there and cannot be read', async (file, appendonly, named) => {
+    await using server = await ServerProcess.create([`appendonly ${appendonly}`]);
+    // Not even root reads a folder.
+    mkdirSync(join(server.directory, file), { recursive: true });
+    expect(await server.start()).toBe(1);
+    expect(server.log).toContain(`Fatal error: can't open the ${named} for reading`);
   });
 
   it('a byte-order mark, which nobody sees', () => {
