@@ -8,6 +8,7 @@ const FAKING_NEXT_TICK = ['test/clients/fake-timers.test.ts', 'test/testkit/time
 /** They replace exports of modules, or load modules anew. */
 const BY_MODULES = [
   'test/io/{natives,real-time-pump}.test.ts',
+  'test/node/long-values.test.ts',
   'test/testkit/port-range.test.ts',
   'test/testkit/simulation/mutants.test.ts',
 ];

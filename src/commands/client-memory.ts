@@ -1,6 +1,8 @@
 /** What a client takes of memory in a server written in C: its buffers, as CLIENT LIST shows them, and their sum (getClientMemoryUsage of networking.c). */
+
 import type { RedisVersion } from '../releases/releases.js';
 import { perRelease, until } from '../releases/since.js';
+import { bulksOf } from '../resp/long-bytes.js';
 import { allocated, dictTableBytes } from '../structures/allocation-size.js';
 import type { Session } from './session.js';
 
@@ -76,6 +78,6 @@ export function queryRoomFor(bytes: number, version: RedisVersion): number {
 /** What a command with its arguments takes while it runs or is queued. */
 export function argumentBytes(argv: readonly string[]): number {
   let bytes = POINTER_BYTES * argv.length;
-  for (const argument of argv) bytes += argument.length;
+  for (const argument of bulksOf(argv)) bytes += argument.length;
   return bytes;
 }

@@ -27,6 +27,8 @@ export interface Command extends CommandFacts {
     command: KnownCommand,
     argv: readonly ByteString[],
   ) => CommandTraits | null;
+  /** Where an argument may be longer than a JavaScript string; the handler reads it with `bulkAt`. */
+  readonly takesLongAt?: (position: number) => boolean;
   /** Missing only in a container whose bare form is an arity error. */
   readonly run?: CommandHandler;
 }

@@ -6,6 +6,7 @@ import { hidesUserData, loggedClient } from '../commands/connection/logged-clien
 import type { Config } from '../config/config.js';
 import { quoteArgument } from '../config/quote-argument.js';
 import type { RedisVersion } from '../releases/releases.js';
+import { LONGEST_STRING } from '../resp/longest-string.js';
 import type { ClientSession } from './client-session.js';
 import type { LogLevel } from './ports.js';
 import type { ServerStats } from './stats.js';
@@ -27,8 +28,8 @@ const SMALLEST_LIMIT = 128 * 1024;
 const FIRST_BUCKET = 15;
 const LAST_BUCKET = 33;
 const SECONDS_NOTED = 8;
-/** A reply is a JavaScript string, which can have no more; a C server would run out of memory with many of them. */
-const LONGEST_REPLY = 2 ** 29 - 24;
+/** Of a reply that a mere count asks for; a C server would run out of memory with many of them. */
+const LONGEST_REPLY = LONGEST_STRING;
 
 export class ClientLimits {
   readonly #host: ClientLimitsHost;

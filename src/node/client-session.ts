@@ -17,12 +17,12 @@ import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { inValkeyWords } from '../resp/errors/family-words.js';
 import { ErrorReply, NO_REPLY, PushSequence, type Reply } from '../resp/reply.js';
-import { encodeBulkHeader, encodeReply } from '../resp/reply-encoder.js';
 import { RequestDecoder } from '../resp/request-decoder.js';
 import type { Timer } from '../time/clock.js';
 import { ClientBuffers } from './client-buffers.js';
 import type { Ending, ReplyFate } from './client-gate.js';
 import type { RequestLimits } from './config-changes.js';
+import { OutputQueue } from './output-queue.js';
 import type { ClientConnection } from './ports.js';
 
 /** What a session needs of its node. */
@@ -63,14 +63,6 @@ export interface SessionOwner {
   countOutput(session: ClientSession, bytes: number): void;
 }
 
-/** Output of which the connection is told something. */
-interface MarkedChunk {
-  readonly bytes: ByteString;
-  readonly mark: object;
-}
-
-type Chunk = ByteString | Uint8Array | MarkedChunk;
-
 /** What clients send is read into one buffer, which a client gets for itself when something is left in it. */
 const sharesInput = since({ valkey: '8.1.0' });
 /** All that has come before any of it runs. */
@@ -78,9 +70,6 @@ const parsesAhead = since({ valkey: '9.1.0' });
 
 /** What is wrong behind a command that waited is told when the client sends something more. */
 const tellsErrorsWhenReading = since({ redis: '8.6.0' });
-
-/** From here on a copy of a value costs more than writes of its own. */
-const LONG_VALUE = 512 * 1024;
 
 export class ClientSession implements Session {
   id: number;
@@ -141,9 +130,7 @@ export class ClientSession implements Session {
   #blockedTimer: Timer | null = null;
   /** While a command runs again after a wait: until when it may wait, 0 = for ever. */
   #retriedUntilMs: number | null = null;
-  #text = '';
-  #chunks: Chunk[] | null = null;
-  #queuedBytes = 0;
+  readonly #output = new OutputQueue();
   /** Of all output ever: that up to here does not count as buffered. 0 = all counts. */
   #uncountedUntil = 0;
   #isDoomed = false;
@@ -202,7 +189,7 @@ export class ClientSession implements Session {
 
   /** Bytes queued for output and not yet handed to the connection. */
   get queuedBytes(): number {
-    return this.#queuedBytes + this.#text.length;
+    return this.#output.length;
   }
 
   get untakenBytes(): number {
@@ -316,23 +303,14 @@ export class ClientSession implements Session {
     }
     if (this.queuedBytes === 0) this.#owner.onOutput(this);
     const worded = reply instanceof ErrorReply && this.#owner.saysValkey ? inValkeyWords(reply) : reply;
-    if (typeof worded === 'string' && worded.length >= LONG_VALUE) this.#putLongValue(worded);
-    else this.#text += encodeReply(worded, this.protocol, this.#owner.version);
-    if (this.#queuedBytes + this.#text.length > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
+    this.#output.addReply(worded, this.protocol, this.#owner.version);
+    if (this.queuedBytes > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
   }
 
   sendRaw(bytes: ByteString | Uint8Array, isBuffered = true): void {
     if (this.#isSilent || bytes.length === 0) return;
     if (this.queuedBytes === 0) this.#owner.onOutput(this);
-    if (typeof bytes === 'string') {
-      this.#text += bytes;
-    } else {
-      this.#chunks ??= [];
-      if (this.#text !== '') this.#chunks.push(this.#text);
-      this.#chunks.push(bytes);
-      this.#queuedBytes += this.#text.length + bytes.length;
-      this.#text = '';
-    }
+    this.#output.add(bytes);
     if (!isBuffered) this.#uncountedUntil = this.#sentBytes;
     else if (this.queuedBytes > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
   }
@@ -341,7 +319,7 @@ export class ClientSession implements Session {
     return this.bytesOut + this.queuedBytes;
   }
 
-  /** Hands the queued output to the connection, in one write where it is only text. */
+  /** Hands the queued output to the connection. */
   flush(): void {
     // What is ready before a script waits for its end, as the client itself does (protectClient of networking.c).
     if (this.isEnding || this.#blocked?.kind === 'script') return;
@@ -350,15 +328,7 @@ export class ClientSession implements Session {
       this.buffers.onOutput(count);
       this.bytesOut += count;
       this.#owner.countOutput(this, count);
-      for (const chunk of this.#chunks ?? []) {
-        if (typeof chunk === 'object' && 'mark' in chunk) this.#connection?.write(chunk.bytes, chunk.mark);
-        else this.#connection?.write(chunk);
-      }
-      this.#chunks = null;
-      this.#queuedBytes = 0;
-      const text = this.#text;
-      this.#text = '';
-      if (text !== '') this.#connection?.write(text);
+      this.#output.moveTo(this.#connection);
       // What the client does not take waits in the connection.
       if ((this.#connection?.pendingBytes ?? 0) > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
       this.#owner.onBuffersChanged(this);
@@ -399,7 +369,7 @@ export class ClientSession implements Session {
   /** Closes the connection when the command in hand is done (freeClientAsync): nothing more is run or sent. */
   doom(): void {
     this.#isDoomed = true;
-    this.#dropOutput();
+    this.#output.clear();
   }
 
   close(_reason: string): void {
@@ -473,49 +443,23 @@ export class ClientSession implements Session {
       run();
       return;
     }
-    const sealed = this.#seal();
+    const sealed = this.#output.seal();
     run();
     if (this.#blocked !== null) return;
     this.#fate = null;
     if (this.#closed) return;
-    this.#seal();
-    const reply = (this.#chunks ?? []).splice(sealed).map(textOf).join('');
-    this.#queuedBytes -= reply.length;
-    if (fate.kind === 'mark') {
-      this.#put({ bytes: reply, mark: fate.mark }, reply.length);
-      return;
+    let room = fate.kind === 'cut' ? fate.bytes : Number.POSITIVE_INFINITY;
+    for (const [index, piece] of this.#output.takeFrom(sealed).entries()) {
+      if (room <= 0) break;
+      if (this.queuedBytes === 0) this.#owner.onOutput(this);
+      // The connection keeps the order: what follows a marked piece waits behind it.
+      this.#output.addApart(
+        piece.slice(0, room),
+        fate.kind === 'mark' && index === 0 ? fate.mark : undefined,
+      );
+      room -= piece.length;
     }
-    const kept = fate.kind === 'cut' ? reply.slice(0, fate.bytes) : reply;
-    this.#put(kept, kept.length);
-    this.endWith(fate.ending);
-  }
-
-  /** A bulk string that is not joined with what stands around it: that would copy it. */
-  #putLongValue(value: ByteString): void {
-    this.#text += encodeBulkHeader(value.length);
-    this.#seal();
-    this.#chunks!.push(value);
-    this.#queuedBytes += value.length;
-    this.#text = '\r\n';
-  }
-
-  #put(chunk: Chunk, length: number): void {
-    if (length === 0) return;
-    if (this.queuedBytes === 0) this.#owner.onOutput(this);
-    this.#chunks ??= [];
-    this.#chunks.push(chunk);
-    this.#queuedBytes += length;
-  }
-
-  /** Sets apart what is queued from what follows. @returns how many chunks there are. */
-  #seal(): number {
-    if (this.#text !== '') {
-      this.#chunks ??= [];
-      this.#chunks.push(this.#text);
-      this.#queuedBytes += this.#text.length;
-      this.#text = '';
-    }
-    return this.#chunks?.length ?? 0;
+    if (fate.kind !== 'mark') this.endWith(fate.ending);
   }
 
   #endBlock(): void {
@@ -530,18 +474,7 @@ export class ClientSession implements Session {
   #end(): void {
     this.#closed = true;
     this.#endBlock();
-    this.#dropOutput();
+    this.#output.clear();
     this.#owner.onClosed(this);
   }
-
-  #dropOutput(): void {
-    this.#text = '';
-    this.#chunks = null;
-    this.#queuedBytes = 0;
-  }
-}
-
-function textOf(chunk: Chunk): ByteString {
-  if (typeof chunk === 'string') return chunk;
-  return chunk instanceof Uint8Array ? Buffer.from(chunk).toString('latin1') : chunk.bytes;
 }

@@ -7,6 +7,7 @@ import { argumentBytes } from '../commands/client-memory.js';
 import type { NodeContext } from '../commands/context.js';
 import { slotOfFixedKeys } from '../commands/fixed-keys.js';
 import type { CommandTraits, KnownCommand } from '../commands/known-command.js';
+import { hasTooLongArgument } from '../commands/long-arguments.js';
 import type { SlowLog } from '../commands/server/slow-log.js';
 import { isObeyed, type QueuedCommand } from '../commands/session.js';
 import { declarationOf } from '../commands/table.js';
@@ -282,6 +283,7 @@ export class Dispatcher {
     if (!command.needsNoAuth && this.#host.authRequired(session)) return errors.NO_AUTH;
     if (session.transaction !== null && command.flags.has('no_multi'))
       return errors.notAllowedInTransaction(context.version, command.fullName);
+    if (hasTooLongArgument(command, argv)) return errors.TOO_LONG_HERE;
     const { user } = session;
     return user === null || user.isUnrestricted ? null : refusalOf(context, session, command, argv);
   }

@@ -1,4 +1,6 @@
 /** Gives persistence what it needs of its node (persistence/ports.ts). */
+
+import { hasTooLongArgument } from '../commands/long-arguments.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Config } from '../config/config.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -6,6 +8,7 @@ import type { LoadedRdb, PersistenceHost } from '../persistence/ports.js';
 import type { ReplicationPoint } from '../rdb/rdb-file.js';
 import type { Replication } from '../replication/replication.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { TOO_LONG_HERE } from '../resp/errors/index.js';
 import { ClientSession, type SessionOwner } from './client-session.js';
 import type { Executor } from './execution.js';
 import type { Functions } from './functions.js';
@@ -57,6 +60,10 @@ export function createPersistenceHost(
     replay(argv: readonly ByteString[]): boolean {
       const command = node.commands.resolve(argv);
       if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) return false;
+      if (hasTooLongArgument(command, argv)) {
+        host.log('warning', TOO_LONG_HERE.text);
+        return false;
+      }
       replaySession ??= new ClientSession(node, 0, 'aof', null);
       node.replaying = true;
       node.executor.replay(replaySession, command, argv);

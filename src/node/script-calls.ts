@@ -13,7 +13,14 @@ import { declarationOf } from '../commands/table.js';
 import { allOf, inValkey, perRelease, since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { inValkeyWords } from '../resp/errors/family-words.js';
-import { NO_REPLICAS, OUT_OF_MEMORY, READONLY_REPLICA, unknownSubcommand } from '../resp/errors/index.js';
+import {
+  NO_REPLICAS,
+  OUT_OF_MEMORY,
+  READONLY_REPLICA,
+  TOO_LONG_HERE,
+  unknownSubcommand,
+} from '../resp/errors/index.js';
+import { LongBytes } from '../resp/long-bytes.js';
 import { ErrorReply, type Reply } from '../resp/reply.js';
 import {
   type CallRefusal,
@@ -169,8 +176,9 @@ export class RunningScript implements ScriptRun {
       TARGETS[this.replicationFlags] ?? null,
       this.called,
     );
-    if (reply instanceof ErrorReply) this.#host.onErrorReply(session, reply);
-    return reply;
+    const given = isTooLongForLua(reply) ? TOO_LONG_HERE : reply;
+    if (given instanceof ErrorReply) this.#host.onErrorReply(session, given);
+    return given;
   }
 
   mayRun(argv: readonly ByteString[]): boolean | null {
@@ -364,4 +372,8 @@ export class RunningScript implements ScriptRun {
 /** A container called without a subcommand is known, but has too few arguments. */
 function hasSubcommands(command: KnownCommand | undefined): command is KnownCommand {
   return command !== undefined && command.subcommands.size > 0;
+}
+
+function isTooLongForLua(reply: Reply): boolean {
+  return Array.isArray(reply) ? reply.some(isTooLongForLua) : reply instanceof LongBytes;
 }

@@ -3,6 +3,7 @@
 import type { ClusterBrain } from '../cluster/brain.js';
 import type { Importer, MigrationHost } from '../cluster/slot-migration/ports.js';
 import { type SlotRange, slotsOf } from '../cluster/slot-migration/slot-ranges.js';
+import { hasTooLongArgument } from '../commands/long-arguments.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Config } from '../config/config.js';
 import type { Database } from '../keyspace/database.js';
@@ -13,6 +14,7 @@ import type { Persistence } from '../persistence/persistence.js';
 import { rewriteCommands } from '../persistence/rewrite-commands.js';
 import type { WritableDatabase } from '../rdb/write-rdb.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { TOO_LONG_HERE } from '../resp/errors/index.js';
 import { ErrorReply } from '../resp/reply.js';
 import { ClientSession, type SessionOwner } from './client-session.js';
 import type { Executor } from './execution.js';
@@ -89,7 +91,9 @@ function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer 
     }
     const isFull = keepsMaxmemory && node.config.values.maxmemory !== 0 && !node.memory.makeRoom();
     if (isFull && command.flags.has('denyoom')) return 'out-of-memory';
-    const reply = node.executor.execute(session, command, argv);
+    const reply = hasTooLongArgument(command, argv)
+      ? TOO_LONG_HERE
+      : node.executor.execute(session, command, argv);
     if (!(reply instanceof ErrorReply)) return 'done';
     node.log(
       'warning',

@@ -1,5 +1,8 @@
 /** Reads the commands of an AOF, one after the other, as leniently and as strictly as Redis does (loadSingleAppendOnlyFile of aof.c). */
+
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
+import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
+import { LONGEST_STRING } from '../resp/longest-string.js';
 
 /** What fgets has room for: of a longer line the rest counts as the next line. */
 const LINE_LIMIT = 1023;
@@ -41,7 +44,7 @@ export class AofReader {
     if (line.length === 1) return TRUNCATED;
     const count = leadingInteger(line);
     if (count < 1) return MALFORMED;
-    const argv: ByteString[] = [];
+    const bulks: Bulk[] = [];
     for (let index = 0; index < count; index++) {
       const header = this.#line();
       if (header === null) return TRUNCATED;
@@ -51,10 +54,15 @@ export class AofReader {
       const end = this.#position + length;
       // The line break after it counts, whatever its two bytes are.
       if (end + 2 > this.#buffer.length) return TRUNCATED;
-      argv.push(this.#buffer.latin1Slice(this.#position, end));
+      const start = this.#position;
+      bulks.push(
+        length > LONGEST_STRING
+          ? bytesToBulk(this.#buffer.subarray(start, end))
+          : this.#buffer.latin1Slice(start, end),
+      );
       this.#position = end + 2;
     }
-    return { kind: 'command', argv };
+    return { kind: 'command', argv: argvOf(bulks) };
   }
 
   /** Null at the end of the file. */

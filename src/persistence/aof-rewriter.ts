@@ -1,8 +1,10 @@
 /** BGREWRITEAOF: the dataset is written as a new base while what comes goes to a new increment (the last part of aof.c). https://redis.io/docs/latest/commands/bgrewriteaof/ */
-import { type ByteString, byteStringToBytes } from '../resp/byte-string.js';
+
+import type { ByteString } from '../resp/byte-string.js';
 import * as errors from '../resp/errors/index.js';
+import { piecesToBytes } from '../resp/pieces.js';
 import { type Reply, SimpleString } from '../resp/reply.js';
-import { encodeRequest } from '../resp/request-encoder.js';
+import { requestPieces } from '../resp/request-encoder.js';
 import { type AofFiles, wordsOf } from './aof-files.js';
 import { type AppendOnlyFile, timestampAnnotation } from './append-only-file.js';
 import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
@@ -117,8 +119,8 @@ export class AofRewriter {
     if (config['aof-timestamp-enabled'])
       parts.push(timestampAnnotation(Math.floor(this.#host.clock.nowMs() / 1000)));
     for (const argv of rewriteCommands(keyspace.databases, version, this.#host.functions()))
-      parts.push(encodeRequest(argv));
-    return byteStringToBytes(parts.join(''));
+      requestPieces(argv, parts);
+    return piecesToBytes(parts);
   }
 
   /** Until the rewrite is done, the first increment of an AOF has a temporary name. */

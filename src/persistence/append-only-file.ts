@@ -1,6 +1,8 @@
 /** The AOF that is being written: what is appended when, when it is durable, and how it is switched on and off (aof.c). https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/ */
-import { type ByteString, byteStringToBytes } from '../resp/byte-string.js';
-import { encodeRequest } from '../resp/request-encoder.js';
+
+import type { ByteString } from '../resp/byte-string.js';
+import { addPiece, lengthOfPieces, piecesToBytes } from '../resp/pieces.js';
+import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
 import { type AofFiles, wordsOf } from './aof-files.js';
 import type { BackgroundChild } from './child.js';
 import type { PersistenceHost } from './ports.js';
@@ -32,7 +34,7 @@ export class AppendOnlyFile {
   delayedSyncs = 0;
   /** The file that is written to, by its name in the directory. */
   #file: string | null = null;
-  #buffer = '';
+  #buffer: ByteString[] = [];
   #selectedDb = NOTHING_SELECTED;
   #syncedSize = 0;
   #lastSyncS: number;
@@ -53,7 +55,7 @@ export class AppendOnlyFile {
   }
 
   get bufferLength(): number {
-    return this.#buffer.length;
+    return lengthOfPieces(this.#buffer);
   }
 
   get pendingSyncs(): number {
@@ -78,14 +80,16 @@ export class AppendOnlyFile {
       this.#selectedDb = dbIndex;
     }
     // Before the first rewrite begins there is no file yet that could need it.
-    if (this.state === 'on' || this.#child.isRunning('aof')) this.#buffer += bytes + encodeRequest(argv);
+    if (this.state !== 'on' && !this.#child.isRunning('aof')) return;
+    addPiece(this.#buffer, bytes);
+    requestPieces(argv, this.#buffer);
   }
 
   /** Writes what was fed; to be called before replies leave. @param force also while an fsync is under way. */
   flush(force = false): void {
     if (this.state === 'off' || this.#file === null) return;
     const policy = this.#host.config.appendfsync;
-    if (this.#buffer === '') {
+    if (this.#buffer.length === 0) {
       if (this.#syncedSize === this.incrementSize || policy === 'no') return;
       if (policy === 'everysec' && (this.#nowS <= this.#lastSyncS || this.#syncsPending > 0)) return;
     } else if (policy === 'everysec' && !force && this.#postpones()) {
@@ -147,7 +151,7 @@ export class AppendOnlyFile {
 
   /** The first rewrite failed: what came meanwhile will be in the next one. */
   dropBuffer(): void {
-    this.#buffer = '';
+    this.#buffer = [];
   }
 
   /** Everything is durable on return, if it can be. */
@@ -165,7 +169,7 @@ export class AppendOnlyFile {
     this.flushAndSync();
     this.state = 'off';
     this.#file = null;
-    this.#buffer = '';
+    this.#buffer = [];
     this.#selectedDb = NOTHING_SELECTED;
     this.incrementSize = 0;
     this.#syncedSize = 0;
@@ -210,7 +214,7 @@ export class AppendOnlyFile {
     const { storage } = this.#host;
     this.#postponedSinceS = 0;
     try {
-      storage.append(this.#files.pathOf(file), byteStringToBytes(this.#buffer));
+      storage.append(this.#files.pathOf(file), piecesToBytes(this.#buffer));
     } catch (error) {
       this.#onWriteFailure(file, wordsOf(error));
       return false;
@@ -219,9 +223,9 @@ export class AppendOnlyFile {
       this.#host.log('notice', 'AOF write error looks solved, Redis can write again.');
       this.writeFailure = null;
     }
-    this.currentSize += this.#buffer.length;
-    this.incrementSize += this.#buffer.length;
-    this.#buffer = '';
+    this.currentSize += this.bufferLength;
+    this.incrementSize += this.bufferLength;
+    this.#buffer = [];
     return true;
   }
 

@@ -7,12 +7,13 @@ import { SortedSetValue } from '../keyspace/values/sorted-set-value.js';
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { StreamProducers } from '../keyspace/values/stream-producers.js';
 import { StreamValue } from '../keyspace/values/stream-value.js';
+import { bulkOfValue, type StringValue } from '../keyspace/values/string-value.js';
 import { VectorSetValue } from '../keyspace/values/vector-set-value.js';
 import { createDumpPayload } from '../rdb/dump-payload.js';
-
 import type { WritableDatabase } from '../rdb/write-rdb.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
-import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
+import type { ByteString } from '../resp/byte-string.js';
+import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { formatDouble } from '../resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../structures/stream-id.js';
 
@@ -46,13 +47,13 @@ function commandsOf(
   if (value instanceof SortedSetValue) return inBatches(['ZADD', key], scoresOf(value, doubles), 2);
   if (value instanceof HashValue) return hashCommands(key, value);
   if (value instanceof StreamValue) return streamCommands(key, value);
-  if (value instanceof VectorSetValue) return [['RESTORE', key, '0', payloadOf(value, doubles)]];
-  return [['SET', key, String(value)]];
+  if (value instanceof VectorSetValue) return [argvOf(['RESTORE', key, '0', payloadOf(value, doubles)])];
+  return [argvOf(['SET', key, bulkOfValue(value as StringValue)])];
 }
 
 /** VADD could not tell vectors that are reduced or rounded already. */
-function payloadOf(value: VectorSetValue, version: RedisVersion): ByteString {
-  return bytesToByteString(createDumpPayload(value, releaseOf(version).rdbVersion));
+function payloadOf(value: VectorSetValue, version: RedisVersion): Bulk {
+  return bytesToBulk(createDumpPayload(value, releaseOf(version).rdbVersion));
 }
 
 /** @param width arguments of one element. */

@@ -1,5 +1,8 @@
 /** Reads the primitives of the RDB format. Every step is checked against what is there, so no forged length makes it allocate or hang. */
-import { asBuffer, type ByteString, bytesToByteString, type SliceableBuffer } from '../resp/byte-string.js';
+
+import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
+import { type Bulk, bytesToBulk } from '../resp/long-bytes.js';
+import { LONGEST_STRING } from '../resp/longest-string.js';
 import { lzfDecompress } from './lzf.js';
 import { RdbFormatError } from './rdb-format-error.js';
 import { ENCODED, INT8, INT16, INT32, LENGTH_32, LENGTH_64, LZF } from './string-encoding.js';
@@ -83,10 +86,22 @@ export class RdbReader {
 
   /** A string in any of its encodings. */
   string(): ByteString {
+    const bulk = this.bulk();
+    if (typeof bulk === 'string') return bulk;
+    throw new RdbFormatError(
+      `A key or an element has ${bulk.length} bytes; redis-test-cluster takes ${LONGEST_STRING}`,
+    );
+  }
+
+  /** As `string`, of any length. */
+  bulk(): Bulk {
     const first = this.byte();
-    if (first < ENCODED) return this.rawString(this.#lenAfter(first));
+    if (first < ENCODED) {
+      const length = this.#lenAfter(first);
+      return length > LONGEST_STRING ? bytesToBulk(this.bytes(length)) : this.rawString(length);
+    }
     const encoding = first & 63;
-    if (encoding === LZF) return bytesToByteString(this.#lzf());
+    if (encoding === LZF) return bytesToBulk(this.#lzf());
     return String(this.#integer(encoding));
   }
 

@@ -3,7 +3,7 @@
 import { DEFAULT_VERSION } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { encodeRequest } from '../resp/request-encoder.js';
+import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
 import type { ReplicationHistory } from './history.js';
 import type { ReplicaSession, ReplicationHost } from './ports.js';
 import { Replica } from './replica.js';
@@ -119,7 +119,7 @@ export class PrimarySide {
       this.feed(encodeRequest(['SELECT', String(dbIndex)]));
       this.#selectedDb = dbIndex;
     }
-    this.feed(encodeRequest(argv));
+    for (const piece of requestPieces(argv)) this.feed(piece);
   }
 
   /** The next command that concerns a database is preceded by SELECT. */

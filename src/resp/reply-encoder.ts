@@ -2,10 +2,12 @@
  * Replies as bytes of RESP2 or RESP3, as the addReply functions of networking.c write them.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
+
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import type { ByteString } from './byte-string.js';
+import { LongBytes } from './long-bytes.js';
 import { formatDouble } from './number-format.js';
-import { OK, type Reply } from './reply.js';
+import { MapReply, OK, PushReply, type Reply, SetReply } from './reply.js';
 
 export type Protocol = 2 | 3;
 
@@ -19,7 +21,10 @@ const integers = Array.from({ length: CACHED_LENGTHS }, (_, value) => `:${value}
 /** Bytes of an empty string as a reply. */
 export const SHORTEST_BULK = 6;
 
-/** The bytes of `reply`; `version` is the release whose way to print doubles is followed. */
+/**
+ * The bytes of `reply`; `version` is the release whose way to print doubles is followed.
+ * @throws RangeError when they are too many for a string: see `replyPieces`.
+ */
 export function encodeReply(
   reply: Reply,
   protocol: Protocol,
@@ -34,6 +39,34 @@ export function encodeReply(
     return encodeItems(encodeArrayHeader(reply.length), reply, protocol, version);
   }
   return protocol === 2 ? encodeTyped2(reply, version) : encodeTyped3(reply, version);
+}
+
+/** The bytes of a reply of any length. No bulk is joined with what stands around it: that would copy it. */
+export function* replyPieces(
+  reply: Reply,
+  protocol: Protocol,
+  version: RedisVersion,
+): Generator<ByteString | Uint8Array> {
+  if (typeof reply === 'string' || reply instanceof LongBytes) {
+    yield* [encodeBulkHeader(reply.length), typeof reply === 'string' ? reply : reply.bytes, '\r\n'];
+    return;
+  }
+  const aggregate = aggregateOf(reply);
+  if (aggregate === null) {
+    yield encodeReply(reply, protocol, version);
+    return;
+  }
+  const [header3, items] = aggregate;
+  yield protocol === 2 ? encodeArrayHeader(items.length) : header3;
+  for (const item of items) yield* replyPieces(item, protocol, version);
+}
+
+/** Its header in RESP3, and its items. */
+function aggregateOf(reply: Reply): readonly [ByteString, readonly Reply[]] | null {
+  if (Array.isArray(reply)) return [encodeArrayHeader(reply.length), reply];
+  if (reply instanceof MapReply) return [`%${reply.flat.length / 2}\r\n`, reply.flat];
+  if (reply instanceof SetReply) return [`~${reply.items.length}\r\n`, reply.items];
+  return reply instanceof PushReply ? [`>${reply.items.length}\r\n`, reply.items] : null;
 }
 
 /** A bulk string. */
@@ -82,6 +115,8 @@ function encodeTyped2(reply: TypedReply, version: RedisVersion): ByteString {
       return encodeReply(reply.reply, 2, version);
     case 'null-array':
       return '*-1\r\n';
+    case 'long':
+      throw new RangeError('Invalid string length');
     case 'raw':
       return reply.bytes;
     case 'none':
@@ -117,6 +152,8 @@ function encodeTyped3(reply: TypedReply, version: RedisVersion): ByteString {
     }
     case 'null-array':
       return '_\r\n';
+    case 'long':
+      throw new RangeError('Invalid string length');
     case 'raw':
       return reply.bytes;
     case 'none':

@@ -2,7 +2,9 @@
  * What a command handler returns: a value that does not know yet whether it is written as RESP2 or RESP3.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
+
 import type { ByteString } from './byte-string.js';
+import type { LongBytes } from './long-bytes.js';
 
 /**
  * A reply. string = bulk string, number and bigint = integer, null = null bulk (RESP3: null), array = array;
@@ -14,6 +16,7 @@ export type Reply =
   | bigint
   | null
   | Reply[]
+  | LongBytes
   | SimpleString
   | ErrorReply
   | MapReply

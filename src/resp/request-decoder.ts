@@ -3,15 +3,10 @@
  * processMultibulkBuffer of networking.c with their limits and protocol errors.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/#sending-commands-to-a-redis-server
  */
+
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { allOf, inValkey, since, until } from '../releases/since.js';
-import {
-  asBuffer,
-  type ByteString,
-  byteStringToBytes,
-  releaseBytes,
-  type SliceableBuffer,
-} from './byte-string.js';
+import { asBuffer, type ByteString, releaseBytes, type SliceableBuffer } from './byte-string.js';
 import {
   expectedDollar,
   INVALID_BULK_LENGTH,
@@ -26,8 +21,9 @@ import {
   UNBALANCED_QUOTES,
 } from './errors/protocol.js';
 import { parseInteger } from './integer.js';
+import { argvOf, type Bulk, bytesToBulk } from './long-bytes.js';
+import { LONGEST_STRING } from './longest-string.js';
 import type { ErrorReply } from './reply.js';
-import { encodeBulk } from './reply-encoder.js';
 import { splitRequestLine } from './split-arguments.js';
 
 const LINE_FEED = 10;
@@ -42,8 +38,8 @@ const MAX_MULTIBULK_COUNT = 0x7fffffff;
 const UNAUTHENTICATED_MULTIBULK_COUNT = 10;
 const UNAUTHENTICATED_BULK_BYTES = 16384;
 
-/** A JavaScript string is 24 bytes shorter than the 512 MB that Redis allows by default. */
-const MAX_STRING_LENGTH = 2 ** 29 - 24;
+/** Whatever proto-max-bulk-len allows; twice its default. */
+const LONGEST_BULK = 1024 * 1024 * 1024;
 
 const DEFAULT_MAX_BULK_LENGTH = 512 * 1024 * 1024;
 const DEFAULT_QUERY_BUFFER_LIMIT = 1024 * 1024 * 1024;
@@ -107,7 +103,7 @@ export class RequestDecoder {
   #windowStart = 0;
 
   // The request in hand: its arguments so far, how many are missing, the length of the next one if known.
-  #argv: ByteString[] = [];
+  #argv: Bulk[] = [];
   #missing = 0;
   #bulkLength = -1;
   #isOverLimit = false;
@@ -203,34 +199,13 @@ export class RequestDecoder {
       }
       if (this.#missing > 0) {
         if (!this.#readBulks()) return null;
-        const argv = this.#argv;
+        const argv = argvOf(this.#argv);
         this.#argv = [];
         return this.#consumed(argv);
       }
     }
     if (this.#end > 0) this.#setBuffer(NO_BYTES, 0, false);
     return null;
-  }
-
-  /**
-   * Hands over the bytes of `bufferedBytes`, for a connection that goes on with another decoder. Arguments already
-   * cut out of an incomplete request are encoded again; that is what was received, but for line ends if they
-   * were odd.
-   */
-  takeRemaining(): Uint8Array {
-    const rest = this.#buffer.subarray(this.#position, this.#end);
-    let parsed = '';
-    if (this.#missing > 0) {
-      parsed = `*${this.#argv.length + this.#missing}\r\n${this.#argv.map(encodeBulk).join('')}`;
-      if (this.#bulkLength >= 0) parsed += `$${this.#bulkLength}\r\n`;
-    }
-    const remaining = Buffer.concat([byteStringToBytes(parsed), rest]);
-    this.#receivedBytes = this.#consumedBytes;
-    this.#argv = [];
-    this.#missing = 0;
-    this.#bulkLength = -1;
-    this.#setBuffer(NO_BYTES, 0, false);
-    return remaining;
   }
 
   /**
@@ -372,7 +347,8 @@ export class RequestDecoder {
         this.#fail(INVALID_LINE_END);
         return false;
       }
-      this.#argv.push(this.#cut(start, end));
+      const isLong = this.#bulkLength > LONGEST_STRING;
+      this.#argv.push(isLong ? bytesToBulk(this.#buffer.subarray(start, end)) : this.#cut(start, end));
       this.#position = end + 2;
       this.#bulkLength = -1;
       this.#missing--;
@@ -392,7 +368,7 @@ export class RequestDecoder {
   }
 
   #bulkLimit(): number {
-    return this.fromMaster || this.maxBulkLength > MAX_STRING_LENGTH ? MAX_STRING_LENGTH : this.maxBulkLength;
+    return this.fromMaster || this.maxBulkLength > LONGEST_BULK ? LONGEST_BULK : this.maxBulkLength;
   }
 
   /** The length in the line at the position, which moves behind it; NO_LENGTH if there is none (yet). */

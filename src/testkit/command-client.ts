@@ -1,12 +1,15 @@
 /** Runs commands on a node without a socket: the bytes go straight into a session of it. */
+
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../fixtures/error.js';
 import { holdProcessFor } from '../io/natives.js';
 import type { RealTimePump } from '../io/real-time-pump.js';
 import type { NodeProcess } from '../network/node-process.js';
 import type { ClientSession } from '../node/client-session.js';
-import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
-import { encodeRequest } from '../resp/request-encoder.js';
+import { asBuffer, type ByteString } from '../resp/byte-string.js';
+import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
+import { piecesToBytes } from '../resp/pieces.js';
+import { requestPieces } from '../resp/request-encoder.js';
 
 /** One argument of a command: text is sent as UTF-8. */
 export type CommandArgument = string | number | bigint | Uint8Array;
@@ -82,7 +85,7 @@ export class CommandClient {
     commands: readonly (readonly CommandArgument[])[],
     read: (reply: BufferReply) => Reply,
   ): Promise<Reply[]> {
-    const request = Buffer.from(commands.map(requestOf).join(''), 'latin1');
+    const request = piecesToBytes(commands.flatMap(requestOf));
     if (!this.#process.isRunning) {
       throw new RedisTestClusterError('STOPPED', `${this.#process.name} is not running; restart() it first`);
     }
@@ -171,16 +174,16 @@ const CONTAINERS = new Set(
 /** Commands after which replies and commands no longer match one to one. */
 const UNANSWERED = new Set(['monitor', 'psubscribe', 'psync', 'ssubscribe', 'subscribe', 'sync']);
 
-function requestOf(args: readonly CommandArgument[]): ByteString {
+function requestOf(args: readonly CommandArgument[]): ByteString[] {
   if (args.length === 0) {
     throw new RedisTestClusterError(
       'INVALID_ARGUMENT',
       "command() needs a command name, as in command('PING')",
     );
   }
-  const argv = args.map(toBytes);
+  const argv = argvOf(args.map(toBytes));
   refuseUnanswered(argv);
-  return encodeRequest(argv);
+  return requestPieces(argv);
 }
 
 function refuseUnanswered(argv: readonly ByteString[]): void {
@@ -205,10 +208,10 @@ function asBytes(reply: BufferReply): BufferReply {
   return Array.isArray(reply) ? reply.map(asBytes) : reply;
 }
 
-function toBytes(argument: CommandArgument): ByteString {
-  if (typeof argument === 'string') return Buffer.from(argument, 'utf8').toString('latin1');
+function toBytes(argument: CommandArgument): Bulk {
+  if (typeof argument === 'string') return bytesToBulk(Buffer.from(argument, 'utf8'));
   // Of whatever realm, as in Jest.
-  if (ArrayBuffer.isView(argument)) return bytesToByteString(argument);
+  if (ArrayBuffer.isView(argument)) return bytesToBulk(asBuffer(argument));
   if (typeof argument === 'number' || typeof argument === 'bigint') return String(argument);
   throw new RedisTestClusterError(
     'INVALID_ARGUMENT',

@@ -254,21 +254,6 @@ describe('the accounting of bytes', () => {
     expect(decoder.bufferedBytes).toBe('*2\r\n$3\r\nGET\r\n$1'.length);
     expect(decoder.queryBufferBytes).toBe('$1'.length);
   });
-
-  it('hands over what is left at every position of a stream, as it was received', () => {
-    for (let split = 0; split <= pipelineBytes.length; split += 13) {
-      const decoder = new RequestDecoder();
-      decoder.push(Buffer.from(pipelineBytes.slice(0, split), 'latin1'));
-      while (decoder.next() !== null);
-      const { consumedBytes, bufferedBytes } = decoder;
-      const remaining = decoder.takeRemaining();
-      expect(remaining).toHaveLength(bufferedBytes);
-      expect(Buffer.from(remaining).toString('latin1')).toBe(pipelineBytes.slice(consumedBytes, split));
-      expect(decoder.bufferedBytes).toBe(0);
-      decoder.push(Buffer.from(encodeRequest(['PING'])));
-      expect(decoder.next()).toEqual(['PING']);
-    }
-  });
 });
 
 describe('the parser of a release', () => {

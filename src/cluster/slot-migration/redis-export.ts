@@ -1,5 +1,6 @@
 /** A slot migration at its source: it sends what the slots hold, then what is written to them, and holds back writes at the end. */
-import { encodeRequest } from '../../resp/request-encoder.js';
+import { lengthOfPieces } from '../../resp/pieces.js';
+import { requestPieces } from '../../resp/request-encoder.js';
 import type { ClusterNode } from '../cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
@@ -17,7 +18,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   #selectedDb = 0;
   #snapshotEndsAtMs = 0;
   /** What was written while the snapshot is made. */
-  #pending: string[] = [];
+  #pending: Argv[] = [];
   /** Commands sent, and the bytes of those that the destination has not acknowledged. */
   #offset = 0;
   readonly #sizes: number[] = [];
@@ -51,7 +52,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     // Made now, as a child would see the keys.
     for (const argv of host.snapshot(this.what.ranges)) {
       if (argv[0] === 'SELECT') this.#selectedDb = Number(argv[1]);
-      this.#pending.push(encodeRequest(argv));
+      this.#pending.push(argv);
     }
     this.enter('send-bulk-and-stream');
     this.step(() => this.#endSnapshot());
@@ -69,9 +70,9 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     if (this.isFinished || !hasSlot(this.what.ranges, slot)) return;
     if (dbIndex !== this.#selectedDb) {
       this.#selectedDb = dbIndex;
-      this.#send(encodeRequest(['SELECT', String(dbIndex)]));
+      this.#send(['SELECT', String(dbIndex)]);
     }
-    this.#send(encodeRequest(argv));
+    this.#send(argv);
   }
 
   receive(argv: Argv): void {
@@ -137,18 +138,19 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     const pending = this.#pending;
     this.#pending = [];
     this.enter('send-stream');
-    for (const bytes of pending) this.#send(bytes);
+    for (const argv of pending) this.#send(argv);
     this.#session.sendRaw(syncSlots('SNAPSHOT-EOF'));
   }
 
-  #send(bytes: string): void {
+  #send(argv: Argv): void {
     if (this.state === 'send-bulk-and-stream') {
-      this.#pending.push(bytes);
+      this.#pending.push(argv);
       return;
     }
     this.#offset++;
-    this.#sizes.push(bytes.length);
-    this.#session.sendRaw(bytes);
+    const pieces = requestPieces(argv);
+    this.#sizes.push(lengthOfPieces(pieces));
+    for (const piece of pieces) this.#session.sendRaw(piece);
   }
 
   /** Bytes that the destination has not taken yet. */

@@ -1,6 +1,6 @@
 /** A slot migration at its source, which leads it: CLUSTER MIGRATESLOTS (cluster_migrateslots.c, "SOURCE"). */
 import type { ByteString } from '../../resp/byte-string.js';
-import { encodeRequest } from '../../resp/request-encoder.js';
+import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
 import type { ClusterNode } from '../cluster-node.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
 import type { Holds } from './holds.js';
@@ -100,7 +100,7 @@ export class SlotExport extends SlotMigrationJob {
       this.#selectedDb = dbIndex;
       this.#write(encodeRequest(['SELECT', String(dbIndex)]));
     }
-    this.#write(encodeRequest(argv));
+    for (const piece of requestPieces(argv)) this.#write(piece);
     this.#keepOutputLimit();
   }
 
@@ -215,7 +215,7 @@ export class SlotExport extends SlotMigrationJob {
     // The commands are made now, as the child would see the keys, though they arrive when it has written them.
     for (const argv of host.snapshot(this.ranges)) {
       if (argv[0] === 'SELECT') this.#selectedDb = Number(argv[1]);
-      this.#pending.push(encodeRequest(argv));
+      this.#pending.push(...requestPieces(argv));
     }
     this.#selectedDb ??= 0;
     this.#pending.push(syncSlots('SNAPSHOT-EOF'));

@@ -3,6 +3,7 @@
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
+import { bulksOf } from '../../resp/long-bytes.js';
 import { argumentBytes, clientMemoryOf, outputBytesOf } from '../client-memory.js';
 import type { Session } from '../session.js';
 import { isSubscriber } from './client-type.js';
@@ -133,7 +134,7 @@ function seconds(nowMs: number, sinceMs: number): number {
 
 /** Bytes of a request as clients write it. */
 export function requestLength(argv: readonly ByteString[]): number {
-  return argv.reduce(
+  return bulksOf(argv).reduce(
     (sum, arg) => sum + headerLength(arg.length) + arg.length + 2,
     headerLength(argv.length),
   );

@@ -11,13 +11,7 @@ import { isForeignType } from '../../rdb/rdb-file.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
-import {
-  asCString,
-  type ByteString,
-  byteStringToBytes,
-  bytesToByteString,
-  toLowerAscii,
-} from '../../resp/byte-string.js';
+import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   BAD_DATA_FORMAT,
   BUSY_KEY,
@@ -29,6 +23,7 @@ import {
   WRONG_PAYLOAD,
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
+import { argvOf, type Bulk, bulkAt, bulksOf, bulkToBytes, bytesToBulk } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
@@ -53,7 +48,7 @@ function runDump(context: CommandContext, argv: readonly ByteString[]): Reply {
   const value = context.db.lookupRead(argv[1]!);
   if (value === undefined) return null;
   const { rdbcompression } = context.node.config.values;
-  return bytesToByteString(createDumpPayload(value, rdbVersionOf(context.node.version), rdbcompression));
+  return bytesToBulk(createDumpPayload(value, rdbVersionOf(context.node.version), rdbcompression));
 }
 
 function runRestore(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -65,7 +60,7 @@ function runRestore(context: CommandContext, argv: readonly ByteString[]): Reply
   const timeToLive = parseInteger(argv[2]!);
   if (timeToLive === null) return NOT_AN_INTEGER;
   if (timeToLive < 0) return INVALID_RESTORE_TTL;
-  const value = valueOfPayload(context, argv[3]!);
+  const value = valueOfPayload(context, bulkAt(argv, 3));
   if (value instanceof ErrorReply) return value;
 
   const isReplacing = options.replaces && db.delete(key);
@@ -79,7 +74,7 @@ function runRestore(context: CommandContext, argv: readonly ByteString[]): Reply
   }
   db.set(key, value);
   if (expires) db.setExpiry(key, Number.isSafeInteger(Number(atMs)) ? Number(atMs) : atMs);
-  if (isRelative) context.propagateAs([argv[0]!, key, String(atMs), ...argv.slice(3), 'ABSTTL']);
+  if (isRelative) context.propagateAs(argvOf([...bulksOf(argv).with(2, String(atMs)), 'ABSTTL']));
   db.setAccess(key, options.use);
   db.signalModified(key);
   context.notify('g', 'restore', key);
@@ -119,8 +114,8 @@ function parseRestoreOptions(argv: readonly ByteString[]): RestoreOptions | Erro
   return { replaces, isAbsolute, use };
 }
 
-function valueOfPayload(context: CommandContext, text: ByteString): StoredValue | ErrorReply {
-  const payload = byteStringToBytes(text);
+function valueOfPayload(context: CommandContext, bulk: Bulk): StoredValue | ErrorReply {
+  const payload = bulkToBytes(bulk);
   const { debugSwitches, config, version } = context.node;
   const own = rdbVersionOf(version);
   const isRelaxed = config.values['rdb-version-check'] === 'relaxed';
@@ -181,6 +176,7 @@ export const restore = {
     ['5.0.0', '`ABSTTL` came.'],
     ['5.0.0', '`IDLETIME` and `FREQ` came.'],
   ],
+  takesLongAt: (position) => position === 3,
   run: runRestore,
 } as const satisfies Command;
 

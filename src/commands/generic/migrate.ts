@@ -1,7 +1,8 @@
 /** MIGRATE: keys go to another node. https://redis.io/docs/latest/commands/migrate/ */
+
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { createDumpPayload } from '../../rdb/dump-payload.js';
-import { asCString, type ByteString, bytesToByteString, toLowerAscii } from '../../resp/byte-string.js';
+import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   MIGRATE_CANNOT_CONNECT,
   MIGRATE_KEY_WITH_KEYS,
@@ -12,8 +13,9 @@ import {
   SYNTAX_ERROR,
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
+import { argvOf, bytesToBulk } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.js';
-import { encodeRequest } from '../../resp/request-encoder.js';
+import { requestPieces } from '../../resp/request-encoder.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
@@ -94,9 +96,13 @@ function transfer(
   const selects = link.selectedDb !== db;
   if (selects) preliminaries.push(['SELECT', String(db)]);
   const { keys, requests } = restoreRequests(context, found, options);
-  const written = connection.write([...preliminaries, ...requests].map(encodeRequest).join(''), timeoutMs);
-  if (written !== 'written')
-    return { kind: 'failed', error: MIGRATE_WRITE_FAILED, mayRetry: written === 'closed' };
+  const pieces: ByteString[] = [];
+  for (const request of [...preliminaries, ...requests]) requestPieces(request, pieces);
+  for (const piece of pieces) {
+    const written = connection.write(piece, timeoutMs);
+    if (written !== 'written')
+      return { kind: 'failed', error: MIGRATE_WRITE_FAILED, mayRetry: written === 'closed' };
+  }
 
   let refusal: ByteString | null = null;
   for (const _ of preliminaries) {
@@ -137,15 +143,15 @@ function restoreRequests(
     const timeToLive = expiresAt === null ? 0n : BigInt(expiresAt) - BigInt(nowMs);
     if (timeToLive < 0n) continue;
     keys.push(key);
-    requests.push([
-      name,
-      key,
-      String(expiresAt !== null && timeToLive < 1n ? 1n : timeToLive),
-      bytesToByteString(
-        createDumpPayload(value, rdbVersionOf(node.version), node.config.values.rdbcompression),
-      ),
-      ...(replaces ? ['REPLACE'] : []),
-    ]);
+    requests.push(
+      argvOf([
+        name,
+        key,
+        String(expiresAt !== null && timeToLive < 1n ? 1n : timeToLive),
+        bytesToBulk(createDumpPayload(value, rdbVersionOf(node.version), node.config.values.rdbcompression)),
+        ...(replaces ? ['REPLACE'] : []),
+      ]),
+    );
   }
   return { keys, requests };
 }

@@ -59,9 +59,9 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
       case 'int':
         return OBJECT_BYTES;
       case 'embstr':
-        return allocated(OBJECT_BYTES + 4 + String(value).length);
+        return allocated(OBJECT_BYTES + 4 + value.length);
       default:
-        return OBJECT_BYTES + textBytes(String(value).length);
+        return OBJECT_BYTES + textBytes(value.length);
     }
   }
   if (value instanceof ListValue) return listBytes(value);

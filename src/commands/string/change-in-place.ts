@@ -1,10 +1,12 @@
 /** Changes within a string value: APPEND and SETRANGE. https://redis.io/docs/latest/commands/setrange/ */
+
 import { RawString } from '../../keyspace/values/raw-string.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
-import type { StringValue } from '../../keyspace/values/string-value.js';
+import { type StringValue, valueOfBulk } from '../../keyspace/values/string-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, OFFSET_OUT_OF_RANGE, STRING_TOO_LONG, WRONG_TYPE } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
+import { bulkAt } from '../../resp/long-bytes.js';
 import type { Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
@@ -31,11 +33,11 @@ export function rawStringAt(
 
 function runAppend(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
-  const text = argv[2]!;
+  const text = bulkAt(argv, 2);
   const value = context.db.lookupWrite(key);
   let length = text.length;
   if (value === undefined) {
-    context.db.set(key, text);
+    context.db.set(key, valueOfBulk(text));
   } else {
     if (!isStringValue(value)) return WRONG_TYPE;
     length += value.length;
@@ -49,7 +51,7 @@ function runAppend(context: CommandContext, argv: readonly ByteString[]): Reply 
 
 function runSetrange(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
-  const text = argv[3]!;
+  const text = bulkAt(argv, 3);
   const offset = parseInteger(argv[2]!);
   if (offset === null) return NOT_AN_INTEGER;
   if (offset < 0) return OFFSET_OUT_OF_RANGE;
@@ -80,6 +82,7 @@ export const append = {
   flags: ['write', 'denyoom', 'fast'],
   aclCategories: ['string'],
   keySpecs: [oneKey(1, 'RW', 'insert')],
+  takesLongAt: (position) => position === 2,
   run: runAppend,
 } as const satisfies Command;
 
@@ -93,5 +96,6 @@ export const setrange = {
   flags: ['write', 'denyoom'],
   aclCategories: ['string'],
   keySpecs: [oneKey(1, 'RW', 'update')],
+  takesLongAt: (position) => position === 3,
   run: runSetrange,
 } as const satisfies Command;

@@ -1,8 +1,11 @@
 /** Conditions on the value that a string has before it is changed: IFEQ, IFNE, and IFDEQ, IFDNE by its digest. https://redis.io/docs/latest/commands/delex/ */
+
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
-import { type ByteString, byteStringToBytes, toLowerAscii } from '../../resp/byte-string.js';
+import { bulkOfValue } from '../../keyspace/values/string-value.js';
+import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { DIGEST_LENGTH, WRONG_TYPE } from '../../resp/errors/index.js';
+import { type Bulk, bulkToBytes } from '../../resp/long-bytes.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { xxh3 } from '../../structures/xxh3.js';
 
@@ -16,8 +19,8 @@ export interface Comparison {
 const DIGEST_CHARS = 16;
 
 /** What DIGEST answers. */
-export function digestOfString(text: ByteString): ByteString {
-  return xxh3(byteStringToBytes(text)).toString(16).padStart(DIGEST_CHARS, '0');
+export function digestOfString(text: Bulk): ByteString {
+  return xxh3(bulkToBytes(text)).toString(16).padStart(DIGEST_CHARS, '0');
 }
 
 /** Without a key only the negative conditions hold, whatever they compare with. */
@@ -26,7 +29,7 @@ export function holds(comparison: Comparison, value: StoredValue | undefined): b
   const isNegative = kind === 'ifne' || kind === 'ifdne';
   if (value === undefined) return isNegative;
   if (!isStringValue(value)) return WRONG_TYPE;
-  const text = value.toString();
+  const text = bulkOfValue(value);
   if (kind === 'ifeq' || kind === 'ifne') return (text === expected) !== isNegative;
   if (expected.length !== DIGEST_CHARS) return DIGEST_LENGTH;
   return (digestOfString(text) === toLowerAscii(expected)) !== isNegative;

@@ -1,7 +1,9 @@
 /** Deletions under a condition, DELEX in Redis and DELIFEQ in Valkey, and DIGEST, with which strings are compared. https://redis.io/docs/latest/commands/delex/ */
+
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { DELEX_CONDITION, DELEX_NEEDS_STRING, wrongArity } from '../../resp/errors/index.js';
+import { LongBytes } from '../../resp/long-bytes.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
@@ -49,7 +51,7 @@ function deleteKey(context: CommandContext, key: ByteString): void {
 
 function runDigest(context: CommandContext, argv: readonly ByteString[]): Reply {
   const value = runGet(context, argv);
-  return typeof value === 'string' ? digestOfString(value) : value;
+  return typeof value === 'string' || value instanceof LongBytes ? digestOfString(value) : value;
 }
 
 export const delex = {

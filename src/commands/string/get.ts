@@ -2,6 +2,7 @@
 
 import { RawString } from '../../keyspace/values/raw-string.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
+import { bulkOfValue } from '../../keyspace/values/string-value.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, WRONG_TYPE } from '../../resp/errors/index.js';
@@ -16,14 +17,14 @@ export function runGet(context: CommandContext, argv: readonly ByteString[]): Re
   const value = context.db.lookupRead(argv[1]!);
   if (value === undefined) return null;
   if (typeof value === 'string') return value;
-  return value.type === 'string' ? value.toString() : WRONG_TYPE;
+  return value.type === 'string' ? bulkOfValue(value) : WRONG_TYPE;
 }
 
 function runMget(context: CommandContext, argv: readonly ByteString[]): Reply {
   const replies: Reply[] = [];
   for (let position = 1; position < argv.length; position++) {
     const value = context.db.lookupRead(argv[position]!);
-    replies.push(value !== undefined && isStringValue(value) ? value.toString() : null);
+    replies.push(value !== undefined && isStringValue(value) ? bulkOfValue(value) : null);
   }
   return replies;
 }

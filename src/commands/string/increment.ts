@@ -1,4 +1,5 @@
 /** Numbers kept as strings: INCR, INCRBY, DECR, DECRBY, INCRBYFLOAT. https://redis.io/docs/latest/commands/incr/ */
+
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { type StringValue, textValue } from '../../keyspace/values/string-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -12,6 +13,7 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { LongDouble } from '../../resp/long-double.js';
+import { LONGEST_STRING } from '../../resp/longest-string.js';
 import type { Reply } from '../../resp/reply.js';
 import { addInt64, INT64_MIN, type Int64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
@@ -21,6 +23,7 @@ import { oneKey } from '../key-specs.js';
 function incrementBy(context: CommandContext, key: ByteString, increment: Int64): Reply {
   const value = context.db.lookupWrite(key);
   if (value !== undefined && !isStringValue(value)) return WRONG_TYPE;
+  if (value !== undefined && value.length > LONGEST_STRING) return NOT_AN_INTEGER;
   const previous = value === undefined ? 0 : parseInteger(value.toString());
   if (previous === null) return NOT_AN_INTEGER;
   const sum = addInt64(previous, increment);
@@ -52,6 +55,7 @@ function runIncrbyfloat(context: CommandContext, argv: readonly ByteString[]): R
   const key = argv[1]!;
   const value = context.db.lookupWrite(key);
   if (value !== undefined && !isStringValue(value)) return WRONG_TYPE;
+  if (value !== undefined && value.length > LONGEST_STRING) return NOT_A_FLOAT;
   const previous = LongDouble.parse(value === undefined ? '0' : value.toString());
   const increment = previous === null ? null : LongDouble.parse(argv[2]!);
   if (previous === null || increment === null) return NOT_A_FLOAT;

@@ -1,4 +1,5 @@
 /** MSET, MSETNX and MSETEX. https://redis.io/docs/latest/commands/mset/ */
+import { valueOfBulk } from '../../keyspace/values/string-value.js';
 import { inValkey, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
@@ -9,6 +10,7 @@ import {
   wrongArity,
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
+import { argvOf, bulkAt, bulksOf } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { KeySpec } from '../command-facts.js';
@@ -39,7 +41,7 @@ function storeAll(context: CommandContext, argv: readonly ByteString[]): void {
   for (let position = 1; position < argv.length; position += 2) {
     const key = argv[position]!;
     context.db.lookupWrite(key);
-    context.db.set(key, argv[position + 1]!);
+    context.db.set(key, valueOfBulk(bulkAt(argv, position + 1)));
     context.db.signalModified(key);
     context.notify('$', 'set', key);
   }
@@ -68,7 +70,7 @@ function runMsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   for (let position = 2; position < end; position += 2) {
     const key = argv[position]!;
     db.lookupWrite(key);
-    db.set(key, argv[position + 1]!, { keepTtl });
+    db.set(key, valueOfBulk(bulkAt(argv, position + 1)), { keepTtl });
     if (atMs !== null) db.setExpiry(key, atMs);
     db.signalModified(key);
     if (atMs !== null && !isValkey) context.notify('g', 'expire', key);
@@ -79,7 +81,7 @@ function runMsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
     expiry !== null &&
     (expiry.unit === 'ex' || expiry.unit === 'px' || (isValkey && expiry.unit === 'exat'))
   )
-    context.propagateAs(argv.with(expiry.position, 'PXAT').with(expiry.position + 1, String(atMs)));
+    context.propagateAs(argvOf(bulksOf(argv).toSpliced(expiry.position, 2, 'PXAT', String(atMs))));
   return 1;
 }
 
@@ -94,6 +96,7 @@ export const mset = {
   aclCategories: ['string'],
   keySpecs: [allKeys(2, 'OW', 'update')],
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
+  takesLongAt: (position) => position % 2 === 0,
   run: runMset,
 } as const satisfies Command;
 
@@ -108,6 +111,7 @@ export const msetnx = {
   aclCategories: ['string'],
   keySpecs: [allKeys(2, 'OW', 'insert')],
   variants: [[until('7.2'), { tips: ['request_policy:multi_shard', 'response_policy:agg_min'] }]],
+  takesLongAt: (position) => position % 2 === 0,
   run: runMsetnx,
 } as const satisfies Command;
 
@@ -133,5 +137,6 @@ export const msetex = {
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
   // There it is sent nowhere: it writes its keys whatever slots they are in.
   variants: [[inValkey, { keyPositions: () => [] }]],
+  takesLongAt: (position) => position % 2 === 1,
   run: runMsetex,
 } as const satisfies Command;

@@ -1,6 +1,8 @@
 /** Commands that store a whole string value: SET, SETNX, SETEX, PSETEX, GETSET. https://redis.io/docs/latest/commands/set/ */
+import { valueOfBulk } from '../../keyspace/values/string-value.js';
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
+import { argvOf, type Bulk, bulkAt } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
@@ -16,7 +18,7 @@ const replicatesTimesAsGiven = since('7.2');
 
 function runSet(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
-  const value = argv[2]!;
+  const value = bulkAt(argv, 2);
   if (argv.length === 3) {
     context.db.lookupWrite(key);
     store(context, key, value, false);
@@ -34,7 +36,7 @@ const deletesPastKeys = since({ valkey: '8.1.0' });
 function setWithOptions(
   context: CommandContext,
   argv: readonly ByteString[],
-  value: ByteString,
+  value: Bulk,
   options: StringOptions,
 ): Reply {
   const key = argv[1]!;
@@ -63,17 +65,19 @@ function setWithOptions(
   if (expiry !== null && atMs !== null) {
     context.db.setExpiry(key, atMs);
     if (expiry.unit !== 'pxat' || !replicatesTimesAsGiven(context.node.version)) {
-      context.propagateAs(['SET', key, value, 'PXAT', String(atMs)]);
+      context.propagateAs(argvOf(['SET', key, value, 'PXAT', String(atMs)]));
     }
     context.notify('g', 'expire', key);
   } else if (get) {
-    context.propagateAs(argv.filter((argument, position) => position < 3 || !isGetOption(argument)));
+    context.propagateAs(
+      argvOf([argv[0]!, key, value, ...argv.slice(3).filter((option) => !isGetOption(option))]),
+    );
   }
   return get ? previous : OK;
 }
 
-function store(context: CommandContext, key: ByteString, value: ByteString, keepTtl: boolean): void {
-  context.db.set(key, value, keepTtl ? KEEP_TTL : undefined);
+function store(context: CommandContext, key: ByteString, value: Bulk, keepTtl: boolean): void {
+  context.db.set(key, valueOfBulk(value), keepTtl ? KEEP_TTL : undefined);
   context.db.signalModified(key);
   context.notify('$', 'set', key);
 }
@@ -87,13 +91,13 @@ function isGetOption(argument: ByteString): boolean {
 function runSetnx(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   if (context.db.lookupWrite(key) !== undefined) return 0;
-  store(context, key, argv[2]!, false);
+  store(context, key, bulkAt(argv, 2), false);
   return 1;
 }
 
 function runSetWithTime(context: CommandContext, argv: readonly ByteString[], unit: 'ex' | 'px'): Reply {
   const options: StringOptions = { ...NO_OPTIONS, expiry: { unit, text: argv[2]!, position: 2 } };
-  return setWithOptions(context, argv, argv[3]!, options);
+  return setWithOptions(context, argv, bulkAt(argv, 3), options);
 }
 
 function runGetset(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -101,8 +105,8 @@ function runGetset(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (previous instanceof ErrorReply) return previous;
   const key = argv[1]!;
   context.db.lookupWrite(key);
-  store(context, key, argv[2]!, false);
-  context.propagateAs(['SET', key, argv[2]!]);
+  store(context, key, bulkAt(argv, 2), false);
+  context.propagateAs(argvOf(['SET', key, bulkAt(argv, 2)]));
   return previous;
 }
 
@@ -128,6 +132,7 @@ export const set = {
     ['7.0.0', '`NX` and `GET` go together.'],
     [{ redis: '8.4.0', valkey: '8.1.0' }, '`IFEQ` came, in Redis with `IFNE`, `IFDEQ` and `IFDNE`.'],
   ],
+  takesLongAt: (position) => position === 2,
   run: runSet,
 } as const satisfies Command;
 
@@ -146,6 +151,7 @@ export const setnx = {
     [until('7.2'), { deprecated: undefined }],
     [since({ valkey: '9.1.0' }), { deprecated: undefined }],
   ],
+  takesLongAt: (position) => position === 2,
   run: runSetnx,
 } as const satisfies Command;
 
@@ -164,6 +170,7 @@ export const setex = {
     [until('7.2'), { deprecated: undefined }],
     [since({ valkey: '9.1.0' }), { deprecated: undefined }],
   ],
+  takesLongAt: (position) => position === 3,
   run: (context, argv) => runSetWithTime(context, argv, 'ex'),
 } as const satisfies Command;
 
@@ -188,5 +195,6 @@ export const getset = {
   keySpecs: [oneKey(1, 'RW', 'access', 'update')],
   deprecated: { since: '6.2.0', replacedBy: '`SET` with the `!GET` argument' },
   variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
+  takesLongAt: (position) => position === 2,
   run: runGetset,
 } as const satisfies Command;

@@ -1,5 +1,8 @@
 /** A string value that was changed in place (APPEND, SETRANGE, SETBIT): Redis's raw encoding, a buffer with room to grow. */
+
 import { asBuffer, type ByteString, type SliceableBuffer } from '../../resp/byte-string.js';
+import { type Bulk, LongBytes } from '../../resp/long-bytes.js';
+import { LONGEST_STRING } from '../../resp/longest-string.js';
 
 const SMALLEST_CAPACITY = 64;
 
@@ -17,6 +20,8 @@ export class RawString {
   #text: ByteString | null;
   /** The byte behind the end, which is 0 in Redis but for some damaged HyperLogLogs. */
   #byteBehind = 0;
+  /** A LongBytes has the bytes too: they are copied before they change. */
+  #isShared = false;
 
   /** @param length of what it is about to become: the text is copied once then. */
   constructor(text: ByteString, length = text.length) {
@@ -27,6 +32,13 @@ export class RawString {
     this.#bytes.write(text, 0, 'latin1');
     this.#length = text.length;
     this.#text = text;
+  }
+
+  static of({ bytes }: LongBytes): RawString {
+    const raw = new RawString('');
+    raw.setBytes(bytes);
+    raw.#isShared = true;
+    return raw;
   }
 
   /** Bytes, not counting the room to grow. */
@@ -40,12 +52,22 @@ export class RawString {
   }
 
   copy(): RawString {
-    return new RawString(this.toString());
+    const bulk = this.toBulk();
+    return typeof bulk === 'string' ? new RawString(bulk) : RawString.of(bulk);
+  }
+
+  /** As `toString`, of any length. */
+  toBulk(): Bulk {
+    return this.#length > LONGEST_STRING ? this.slice(0, this.#length) : this.toString();
   }
 
   /** The bytes from `start` up to, not including, `end`, without making the whole a string. */
-  slice(start: number, end: number): ByteString {
-    return this.#text?.slice(start, end) ?? this.#bytes.latin1Slice(start, Math.min(end, this.#length));
+  slice(start: number, end: number): Bulk {
+    const stop = Math.min(end, this.#length);
+    if (stop - start <= LONGEST_STRING)
+      return this.#text?.slice(start, stop) ?? this.#bytes.latin1Slice(start, stop);
+    this.#isShared = true;
+    return new LongBytes(this.#bytes.subarray(start, stop));
   }
 
   /** One byte; 0 behind the end. */
@@ -56,32 +78,38 @@ export class RawString {
   /** Fills up with zero bytes when `index` is behind the end. */
   setByte(index: number, byte: number): void {
     this.grow(index + 1);
+    if (this.#isShared) this.#moveTo(this.#length);
     this.#bytes[index] = byte;
     this.#text = null;
   }
 
-  append(text: ByteString): void {
+  append(text: Bulk): void {
     this.write(this.#length, text);
   }
 
   /** Overwrites from `offset` on, with zero bytes in between when that is behind the end. */
-  write(offset: number, text: ByteString): void {
+  write(offset: number, text: Bulk): void {
     this.grow(offset + text.length);
-    this.#bytes.write(text, offset, 'latin1');
+    if (this.#isShared) this.#moveTo(this.#length);
+    if (typeof text === 'string') this.#bytes.write(text, offset, text.length, 'latin1');
+    else this.#bytes.set(text.bytes, offset);
     this.#text = null;
   }
 
   /** Makes the value at least that long, with zero bytes at the end. */
   grow(length: number): void {
     if (length <= this.#length) return;
-    if (length > this.#bytes.length) {
-      const larger = Buffer.alloc(capacityFor(length, this.#length));
-      this.#bytes.copy(larger, 0, 0, this.#length);
-      this.#bytes = asBuffer(larger);
-    }
+    if (length > this.#bytes.length) this.#moveTo(capacityFor(length, this.#length));
     this.#length = length;
     this.#byteBehind = 0;
     this.#text = null;
+  }
+
+  #moveTo(capacity: number): void {
+    const own = Buffer.alloc(capacity);
+    this.#bytes.copy(own, 0, 0, this.#length);
+    this.#bytes = asBuffer(own);
+    this.#isShared = false;
   }
 
   get byteBehind(): number {

@@ -1,7 +1,9 @@
 /** String values: bare byte strings where Redis would choose the encoding by the content, objects where it would not. */
+
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
-import type { RawString } from './raw-string.js';
+import type { Bulk } from '../../resp/long-bytes.js';
+import { RawString } from './raw-string.js';
 
 /** Longest string that Redis keeps in one piece with its header (OBJ_ENCODING_EMBSTR_SIZE_LIMIT). */
 const EMBSTR_LIMIT = 44;
@@ -56,6 +58,14 @@ export function stringEncodingOf(value: StringValue): StringEncoding {
 /** The value stored as text by a command that never makes an integer of it (INCRBYFLOAT). */
 export function textValue(text: ByteString): StringValue {
   return isEncodedAsInteger(text) ? new BoxedString(text, 'embstr') : text;
+}
+
+export function valueOfBulk(bulk: Bulk): StringValue {
+  return typeof bulk === 'string' ? bulk : RawString.of(bulk);
+}
+
+export function bulkOfValue(value: StringValue): Bulk {
+  return value instanceof RawString ? value.toBulk() : value.toString();
 }
 
 /** A value of its own with the same content and encoding. */

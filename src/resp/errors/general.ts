@@ -3,6 +3,7 @@
 import type { RedisVersion } from '../../releases/releases.js';
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toUpperAscii } from '../byte-string.js';
+import { LONGEST_STRING } from '../longest-string.js';
 import { ErrorReply } from '../reply.js';
 
 // Arguments
@@ -26,6 +27,10 @@ export const OFFSET_OUT_OF_RANGE = new ErrorReply('ERR offset is out of range');
 export const INCREMENT_OVERFLOW = new ErrorReply('ERR increment or decrement would overflow');
 export const DECREMENT_OVERFLOW = new ErrorReply('ERR decrement would overflow');
 export const NAN_OR_INFINITY = new ErrorReply('ERR increment would produce NaN or Infinity');
+/** Ours: Redis has no such limit. */
+export const TOO_LONG_HERE = new ErrorReply(
+  `ERR in redis-test-cluster only the value of a string key can have more than ${LONGEST_STRING} bytes, and not in a script: split it`,
+);
 export const STRING_TOO_LONG = new ErrorReply('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
 export const BUSY_KEY = new ErrorReply('BUSYKEY Target key name already exists.');
 

@@ -13,7 +13,7 @@ import { Node, type NodeOptions } from '../../node/node.js';
 import type { ClientConnection, NodeHost } from '../../node/ports.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply } from '../../resp/reply.js';
-import { encodeRequest } from '../../resp/request-encoder.js';
+import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
 import type { ServerLink, ServerLinkHandlers } from './server-link.js';
 import { withToldAddresses } from './told-addresses.js';
 
@@ -150,17 +150,16 @@ export class RelayNode extends Node {
     }
     const upstream = this.#upstreams.get(session) ?? this.#connect(session);
     const name = (argv[0] ?? '').toLowerCase();
-    const request = encodeRequest(argv);
     if (name === 'replconf' && argv[1]?.toLowerCase() === 'listening-port')
       upstream.listeningPort = Number(argv[2]);
     if (REPLICATION.has(name)) {
       upstream.isStream = true;
-      this.#relay.replicate(session, upstream.link, request, upstream.listeningPort);
+      this.#relay.replicate(session, upstream.link, encodeRequest(argv), upstream.listeningPort);
       return;
     }
     if (STREAMS.has(name) || (name === 'client' && argv[1]?.toLowerCase() === 'reply'))
       upstream.isStream = true;
-    upstream.link.send(request);
+    for (const piece of requestPieces(argv)) upstream.link.send(piece);
     if (upstream.isStream) return;
     if (name === 'multi') upstream.isInTransaction = true;
     if (ENDS_OF_TRANSACTIONS.has(name)) upstream.isInTransaction = false;

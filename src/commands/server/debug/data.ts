@@ -46,7 +46,7 @@ export function describeText({ db }: CommandContext, argv: readonly ByteString[]
   const value = db.peekStored(key);
   if (value === undefined) return NO_SUCH_KEY;
   if (!isStringValue(value) || encodingOfValue(value) === 'int') return NOT_AN_SDS;
-  const { length } = String(value);
+  const { length } = value;
   return new SimpleString(
     `key_sds_len:${key.length}, key_sds_avail:0, key_zmalloc: ${key.length + 2}, val_sds_len:${length}, val_sds_avail:0, val_zmalloc: ${length + 2}`,
   );

@@ -7,10 +7,12 @@ import { SetValue } from '../../../keyspace/values/set-value.js';
 import { SortedSetValue } from '../../../keyspace/values/sorted-set-value.js';
 import { type StoredValue, typeOfValue, type ValueType } from '../../../keyspace/values/stored-value.js';
 import { StreamValue } from '../../../keyspace/values/stream-value.js';
+import { bulkOfValue, type StringValue } from '../../../keyspace/values/string-value.js';
 import { VectorSetValue } from '../../../keyspace/values/vector-set-value.js';
 import type { RedisVersion } from '../../../releases/releases.js';
 import { since } from '../../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../../resp/byte-string.js';
+import { bulkToBytes } from '../../../resp/long-bytes.js';
 import { formatGeneral, formatShortestDigits } from '../../../resp/number-format.js';
 import { sha1 } from '../../../structures/sha1.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../structures/stream-id.js';
@@ -56,7 +58,7 @@ interface ValueDigest {
 const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
   string: {
     typeNumber: 0,
-    add: (digest, value) => digest.mixText(String(value)),
+    add: (digest, value) => digest.mix(bulkToBytes(bulkOfValue(value as StringValue))),
   },
   list: {
     typeNumber: 1,

@@ -1,0 +1,10 @@
+/** No handler may take the beginning of a long argument (`resp/long-bytes.ts`) for all of it. */
+import type { LongArgv } from '../resp/long-bytes.js';
+import type { KnownCommand } from './known-command.js';
+import { declarationOf } from './table.js';
+
+export function hasTooLongArgument(command: KnownCommand, { long }: LongArgv): boolean {
+  if (long === undefined) return false;
+  const { takesLongAt } = declarationOf(command);
+  return takesLongAt === undefined || ![...long.keys()].every(takesLongAt);
+}
