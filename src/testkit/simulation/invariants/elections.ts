@@ -5,8 +5,8 @@ import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
 import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
 
-/** A master votes for the replicas of another one once in two node timeouts. */
-const votesSeldom = until({ valkey: '8.1.0' });
+/** A master votes for the replicas of another one once in two node timeouts; elsewhere several of them can win. */
+export const votesSeldom = until({ valkey: '8.1.0' });
 
 interface VoteRequest {
   /** By the clock of the candidate. */

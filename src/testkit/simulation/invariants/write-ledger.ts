@@ -8,16 +8,13 @@
  */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
-import { since } from '../../../releases/since.js';
 import type { Cluster } from '../../cluster.js';
 import type { ClusterLogEntry } from '../../event-log.js';
 import type { TestNode } from '../../test-node.js';
 import type { BorrowedEpochs } from './borrowed-epochs.js';
+import { votesSeldom } from './elections.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 import type { Report } from './violations.js';
-
-/** Masters vote about one failed master as often as they are asked: several of its replicas can win, each in its own epoch. */
-const electsRivals = since({ valkey: '8.1.0' });
 
 interface Write {
   readonly key: string;
@@ -223,7 +220,7 @@ export class WriteLedger implements Invariant {
 
   #onPromotion(winner: TestNode, formerMasterId: string, epoch: number): void {
     const former = this.#cluster.nodes.find(({ id }) => id === formerMasterId);
-    const rival = electsRivals(winner.version) ? this.#successors.get(formerMasterId) : undefined;
+    const rival = votesSeldom(winner.version) ? undefined : this.#successors.get(formerMasterId);
     this.#successors.set(formerMasterId, winner);
     this.#replace(former, winner, epoch);
     if (rival !== undefined && rival !== winner && this.#hadSlotsOf(rival, winner))
@@ -240,7 +237,7 @@ export class WriteLedger implements Invariant {
     const { replication } = winner.process.node;
     const graceful = this.#graceful.delete(winner);
     // Elections without a delay can follow each other within one instant.
-    const isReplacedAlready = myself.isReplica && electsRivals(winner.version);
+    const isReplacedAlready = myself.isReplica && !votesSeldom(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // It won with the votes of an earlier time: the others do not follow it, and what it accepts is lost.
       this.#replacedAtMs.set(winner, this.#cluster.now());
