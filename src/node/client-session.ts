@@ -24,6 +24,7 @@ import type { Ending, ReplyFate } from './client-gate.js';
 import type { RequestLimits } from './config-changes.js';
 import { OutputQueue } from './output-queue.js';
 import type { ClientConnection } from './ports.js';
+import type { UnreadClients } from './unread-clients.js';
 
 /** What a session needs of its node. */
 export interface SessionOwner {
@@ -36,6 +37,7 @@ export interface SessionOwner {
   schedule(dueAtMs: number, run: () => void): Timer;
   /** The node sleeps (DEBUG SLEEP) or is about to end: what was sent waits. */
   readonly halted: boolean;
+  readonly unread?: UnreadClients<ClientSession>;
   /** Runs one command; the session's reply() is called with the answer. */
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
   /** What the session is told instead of going on to wait, as the node does not serve the slot any more; null = it may. */
@@ -261,6 +263,7 @@ export class ClientSession implements Session {
    * @param isReading because something came, not because a wait has ended.
    */
   processInput(isReading = false): void {
+    if (this.isGated && this.#owner.unread?.holds(this) === true) return;
     while (this.#blocked === null && !this.#isSilent && !this.closeAfterReply) {
       if (this.#owner.halted) {
         this.#owner.onInputReady(this);

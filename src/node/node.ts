@@ -63,6 +63,7 @@ import { slotOfCommand } from './slot-of-command.js';
 import { Snapshots } from './snapshots.js';
 import { createNodeStats, type ServerStats } from './stats.js';
 import { Tracking } from './tracking.js';
+import { UnreadClients } from './unread-clients.js';
 import { WaitingClients } from './waiting-clients.js';
 
 const selectsBeforeMulti = until('7.2');
@@ -94,6 +95,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly blockedOnKeys: BlockedOnKeys;
+  readonly unread = new UnreadClients<ClientSession>((session) => this.onInputReady(session));
   readonly waiting: WaitingClients;
   readonly migrationLinks: KeptMigrationLinks;
   readonly limits: ClientLimits;
@@ -239,6 +241,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
         dispatch: (session, argv) => this.#dispatchFromMaster(session, argv),
         isHeldBack: (session, argv) => this.#dispatcher.holdsBackOfMaster(session, argv),
         disconnectBlockedClients: (master) => this.waiting.disconnectBlocked(master),
+        readClients: (when) => this.unread.read(when),
         setLoading: (mode) => {
           this.loading = mode === 'blocking';
           this.asyncLoading = mode === 'async';

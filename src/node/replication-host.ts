@@ -6,7 +6,7 @@ import type { Persistence } from '../persistence/persistence.js';
 import { inLogWordsOf } from '../releases/log-words.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
-import type { MasterAddress, ReplicationHost } from '../replication/ports.js';
+import type { ClientReading, MasterAddress, ReplicationHost } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientSession } from './client-session.js';
 import type { PauseState } from './pause.js';
@@ -36,6 +36,7 @@ export interface ReplicationHostParts {
   disconnectBlockedClients(master: MasterAddress): void;
   /** A snapshot is being loaded: nothing is served meanwhile, or the old data. */
   setLoading(mode: 'blocking' | 'async' | null): void;
+  readClients(when: ClientReading): void;
 }
 
 export function createReplicationHost(parts: ReplicationHostParts): ReplicationHost {
@@ -77,6 +78,10 @@ export function createReplicationHost(parts: ReplicationHostParts): ReplicationH
         parts.setLoading(isAsync ? 'async' : 'blocking');
       },
       end: () => parts.setLoading(null),
+      get intervalBytes() {
+        return config.values['loading-process-events-interval-bytes'];
+      },
+      readClients: (when) => parts.readClients(when),
     },
     countKeys: (rdb) => snapshots.countKeys(rdb),
     loadSnapshot(rdb) {

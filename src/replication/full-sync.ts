@@ -28,6 +28,8 @@ export class FullSync {
   #way: Way = 'disk';
   #isLoading = false;
   #loadsSinceMs = 0;
+  /** How much of the snapshot was there when clients were read last. */
+  #servedAtBytes = 0;
   /** All of the snapshot is there. */
   #isComplete = false;
   readonly #later: Uint8Array[] = [];
@@ -71,7 +73,10 @@ export class FullSync {
     this.#receiver.push(chunk);
     while (!this.#isComplete && !this.#isOver) {
       const progress = this.#receiver.next();
-      if (progress.kind === 'more') return;
+      if (progress.kind === 'more') {
+        this.#serveMeanwhile();
+        return;
+      }
       if (progress.kind === 'started') {
         this.#onHeader();
       } else if (progress.kind === 'refused') {
@@ -113,7 +118,18 @@ export class FullSync {
     const amount = this.hasMark ? 'streamed RDB' : `${this.totalBytes} bytes`;
     const rest = this.hasMark ? `with EOF ${target}` : target;
     this.#log('notice', `MASTER <-> REPLICA sync: receiving ${amount} from master ${rest}`);
-    if (this.#way !== 'disk') this.#beginLoading();
+    if (this.#way === 'disk') return;
+    this.#beginLoading();
+    this.#host.loading?.readClients('not');
+  }
+
+  #serveMeanwhile(): void {
+    const { loading } = this.#host;
+    if (!this.#isLoading || loading === undefined) return;
+    const dueAtBytes = this.receivedBytes - (this.receivedBytes % loading.intervalBytes);
+    if (dueAtBytes <= this.#servedAtBytes) return;
+    this.#servedAtBytes = dueAtBytes;
+    loading.readClients('once');
   }
 
   #chooseWay(): Way {
@@ -140,10 +156,12 @@ export class FullSync {
     if (!this.#isLoading) return;
     this.#isLoading = false;
     this.#host.loading?.end();
+    this.#host.loading?.readClients('always');
   }
 
   #load(): void {
     if (this.#way === 'disk') this.#beginLoading();
+    this.#host.loading?.readClients('always');
     const snapshot = this.#receiver.takeSnapshot();
     try {
       if (this.#way === 'swap') {

@@ -128,7 +128,13 @@ export interface LoadingState {
   /** @param isAsync the old data are served meanwhile. @param totalBytes 0 = not known. */
   begin(isAsync: boolean, totalBytes: number): void;
   end(): void;
+  /** loading-process-events-interval-bytes */
+  readonly intervalBytes: number;
+  readClients(when: ClientReading): void;
 }
+
+/** `once`: what they have sent by now. */
+export type ClientReading = 'not' | 'once' | 'always';
 
 export interface ReplicationHost {
   /** The release the node behaves as; 7.2 by default. */
