@@ -131,12 +131,17 @@ export class DeclaredCommands {
     do {
       words = command.fullName.toUpperCase().split('|');
       new Speaker(dice, group).say(argumentsOf(command.fullName, this.#version), words);
-    } while (CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(words));
+    } while ((CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(words)) || racesTheClock(words));
     return {
       call: words,
       comparison: COMPARISONS[command.fullName] ?? (group === 'stream' ? 'times' : 'exact'),
     };
   }
+}
+
+/** With the same time to live as before, the answer turns on whether a millisecond has passed. EXPIREAT has these conditions too. */
+function racesTheClock([name = '', , , condition]: readonly string[]): boolean {
+  return /^H?P?EXPIRE$/.test(name) && (condition === 'GT' || condition === 'LT');
 }
 
 function hasRepeated(words: readonly string[]): boolean {
