@@ -167,6 +167,10 @@ export class TcpConnector implements OutsideConnector {
         if (typeof bytes === 'string') socket.write(bytes, 'latin1');
         else socket.write(bytes);
       },
+      setReading(isReading): void {
+        if (isReading) socket.resume();
+        else socket.pause();
+      },
       close(): void {
         open = false;
         socket.destroy();

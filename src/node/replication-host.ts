@@ -81,6 +81,7 @@ export function createReplicationHost(parts: ReplicationHostParts): ReplicationH
       get intervalBytes() {
         return config.values['loading-process-events-interval-bytes'];
       },
+      countFirstKeys: (beginning) => snapshots.countFirstKeys(beginning),
       readClients: (when) => parts.readClients(when),
     },
     countKeys: (rdb) => snapshots.countKeys(rdb),

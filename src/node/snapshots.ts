@@ -6,6 +6,7 @@ import type { NodeContext } from '../commands/context.js';
 import { valueLimitsOf } from '../commands/value-limits.js';
 import type { ExpiredKey, LoadedRdb, LoadRdbOptions, RdbToWrite } from '../persistence/ports.js';
 import { AUX_OPEN_SLOTS, type ReplicationPoint } from '../rdb/rdb-file.js';
+import { RdbFormatError } from '../rdb/rdb-format-error.js';
 import { type RdbInfo, type RdbSink, readRdb } from '../rdb/read-rdb.js';
 import { writeRdb } from '../rdb/write-rdb.js';
 import { releaseOf } from '../releases/releases.js';
@@ -41,6 +42,16 @@ export class Snapshots {
   /** Keys of a snapshot. Throws RdbFormatError. */
   countKeys(rdb: Uint8Array): number {
     return this.#read(rdb, { onKey: () => true }).keys;
+  }
+
+  countFirstKeys(beginning: Uint8Array): number {
+    let keys = 0;
+    try {
+      this.#read(beginning, { onKey: () => ++keys > 0 });
+    } catch (error) {
+      if (!(error instanceof RdbFormatError)) throw error;
+    }
+    return keys;
   }
 
   /** Replaces the dataset with the master's. Throws RdbFormatError; the dataset is empty then, as after a load that failed in Redis. */

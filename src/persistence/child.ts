@@ -25,7 +25,8 @@ export interface Child {
 }
 
 interface RunningChild extends Child {
-  readonly process: ChildProcess | null;
+  /** Only a child that stays for a while has one. */
+  process: ChildProcess | null;
   readonly failed: boolean;
   /** By a clock that nobody sets. */
   readonly begunMs: number;
@@ -98,8 +99,7 @@ export class BackgroundChild {
     const keys = keyspace.totalKeys;
     this.#latestForkUs = FORK_US + Math.round(keys * FORK_US_OF_A_KEY);
     const durationMs = this.#durationMs(keys);
-    const process =
-      durationMs === 0 ? null : (this.#host.spawnChild?.((signal) => this.kill(signal)) ?? null);
+    const process = durationMs === 0 ? null : this.#spawn();
     const pid = process?.pid ?? modelledPid;
     const failed = !work(pid);
     this.#running = {
@@ -143,7 +143,10 @@ export class BackgroundChild {
     if (child.signal === 0 && child.isHeldUp !== null) {
       child.onProgress(1);
       // By now nobody may be there any more who would take it.
-      if (child.signal === 0 && child.isHeldUp()) return;
+      if (child.signal === 0 && child.isHeldUp()) {
+        child.process ??= this.#spawn();
+        return;
+      }
     }
     this.#lastCopiedBytes[child.kind] = this.copiedBytes;
     this.#running = null;
@@ -168,6 +171,10 @@ export class BackgroundChild {
     if (child === null || child.durationMs === 0) return child?.keys ?? 0;
     const part = (this.#host.clock.steadyMs() - child.begunMs) / child.durationMs;
     return Math.min(child.keys, Math.floor(child.keys * part));
+  }
+
+  #spawn(): ChildProcess | null {
+    return this.#host.spawnChild?.((signal) => this.kill(signal)) ?? null;
   }
 
   /** Microseconds for each key; below zero: one for every so many keys. */

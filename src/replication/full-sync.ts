@@ -1,6 +1,8 @@
 /** A full synchronization as a replica lives it: the snapshot arrives, on the disk or straight in the parser, and is loaded, which may take a while (readSyncBulkPayload of replication.c). */
+
 import { RdbFormatError } from '../rdb/rdb-format-error.js';
 import type { Timer } from '../time/clock.js';
+import { LoadPace } from './load-pace.js';
 import type { LoadedSnapshot, ReplicationHost } from './ports.js';
 import { SnapshotReceiver } from './snapshot-receiver.js';
 
@@ -11,6 +13,8 @@ export interface FullSyncEvents {
   onDone(loaded: LoadedSnapshot, snapshot: Uint8Array, rest: Uint8Array): void;
   /** It failed; what there is to say was logged. */
   onFailure(): void;
+  /** What has come is still being loaded: no more is wanted now, and the silence is not the master's. */
+  onBusy(isBusy: boolean): void;
 }
 
 /**
@@ -34,6 +38,7 @@ export class FullSync {
   #isComplete = false;
   readonly #later: Uint8Array[] = [];
   #timer: Timer | null = null;
+  #pace: LoadPace | null = null;
   #isOver = false;
 
   constructor(host: ReplicationHost, sharesHistory: boolean, events: FullSyncEvents) {
@@ -74,6 +79,7 @@ export class FullSync {
     while (!this.#isComplete && !this.#isOver) {
       const progress = this.#receiver.next();
       if (progress.kind === 'more') {
+        this.#pace?.check();
         this.#serveMeanwhile();
         return;
       }
@@ -121,6 +127,10 @@ export class FullSync {
     if (this.#way === 'disk') return;
     this.#beginLoading();
     this.#host.loading?.readClients('not');
+    this.#pace = new LoadPace(this.#host, this.#receiver, (isBusy) => {
+      this.#events.onBusy(isBusy);
+      if (isBusy) this.#host.loading?.readClients('once');
+    });
   }
 
   #serveMeanwhile(): void {
@@ -156,12 +166,18 @@ export class FullSync {
     if (!this.#isLoading) return;
     this.#isLoading = false;
     this.#host.loading?.end();
+    this.#stopWaiting();
+  }
+
+  /** Nothing more is awaited from the socket. */
+  #stopWaiting(): void {
+    this.#pace?.stop();
     this.#host.loading?.readClients('always');
   }
 
   #load(): void {
     if (this.#way === 'disk') this.#beginLoading();
-    this.#host.loading?.readClients('always');
+    this.#stopWaiting();
     const snapshot = this.#receiver.takeSnapshot();
     try {
       if (this.#way === 'swap') {

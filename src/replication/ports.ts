@@ -40,6 +40,8 @@ export interface ByteStream {
   /** Written, and more than the other end and the way there have taken so far. */
   readonly pendingBytes?: number;
   write(bytes: ByteString | Uint8Array): void;
+  /** While false, what the other end sends piles up there. Links in memory cannot: a snapshot comes over them in one piece. */
+  setReading?(isReading: boolean): void;
   /** Closes without a call of onClose. */
   close(): void;
 }
@@ -130,6 +132,8 @@ export interface LoadingState {
   end(): void;
   /** loading-process-events-interval-bytes */
   readonly intervalBytes: number;
+  /** The whole keys in the beginning of a snapshot. */
+  countFirstKeys(beginning: Uint8Array): number;
   readClients(when: ClientReading): void;
 }
 

@@ -367,6 +367,10 @@ export class ReplicaSide {
       onAttach: () => this.#attachToNewMaster(),
       onDone: (loaded, snapshot, rest) => this.#onSynchronized(loaded, snapshot, rest),
       onFailure: () => this.#reconnect(),
+      onBusy: (isBusy) => {
+        this.#lastTransferMs = this.#host.clock.nowMs();
+        this.#connection?.setReading?.(!isBusy);
+      },
     });
     this.#lastTransferMs = this.#host.clock.nowMs();
     this.#onRest(this.#endHandshake()?.takeRest());

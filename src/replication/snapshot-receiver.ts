@@ -54,6 +54,11 @@ export class SnapshotReceiver {
     return { kind: 'complete' };
   }
 
+  /** What has come so far. */
+  beginning(): Uint8Array {
+    return Buffer.concat(this.#chunks);
+  }
+
   /** The snapshot, once complete. */
   takeSnapshot(): Uint8Array {
     const [snapshot = new Uint8Array(0)] = this.#chunks;
