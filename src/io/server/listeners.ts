@@ -99,6 +99,11 @@ export class ServerListeners {
     for (const { host, port } of this.#bus) this.#connector.attach(host, port, this.#process);
   }
 
+  /** Whoever sees the server end finds its ports closed (closeListeningSockets of server.c). */
+  refuse(): void {
+    for (const listener of this.#clients.values()) listener.refuse();
+  }
+
   async close(): Promise<void> {
     const { unixsocket } = this.#values ?? { unixsocket: '' };
     const clients = [...this.#clients.values(), ...this.#former];

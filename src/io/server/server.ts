@@ -138,7 +138,10 @@ export class Server {
         processId: process.pid,
         scripting: scriptingHostOf(this.#pump),
         spawnChild: (onKilled) => spawnChild((signal) => this.#pump.input(() => onKilled(signal))),
-        onShutdown: () => this.#removePidFile(),
+        onShutdown: () => {
+          this.#removePidFile();
+          this.#listeners.refuse();
+        },
       },
       {
         onEvent: () => undefined,
@@ -172,8 +175,8 @@ export class Server {
   }
 
   /**
-   * CONFIG SET port and bind. Whether it works is tried before; the listening itself ends after the reply, and what does not
-   * work then is set back.
+   * CONFIG SET port and bind. Whether it works is tried before; the node stands still, with its reply, until it
+   * listens, and what does not work then is set back.
    */
   #followPorts(): void {
     const { config } = this.#process.node;
@@ -189,18 +192,23 @@ export class Server {
         this.#log.write('warning', refused.log);
         return refused;
       }
-      this.#listeners.change(values).then(
-        () => {
-          working = wanted;
-        },
-        (error: unknown) => {
-          this.#log.write('warning', error instanceof Error ? error.message : String(error));
-          config.assign('port', working.port);
-          config.assign('tls-port', working.tlsPort);
-          config.assign('bind', working.bind);
-          void this.#listeners.change(config.values);
-        },
-      );
+      this.#process.node.freeze(0);
+      this.#process.pause();
+      void this.#listeners
+        .change(values)
+        .then(
+          () => {
+            working = wanted;
+          },
+          (error: unknown) => {
+            this.#log.write('warning', error instanceof Error ? error.message : String(error));
+            config.assign('port', working.port);
+            config.assign('tls-port', working.tlsPort);
+            config.assign('bind', working.bind);
+            void this.#listeners.change(config.values);
+          },
+        )
+        .finally(() => this.#pump.input(() => this.#process.resume()));
       return undefined;
     });
   }

@@ -137,12 +137,19 @@ describe('a server', () => {
     const client = await server.connect();
     const port = await freePort();
     expect(await client.command('CONFIG', 'SET', 'port', port)).toBe('OK');
-    const other = await vi.waitFor(() => RealConnection.open(port), 5000);
+    const other = await RealConnection.open(port);
     expect(await other.command('PING')).toBe('PONG');
     expect(await client.command('PING')).toBe('PONG');
     await expect(server.connect()).rejects.toThrow('ECONNREFUSED');
     client.close();
     other.close();
+  });
+
+  it('has closed its port when a client sees it shut down', async () => {
+    await using server = await ServerProcess.create();
+    await server.start();
+    await expect(server.ask('SHUTDOWN', 'NOSAVE')).rejects.toThrow(/closed|ECONNRESET/);
+    await expect(server.connect()).rejects.toThrow('ECONNREFUSED');
   });
 
   it('refuses a port that is taken and an address that is not its own, with all that was set beside them', async () => {
