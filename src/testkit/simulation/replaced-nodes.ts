@@ -45,8 +45,8 @@ export class ReplacedNodes {
     const members = cluster.nodes.filter((node) => !newcomers.includes(node));
     await until(() => this.#formerProblem(members));
     const host = pick(members, this.#random);
-    // It would refuse the command.
-    while (host.process.node.loading) await advance(ATTEMPT_MS);
+    // While the host loads it refuses MEET; a newcomer answers too late, and then only it knows the others (clusterCron of cluster.c).
+    while (cluster.nodes.some(({ process }) => process.node.loading)) await advance(ATTEMPT_MS);
     for (const newcomer of newcomers)
       await ask(host, ['CLUSTER', 'MEET', newcomer.host, String(newcomer.port), String(newcomer.busPort)]);
     await until(() => acquaintanceProblem(cluster.nodes));
