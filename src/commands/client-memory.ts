@@ -1,5 +1,4 @@
 /** What a client takes of memory in a server written in C: its buffers, as CLIENT LIST shows them, and their sum (getClientMemoryUsage of networking.c). */
-
 import type { RedisVersion } from '../releases/releases.js';
 import { perRelease, until } from '../releases/since.js';
 import { bulksOf } from '../resp/long-bytes.js';

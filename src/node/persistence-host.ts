@@ -1,5 +1,4 @@
 /** Gives persistence what it needs of its node (persistence/ports.ts). */
-
 import { hasTooLongArgument } from '../commands/long-arguments.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Config } from '../config/config.js';

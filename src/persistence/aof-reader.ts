@@ -1,5 +1,4 @@
 /** Reads the commands of an AOF, one after the other, as leniently and as strictly as Redis does (loadSingleAppendOnlyFile of aof.c). */
-
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';

@@ -1,5 +1,4 @@
 /** BGREWRITEAOF: the dataset is written as a new base while what comes goes to a new increment (the last part of aof.c). https://redis.io/docs/latest/commands/bgrewriteaof/ */
-
 import type { ByteString } from '../resp/byte-string.js';
 import * as errors from '../resp/errors/index.js';
 import { piecesToBytes } from '../resp/pieces.js';

@@ -1,5 +1,4 @@
 /** The AOF that is being written: what is appended when, when it is durable, and how it is switched on and off (aof.c). https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/ */
-
 import type { ByteString } from '../resp/byte-string.js';
 import { addPiece, lengthOfPieces, piecesToBytes } from '../resp/pieces.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';

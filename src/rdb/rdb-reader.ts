@@ -1,5 +1,4 @@
 /** Reads the primitives of the RDB format. Every step is checked against what is there, so no forged length makes it allocate or hang. */
-
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';

@@ -1,5 +1,4 @@
 /** A full synchronization as a replica lives it: the snapshot arrives, on the disk or straight in the parser, and is loaded, which may take a while (readSyncBulkPayload of replication.c). */
-
 import { RdbFormatError } from '../rdb/rdb-format-error.js';
 import type { Timer } from '../time/clock.js';
 import { LoadPace } from './load-pace.js';

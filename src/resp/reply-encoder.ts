@@ -2,7 +2,6 @@
  * Replies as bytes of RESP2 or RESP3, as the addReply functions of networking.c write them.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
-
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import type { ByteString } from './byte-string.js';
 import { LongBytes } from './long-bytes.js';

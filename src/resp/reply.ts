@@ -2,7 +2,6 @@
  * What a command handler returns: a value that does not know yet whether it is written as RESP2 or RESP3.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
-
 import type { ByteString } from './byte-string.js';
 import type { LongBytes } from './long-bytes.js';
 

@@ -3,7 +3,6 @@
  * processMultibulkBuffer of networking.c with their limits and protocol errors.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/#sending-commands-to-a-redis-server
  */
-
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { allOf, inValkey, since, until } from '../releases/since.js';
 import { asBuffer, type ByteString, releaseBytes, type SliceableBuffer } from './byte-string.js';

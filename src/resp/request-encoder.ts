@@ -1,5 +1,4 @@
 /** Requests as a client, a master to its replicas or an AOF writes them: an array of bulk strings. */
-
 import type { ByteString } from './byte-string.js';
 import { bulksOf, type LongArgv } from './long-bytes.js';
 import { addPiece } from './pieces.js';

@@ -1,5 +1,4 @@
 /** Runs commands on a node without a socket: the bytes go straight into a session of it. */
-
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../fixtures/error.js';
 import { holdProcessFor } from '../io/natives.js';

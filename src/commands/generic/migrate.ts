@@ -1,5 +1,4 @@
 /** MIGRATE: keys go to another node. https://redis.io/docs/latest/commands/migrate/ */
-
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { createDumpPayload } from '../../rdb/dump-payload.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';

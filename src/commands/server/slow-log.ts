@@ -1,5 +1,4 @@
 /** The commands that took longest, and those with large requests or replies: what SLOWLOG and COMMANDLOG show. Dispatch adds to it (slowlog.c). https://redis.io/docs/latest/commands/slowlog/ */
-
 import type { ByteString } from '../../resp/byte-string.js';
 import { bulkAt } from '../../resp/long-bytes.js';
 

@@ -1,5 +1,4 @@
 /** Changes within a string value: APPEND and SETRANGE. https://redis.io/docs/latest/commands/setrange/ */
-
 import { RawString } from '../../keyspace/values/raw-string.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { type StringValue, valueOfBulk } from '../../keyspace/values/string-value.js';

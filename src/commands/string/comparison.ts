@@ -1,5 +1,4 @@
 /** Conditions on the value that a string has before it is changed: IFEQ, IFNE, and IFDEQ, IFDNE by its digest. https://redis.io/docs/latest/commands/delex/ */
-
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { bulkOfValue } from '../../keyspace/values/string-value.js';

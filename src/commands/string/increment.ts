@@ -1,5 +1,4 @@
 /** Numbers kept as strings: INCR, INCRBY, DECR, DECRBY, INCRBYFLOAT. https://redis.io/docs/latest/commands/incr/ */
-
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { type StringValue, textValue } from '../../keyspace/values/string-value.js';
 import type { ByteString } from '../../resp/byte-string.js';

@@ -1,5 +1,4 @@
 /** A string value that was changed in place (APPEND, SETRANGE, SETBIT): Redis's raw encoding, a buffer with room to grow. */
-
 import { asBuffer, type ByteString, type SliceableBuffer } from '../../resp/byte-string.js';
 import { type Bulk, LongBytes } from '../../resp/long-bytes.js';
 import { LONGEST_STRING } from '../../resp/longest-string.js';

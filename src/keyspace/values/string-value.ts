@@ -1,5 +1,4 @@
 /** String values: bare byte strings where Redis would choose the encoding by the content, objects where it would not. */
-
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import type { Bulk } from '../../resp/long-bytes.js';

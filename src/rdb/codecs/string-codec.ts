@@ -1,5 +1,4 @@
 /** Strings in RDB data: type 0. */
-
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { bulkOfValue, type StringValue, valueOfBulk } from '../../keyspace/values/string-value.js';
