@@ -46,6 +46,7 @@ describe('simulate()', () => {
     ['two replicas that both win', 'valkey-9.1', 84_000_312],
     ['an operator who comes while a node loads', '7.2', 85_001_181],
     ['a newcomer that loads for longer than a handshake lasts', '7.2', 86_002_777],
+    ['a pipeline that a pause holds up behind a redirection', '7.2', 87_004_501],
     ['a winner without slots', 'valkey-8.1', 82_000_178],
   ] as const)('holds with %s (%s)', { timeout: 60_000 }, async (_, version, seed) => {
     const options = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;

@@ -203,24 +203,26 @@ export class Courier {
         this.#todo.push(() => this.#retry(trip));
         return;
       }
+      // At once: a pause may hold back the rest of a pipeline until the node knows better.
+      if (reply instanceof WireError && !replies.some(isRedirect)) this.#judge(node, reply, errand, askedFor);
       replies.push(reply);
       if (replies.length < commands.length) return;
       this.#waiting.delete(waiting);
       if (connection.isIdle) this.#idle.get(node)?.push(connection);
-      this.#onReplies(
-        trip,
-        { node, connection, replies: isAsking ? replies.slice(1) : replies, isFirst: trip.attempts === 1 },
-        askedFor,
-      );
+      this.#onReplies(trip, {
+        node,
+        connection,
+        replies: isAsking ? replies.slice(1) : replies,
+        isFirst: trip.attempts === 1,
+      });
     });
   }
 
-  #onReplies(trip: Trip, answers: Answers, askedFor: number | null): void {
+  #onReplies(trip: Trip, answers: Answers): void {
     const { node, replies } = answers;
     const errors = replies.filter((reply) => reply instanceof WireError);
-    const redirect = errors.find(({ word }) => word === 'MOVED' || word === 'ASK');
+    const redirect = errors.find(isRedirect);
     if (redirect?.address === NOWHERE) {
-      this.#isGone(node, redirect);
       trip.errand.onSentAway?.(node, answers.isFirst);
       trip.attempts--;
       this.#todo.push(() => this.#retry(trip));
@@ -229,13 +231,6 @@ export class Courier {
     if (redirect !== undefined) {
       const target = this.#watched.cluster.node(redirect.address);
       const { slot } = redirect;
-      if (!trip.errand.keys.some((key) => slotForKey(key) === slot))
-        this.#watched.report(
-          'S17',
-          `${node.name} sent a client away for slot ${slot}, which it had not asked for`,
-        );
-      if (redirect.word === 'MOVED') this.#isTrueMoved(node, target, slot);
-      else this.#isTrueAsk(node, target, slot, trip.errand, askedFor);
       trip.errand.onSentAway?.(node, answers.isFirst);
       trip.attempts--;
       const mayFollow = ++trip.redirects <= FOLLOWED_REDIRECTS;
@@ -245,9 +240,7 @@ export class Courier {
       );
       return;
     }
-    const passing = errors.find(({ word }) => PASSING.has(word));
-    if (passing !== undefined) {
-      if (passing.word === 'TRYAGAIN') this.#isTrueTryAgain(node, trip.errand);
+    if (errors.some(({ word }) => PASSING.has(word))) {
       trip.errand.onSentAway?.(node, answers.isFirst);
       trip.attempts--;
       this.#todo.push(() => this.#retry(trip));
@@ -274,6 +267,24 @@ export class Courier {
   #drop(connection: WireConnection): void {
     this.#open.delete(connection);
     connection.close();
+  }
+
+  #judge(node: TestNode, error: WireError, errand: Errand, askedFor: number | null): void {
+    if (error.word === 'TRYAGAIN') this.#isTrueTryAgain(node, errand);
+    if (!isRedirect(error)) return;
+    if (error.address === NOWHERE) {
+      this.#isGone(node, error);
+      return;
+    }
+    const target = this.#watched.cluster.node(error.address);
+    const { slot } = error;
+    if (!errand.keys.some((key) => slotForKey(key) === slot))
+      this.#watched.report(
+        'S17',
+        `${node.name} sent a client away for slot ${slot}, which it had not asked for`,
+      );
+    if (error.word === 'MOVED') this.#isTrueMoved(node, target, slot);
+    else this.#isTrueAsk(node, target, slot, errand, askedFor);
   }
 
   /** S17: MOVED names the owner of the slot in the view of the sender, and never the sender. */
@@ -335,6 +346,10 @@ export class Courier {
   get #nowMs(): number {
     return this.#watched.cluster.parts.pump.clock.nowMs();
   }
+}
+
+function isRedirect(reply: WireReply): boolean {
+  return reply instanceof WireError && (reply.word === 'MOVED' || reply.word === 'ASK');
 }
 
 export function isStoredAt(node: TestNode, key: string): boolean {
