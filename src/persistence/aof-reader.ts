@@ -68,8 +68,10 @@ export class AofReader {
   #line(): ByteString | null {
     const start = this.#position;
     if (start >= this.#buffer.length) return null;
-    const found = this.#buffer.indexOf(LINE_FEED, start);
-    const end = Math.min(found === -1 ? this.#buffer.length : found + 1, start + LINE_LIMIT);
+    // Not by indexOf, whose answer overflows behind 2 GB.
+    const stop = Math.min(this.#buffer.length, start + LINE_LIMIT);
+    let end = start + 1;
+    while (end < stop && this.#buffer[end - 1] !== LINE_FEED) end++;
     this.#position = end;
     return this.#buffer.latin1Slice(start, end);
   }

@@ -42,7 +42,8 @@ export class RdbWriter {
   /** The bytes as they are, without a length before them. */
   rawString(bytes: ByteString): void {
     this.#reserve(bytes.length);
-    this.#buffer.write(bytes, this.#length, 'latin1');
+    // Without a length Node.js writes nothing where more than 2 GB are free.
+    this.#buffer.write(bytes, this.#length, bytes.length, 'latin1');
     this.#length += bytes.length;
   }
 
