@@ -40,7 +40,7 @@ export interface ByteStream {
   /** Written, and more than the other end and the way there have taken so far. */
   readonly pendingBytes?: number;
   write(bytes: ByteString | Uint8Array): void;
-  /** While false, what the other end sends piles up there. Links in memory cannot: a snapshot comes over them in one piece. */
+  /** While false, what the other end sends piles up there. Links in memory lack it. */
   setReading?(isReading: boolean): void;
   /** Closes without a call of onClose. */
   close(): void;
