@@ -5,16 +5,19 @@
  */
 export const LATE_PARTS = {
   // Whoever imports keyForSlot() only, or the cluster of another process, needs no nodes.
-  nodes: { folder: 'src/testkit', entries: ['start-cluster', 'cluster', 'faults/fault'] },
+  nodes: {
+    folder: 'src',
+    entries: ['start/start-cluster', 'topologies/cluster/cluster', 'testkit/faults/fault'],
+  },
   simulation: {
-    folder: 'src/testkit/simulation',
+    folder: 'src/simulation',
     entries: ['check-determinism', 'simulate', 'simulation-failure'],
   },
-  engines: { folder: 'src/testkit/engines', entries: ['attach-cluster'] },
-  control: { folder: 'src/testkit/control', entries: ['control-server'] },
-  remote: { folder: 'src/testkit/remote', entries: ['remote-cluster'] },
+  engines: { folder: 'src/start', entries: ['attach-cluster'] },
+  control: { folder: 'src/control/rpc', entries: ['control-server'] },
+  remote: { folder: 'src/remote', entries: ['remote-cluster'] },
   moves: {
-    folder: 'src/testkit/moves',
+    folder: 'src/topologies/cluster/moves',
     entries: ['atomic-move', 'calm', 'failover', 'failover-plan', 'membership', 'resharding', 'slot-move'],
   },
   bitmap: { folder: 'src/commands/bitmap', entries: ['index'] },

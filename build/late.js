@@ -18,7 +18,8 @@ const PART = '\0part/';
 const STAND_IN = '\0stand-in:';
 const LATE_CLASS = '\0late-class';
 const PACKAGE = '\0package:';
-const TEST_KIT = resolve('src/testkit') + sep;
+const TEST_KIT =
+  /[\\/]src[\\/](protocol|backends|testkit|topologies|report|control|start|simulation|explore|remote)[\\/]/;
 /** How the bundler writes `requiredLater(import(...))` in CommonJS. */
 const REQUIRED_LATER = /requiredLater\(Promise\.resolve\(\)\.then\(\(\) => (require\("[^"]*"\))\)\)/g;
 
@@ -50,7 +51,9 @@ export function loadLate(parts, packages) {
       if (!source.startsWith('.') || importer === undefined || importer.startsWith(PART)) return null;
       const file = resolve(dirname(importer), source.replace(/\.js$/, '.ts'));
       const place = places.get(file);
-      return place === undefined || importer.startsWith(place.folder) ? null : STAND_IN + file;
+      if (place === undefined) return null;
+      const isInside = place.name === first ? TEST_KIT.test(importer) : importer.startsWith(place.folder);
+      return isInside ? null : STAND_IN + file;
     },
     load(id) {
       if (id === LATE_CLASS) return `export ${lateClass}`;
@@ -95,7 +98,7 @@ export default lateClass(() => require(${JSON.stringify(id.slice(PACKAGE.length)
       // A node that is a server of its own needs nothing of the test kit.
       {
         name: `${first}-alone`,
-        test: (/** @type {string} */ id) => withFirst.has(id) && !id.startsWith(TEST_KIT),
+        test: (/** @type {string} */ id) => withFirst.has(id) && !TEST_KIT.test(id),
         priority: 1,
       },
       { name: `${first}-and-more`, test: (/** @type {string} */ id) => withFirst.has(id) },

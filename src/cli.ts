@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
-import { RedisTestClusterError } from '../fixtures/error.js';
+import { RedisTestClusterError } from './base/error.js';
 import { CommandLineError } from './command-line/command-line-error.js';
 import { USAGE } from './command-line/usage.js';
 import { DEFAULT_VERSION, isRedisVersion, REDIS_VERSIONS } from './releases/releases.js';

@@ -1,6 +1,19 @@
 /** The cluster brain of one node: takes ticks, messages and commands, and acts through the host. Nothing here waits, and nothing here does IO. */
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { runBeforeSleep } from './before-sleep.js';
+import { broadcastPong, sendPing, sendPublish } from './bus/broadcast.js';
+import type { BusLink } from './bus/bus-link.js';
+import { BusTraffic } from './bus/bus-traffic.js';
+import { unbindLink } from './bus/links.js';
+import { type BusMessage, MESSAGE_TYPES } from './bus/message.js';
+import { type IgnoredPacket, receiveIgnored, receiveMessage } from './bus/receive.js';
+import { ClusterState, Todo } from './cluster-state.js';
+import { BLACKLIST_TTL_MS, NODE_ID_LENGTH } from './constants.js';
+import { runCron } from './cron.js';
+import { bumpConfigEpoch, setConfigEpoch } from './failover/epochs.js';
+import { type FailoverMode, type Requester, requestFailover } from './failover/failover-request.js';
+import { countFailureReports } from './failover/failure-reports.js';
 import {
   updateMyClientEndpoint,
   updateMyFlags,
@@ -8,32 +21,19 @@ import {
   updateMyIp,
   updateMyNodename,
   updateMyPorts,
-} from './announced-address.js';
-import { runBeforeSleep } from './before-sleep.js';
-import { broadcastPong, sendPing, sendPublish } from './broadcast.js';
-import type { BusLink } from './bus-link.js';
-import { BusTraffic } from './bus-traffic.js';
-import { ClusterNode } from './cluster-node.js';
-import { ClusterState, Todo } from './cluster-state.js';
-import { BLACKLIST_TTL_MS, NODE_ID_LENGTH } from './constants.js';
-import { runCron } from './cron.js';
-import { verifyKeysAfterLoad } from './dataset-check.js';
-import { bumpConfigEpoch, setConfigEpoch } from './epochs.js';
-import { type FailoverMode, type Requester, requestFailover } from './failover-request.js';
-import { countFailureReports } from './failure-reports.js';
-import type { BornState } from './formed-view.js';
-import { type HandshakeStart, meetsUntilAnswered, startHandshake } from './handshake.js';
-import { unbindLink } from './links.js';
-import { type BusMessage, MESSAGE_TYPES } from './message.js';
-import { NodeFlag } from './node-flags.js';
-import { deleteNode } from './node-removal.js';
-import { readNodesConf } from './nodes-conf.js';
+} from './membership/announced-address.js';
+import { ClusterNode } from './membership/cluster-node.js';
+import type { BornState } from './membership/formed-view.js';
+import { type HandshakeStart, meetsUntilAnswered, startHandshake } from './membership/handshake.js';
+import { NodeFlag } from './membership/node-flags.js';
+import { deleteNode } from './membership/node-removal.js';
+import { replicateNobody, resetCluster } from './membership/reset.js';
+import { readNodesConf } from './nodes-conf/nodes-conf.js';
+import { saveConfig, saveConfigOrDie } from './nodes-conf/saving.js';
 import type { ClusterHost } from './ports.js';
-import { type IgnoredPacket, receiveIgnored, receiveMessage } from './receive.js';
-import { replicateNobody, resetCluster } from './reset.js';
-import { announcesChanges, setMyMaster } from './roles.js';
-import { saveConfig, saveConfigOrDie } from './saving.js';
-import { isSlot } from './slot-assignment.js';
+import { announcesChanges, setMyMaster } from './shards/roles.js';
+import { verifyKeysAfterLoad } from './slots/dataset-check.js';
+import { isSlot } from './slots/slot-assignment.js';
 import {
   addSlotsToMyself,
   flushMySlots,
@@ -42,7 +42,7 @@ import {
   setSlotNode,
   setSlotStable,
   unassignSlots,
-} from './slot-commands.js';
+} from './slots/slot-commands.js';
 
 const resetsCountsOfBus = since({ valkey: '9.1.0' });
 

@@ -2,15 +2,15 @@
 
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
-import { BusTraffic } from './bus-traffic.js';
-import type { ClusterNode } from './cluster-node.js';
-import type { PingExtensions } from './message.js';
-import { MESSAGE_TYPES, type MessageType } from './message.js';
-import type { NodeDescription } from './node-description.js';
-import { NodeTable } from './node-table.js';
+import { BusTraffic } from './bus/bus-traffic.js';
+import type { PingExtensions } from './bus/message.js';
+import { MESSAGE_TYPES, type MessageType } from './bus/message.js';
+import type { ClusterNode } from './membership/cluster-node.js';
+import type { NodeDescription } from './membership/node-description.js';
+import { NodeTable } from './membership/node-table.js';
 import type { ClusterHost } from './ports.js';
-import type { ReplicaCensus } from './replica-census.js';
-import { SlotTable } from './slot-table.js';
+import type { ReplicaCensus } from './shards/replica-census.js';
+import { SlotTable } from './slots/slot-table.js';
 
 const beginsEmpty = since({ valkey: '8.0.0' });
 

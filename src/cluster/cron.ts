@@ -1,21 +1,21 @@
 /** What a node does ten times a second: connect, ping, suspect, fail over (cluster.c, clusterCron; specification, "Heartbeat and gossip messages" and "Failure detection"). */
 import { since } from '../releases/since.js';
-import { updateMyHostname } from './announced-address.js';
-import { sendPing } from './broadcast.js';
-import type { ClusterNode } from './cluster-node.js';
+import { sendPing } from './bus/broadcast.js';
+import { freeLink, freeOverfullLinks } from './bus/links.js';
 import type { ClusterState } from './cluster-state.js';
-import { handleReplicaFailover } from './election.js';
-import { markFailingIfNeeded } from './failure-detection.js';
-import { asksBeforeMeetingAgain, handshakeTimeoutMs, meetsAgain } from './handshake.js';
+import { handleReplicaFailover } from './failover/election.js';
+import { markFailingIfNeeded } from './failover/failure-detection.js';
+import { checkManualFailoverTimeout, handleManualFailover } from './failover/manual-failover.js';
 import { updateClusterState } from './health.js';
-import { freeLink, freeOverfullLinks } from './links.js';
-import { loggedName } from './logged-name.js';
-import { checkManualFailoverTimeout, handleManualFailover } from './manual-failover.js';
-import { NodeFlag } from './node-flags.js';
-import { deleteNode } from './node-removal.js';
-import { ReplicaCensus } from './replica-census.js';
-import { considerReplicaMigration, mayMigrate } from './replica-migration.js';
-import { replicateFrom } from './roles.js';
+import { loggedName } from './log/logged-name.js';
+import { updateMyHostname } from './membership/announced-address.js';
+import type { ClusterNode } from './membership/cluster-node.js';
+import { asksBeforeMeetingAgain, handshakeTimeoutMs, meetsAgain } from './membership/handshake.js';
+import { NodeFlag } from './membership/node-flags.js';
+import { deleteNode } from './membership/node-removal.js';
+import { ReplicaCensus } from './shards/replica-census.js';
+import { considerReplicaMigration, mayMigrate } from './shards/replica-migration.js';
+import { replicateFrom } from './shards/roles.js';
 
 const saysSoAloud = since({ valkey: '8.0.0' });
 /** The only master decides alone; since Valkey 8.1 each that has a vote looks whether the reports are enough already. */

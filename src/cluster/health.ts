@@ -2,7 +2,7 @@
 import { since } from '../releases/since.js';
 import { type ClusterState, Todo } from './cluster-state.js';
 import { REJOIN_DELAY_MAX_MS, REJOIN_DELAY_MIN_MS, SLOT_COUNT, WRITABLE_DELAY_MS } from './constants.js';
-import { NodeFlag } from './node-flags.js';
+import { NodeFlag } from './membership/node-flags.js';
 
 /** Recomputes the size of the cluster and its state. */
 export function updateClusterState(state: ClusterState): void {

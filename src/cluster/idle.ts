@@ -1,7 +1,8 @@
 /** Stretches of time in which a node does nothing for its cluster but exchange heartbeats, and what remembers when they came. */
-import type { ClusterNode } from './cluster-node.js';
+
 import type { ClusterState } from './cluster-state.js';
-import { NodeFlag } from './node-flags.js';
+import type { ClusterNode } from './membership/cluster-node.js';
+import { NodeFlag } from './membership/node-flags.js';
 
 /** Nobody waits for an answer of these any more. */
 const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;

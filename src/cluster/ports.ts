@@ -2,7 +2,7 @@
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
-import type { BusLink } from './bus-link.js';
+import type { BusLink } from './bus/bus-link.js';
 import type { ClusterEvent } from './events.js';
 
 /** The directives the brain reads, by their redis.conf names, always the current value. Times and sizes in the directive's own unit. */

@@ -1,7 +1,7 @@
 /** The arguments of `redis-test-cluster start`. */
 import { parseArgs } from 'node:util';
-import { didYouMean } from '../../fixtures/arguments.js';
-import type { ClusterOptions } from '../testkit/cluster-options.js';
+import { didYouMean } from '../base/arguments.js';
+import type { ClusterOptions } from '../start/cluster-options.js';
 import { CommandLineError } from './command-line-error.js';
 
 export interface StartArguments {

@@ -1,8 +1,8 @@
 /** `redis-test-cluster start`: a cluster that runs until it is no longer wanted. */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import type { Cluster } from '../testkit/cluster.js';
-import { startCluster } from '../testkit/start-cluster.js';
+import { startCluster } from '../start/start-cluster.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
 import { Endings } from './ends.js';
 import { announceRunning } from './running-clusters.js';
 import { parseStartArguments, type StartArguments } from './start-arguments.js';

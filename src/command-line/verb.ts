@@ -1,8 +1,8 @@
 /** `redis-test-cluster <verb>`: one call to a running cluster. What there is, and what it takes, the cluster's own description says. */
 import { request } from 'node:http';
-import { didYouMean } from '../../fixtures/arguments.js';
-import { textValue } from '../testkit/api/text-value.js';
-import type { Schema } from '../testkit/control/schemas.js';
+import { didYouMean } from '../base/arguments.js';
+import { textValue } from '../control/http/text-value.js';
+import type { Schema } from '../control/rpc/schemas.js';
 import { CommandLineError } from './command-line-error.js';
 import { runningClusters } from './running-clusters.js';
 

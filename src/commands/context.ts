@@ -1,8 +1,8 @@
 /** What a command handler is given: the session it runs for, the data it works on, and the node around it. */
 
 import type { ClusterBrain } from '../cluster/brain.js';
-import type { ToldAddresses } from '../cluster/endpoint.js';
-import type { SlotMigrations } from '../cluster/slot-migrations.js';
+import type { ToldAddresses } from '../cluster/describe/endpoint.js';
+import type { SlotMigrations } from '../cluster/slots/slot-migrations.js';
 import type { Config } from '../config/config.js';
 import type { Database } from '../keyspace/database.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -97,7 +97,7 @@ export interface KeyWait {
   readonly withoutKey?: Reply;
 }
 
-/** Sessions that wait for keys; see node/blocked-on-keys.ts. */
+/** Sessions that wait for keys; see node/clients/blocked-on-keys.ts. */
 export interface KeyWaiters {
   /** A key got something to read without being new (XADD to a stream). New keys are noticed by the keyspace itself. */
   signalReady(dbIndex: number, key: ByteString): void;

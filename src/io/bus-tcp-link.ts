@@ -2,11 +2,11 @@
 
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { BusLink } from '../cluster/bus-link.js';
-import type { ClusterNode } from '../cluster/cluster-node.js';
-import { takesLightMessages } from '../cluster/light-messages.js';
-import type { BusMessage } from '../cluster/message.js';
-import { SlotSet } from '../cluster/slot-bitmap.js';
+import type { BusLink } from '../cluster/bus/bus-link.js';
+import { takesLightMessages } from '../cluster/bus/light-messages.js';
+import type { BusMessage } from '../cluster/bus/message.js';
+import type { ClusterNode } from '../cluster/membership/cluster-node.js';
+import { SlotSet } from '../cluster/slots/slot-bitmap.js';
 import { type DroppedPacket, decodeMessage } from '../cluster/wire/decode-message.js';
 import { encodeMessage } from '../cluster/wire/encode-message.js';
 import { PacketReader } from '../cluster/wire/packet-reader.js';

@@ -2,7 +2,7 @@
 
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { BusMessage } from '../cluster/message.js';
+import type { BusMessage } from '../cluster/bus/message.js';
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import { connectBlocking } from '../network/blocking-connection.js';
 import type { FrameInfo, Network } from '../network/network.js';

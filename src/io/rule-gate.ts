@@ -1,5 +1,5 @@
 /** Applies the rules of the network to messages that come over sockets: on arrival, since nobody can on the way. Keeps the order of each link. */
-import type { BusMessage } from '../cluster/message.js';
+import type { BusMessage } from '../cluster/bus/message.js';
 import { Lane } from '../network/lane.js';
 import type { FrameInfo, Network } from '../network/network.js';
 import type { BusTcpLink } from './bus-tcp-link.js';

@@ -1,5 +1,5 @@
 /** The wire between one client and a node, whatever carries its bytes: the rules of the network hold and delay what goes over it, each way in order. */
-import type { ClientSession } from '../node/client-session.js';
+import type { ClientSession } from '../node/clients/client-session.js';
 import type { ClientConnection } from '../node/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { Lane } from './lane.js';

@@ -1,6 +1,7 @@
 /** The bus links of nodes that are born connected with each other: each is made when it is first needed, and most of a million never are. */
-import type { ClusterNode } from '../cluster/cluster-node.js';
+
 import type { ClusterState } from '../cluster/cluster-state.js';
+import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import type { NodeProcess } from './node-process.js';
 
 export interface Member {

@@ -1,17 +1,16 @@
 /** The process a node lives in: it can be started, killed, paused and restarted, and keeps its address and its disk meanwhile. */
 
 import type { ClusterBrain } from '../cluster/brain.js';
-import type { BusLink } from '../cluster/bus-link.js';
-import type { ToldAddresses } from '../cluster/endpoint.js';
-import type { BornState } from '../cluster/formed-view.js';
-import type { BusMessage } from '../cluster/message.js';
+import type { BusLink } from '../cluster/bus/bus-link.js';
+import type { BusMessage } from '../cluster/bus/message.js';
+import type { ToldAddresses } from '../cluster/describe/endpoint.js';
+import type { BornState } from '../cluster/membership/formed-view.js';
 import type { ConfigFile } from '../commands/context.js';
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import { Config, type ConfigLine, type ConfigValue } from '../config/config.js';
 import { linesOf, parseConfigFile } from '../config/config-file.js';
-import type { ClientGate } from '../node/client-gate.js';
-import type { ClientSession } from '../node/client-session.js';
-import { configFileOf } from '../node/config-file.js';
+import type { ClientGate } from '../node/clients/client-gate.js';
+import type { ClientSession } from '../node/clients/client-session.js';
 import { Node } from '../node/node.js';
 import type {
   ClientConnection,
@@ -21,6 +20,7 @@ import type {
   NodeStorage,
   ScriptingHost,
 } from '../node/ports.js';
+import { configFileOf } from '../node/settings/config-file.js';
 import type { ChildProcess } from '../persistence/ports.js';
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';

@@ -1,9 +1,9 @@
 /** A bus link of one process. What is sent leaves when the node has handled its input, as Redis writes its links only after its before-sleep work: a vote never overtakes its own record on disk. */
 import type { ClusterBrain } from '../cluster/brain.js';
-import type { BusLink } from '../cluster/bus-link.js';
-import type { ClusterNode } from '../cluster/cluster-node.js';
-import type { BusMessage } from '../cluster/message.js';
-import type { IgnoredPacket } from '../cluster/receive.js';
+import type { BusLink } from '../cluster/bus/bus-link.js';
+import type { BusMessage } from '../cluster/bus/message.js';
+import type { IgnoredPacket } from '../cluster/bus/receive.js';
+import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import type { ConnectionHandlers } from './connection.js';
 
 /** Carries the messages of a link: an in-memory connection or a socket. */

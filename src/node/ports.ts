@@ -1,8 +1,8 @@
 /** What a node needs of the process it lives in. Everything impure comes through here: connections, storage, time, randomness, logs. */
-import type { BusLink } from '../cluster/bus-link.js';
-import type { ToldAddresses } from '../cluster/endpoint.js';
+import type { BusLink } from '../cluster/bus/bus-link.js';
+import type { ToldAddresses } from '../cluster/describe/endpoint.js';
 import type { ClusterEvent } from '../cluster/events.js';
-import type { BornState } from '../cluster/formed-view.js';
+import type { BornState } from '../cluster/membership/formed-view.js';
 import type { ConfigFile } from '../commands/context.js';
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import type { LuaEngine } from '../lua/engine.js';
@@ -13,7 +13,7 @@ import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Clock } from '../time/clock.js';
 import type { Random } from '../time/random.js';
-import type { ClientGate } from './client-gate.js';
+import type { ClientGate } from './clients/client-gate.js';
 
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 

@@ -1,5 +1,5 @@
 /** Each master has a colour of its own, and its replicas have it too; the port beside it says the same. */
-import type { NodePicture } from '../testkit/api/picture.js';
+import type { NodePicture } from '../report/picture.js';
 
 /** Far from each other, also for people who see few colours. */
 const HUES = [255, 55, 155, 325, 95, 205, 15, 290];

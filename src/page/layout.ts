@@ -1,5 +1,5 @@
 /** Where nodes stand around the ring of slots, and what a line drawn through it parts. */
-import type { NodePicture } from '../testkit/api/picture.js';
+import type { NodePicture } from '../report/picture.js';
 
 const SLOTS = 16_384;
 

@@ -1,6 +1,6 @@
 /** A cluster as it was when a test failed: all of it is in the file. */
 import type { JSX } from 'preact';
-import type { Recorded } from '../testkit/report/write-page.js';
+import type { Recorded } from '../report/write-page.js';
 import type { Source } from './source.js';
 
 /** Longer stories are folded. */

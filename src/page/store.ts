@@ -1,8 +1,8 @@
 /** What the page knows, as signals; every part draws itself from these. */
 import { computed, signal } from '@preact/signals';
-import type { ApiEvent } from '../testkit/api/api-event.js';
-import type { NodePicture, Picture } from '../testkit/api/picture.js';
-import { type PictureChanges, withChanges } from '../testkit/api/picture-changes.js';
+import type { ApiEvent } from '../control/http/api-event.js';
+import type { NodePicture, Picture } from '../report/picture.js';
+import { type PictureChanges, withChanges } from '../report/picture-changes.js';
 import type { Source } from './source.js';
 
 export interface Notice {

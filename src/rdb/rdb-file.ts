@@ -45,7 +45,7 @@ export const OPCODE = {
   end: 255,
 } as const;
 
-/** AUX field of Valkey 8 in snapshots for replicas: see cluster/open-slots-text.ts. */
+/** AUX field of Valkey 8 in snapshots for replicas: see cluster/slots/open-slots-text.ts. */
 export const AUX_OPEN_SLOTS = 'cluster-slot-states';
 
 /** The point in the replication stream at which a snapshot was made. */

@@ -34,7 +34,7 @@ export interface WriteRdbOptions {
   readonly replication?: ReplicationPoint | undefined;
   /** The file is the base of an AOF. */
   readonly isAofBase?: boolean;
-  /** Slots that the master has open for a move; see cluster/open-slots-text.ts. */
+  /** Slots that the master has open for a move; see cluster/slots/open-slots-text.ts. */
   readonly openSlots?: string | null;
   readonly slotImports?: readonly SlotImportRecord[];
   /** Code of the function libraries. */

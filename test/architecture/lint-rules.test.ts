@@ -1,18 +1,10 @@
 /** The rules of src/README.md are lint rules. Each is shown here to bite: a file that breaks it must fail the lint. */
 import { spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CORE } from './layers.js';
 
 const root = resolve(import.meta.dirname, '../..');
 const project = mkdtempSync(join(tmpdir(), 'redis-test-cluster-lint-'));
@@ -34,72 +26,12 @@ function sample(folder: string, code: string, breaks?: string): Sample {
   return made;
 }
 
-/** Layers from the lowest to the highest, each with the layers that it may import (src/README.md). */
-const leaves = ['releases', 'time', 'resp', 'structures'];
-const stored = [...leaves, 'keyspace'];
-const coordinated = [...stored, 'rdb'];
-const commanding = [...coordinated, 'config', 'cluster', 'replication', 'persistence'];
-const noded = [...commanding, 'lua', 'commands', 'scripting'];
-const allowed: Record<string, readonly string[]> = {
-  releases: [],
-  time: [],
-  resp: ['releases'],
-  structures: [],
-  lua: leaves,
-  config: leaves,
-  keyspace: leaves,
-  rdb: stored,
-  cluster: coordinated,
-  replication: coordinated,
-  persistence: [...coordinated, 'config'],
-  commands: commanding,
-  scripting: [...commanding, 'lua'],
-  node: noded,
-  network: [...noded, 'node'],
-  io: [...noded, 'node', 'network'],
-  testkit: [...noded, 'node', 'network', 'io'],
-  hooks: [],
-};
-const layers = Object.keys(allowed);
-
-const layerRule = 'lint/style/noRestrictedImports';
+const importRule = 'lint/style/noRestrictedImports';
 const globalRule = 'lint/style/noRestrictedGlobals';
 const nodeRule = 'lint/correctness/noNodejsModules';
 const pluginRule = 'plugin';
 
-const imports = layers.flatMap((from) =>
-  layers
-    .filter((to) => to !== from)
-    .map((to) => ({
-      from,
-      to,
-      breaks: allowed[from]?.includes(to) ? undefined : layerRule,
-      flat: sample(`src/${from}`, `export * from '../${to}/any.js';`),
-      nested: sample(`src/${from}/part`, `export * from '../../${to}/any.js';`),
-    })),
-);
-
-const upward = layers.map((from) => ({
-  from,
-  index: sample(`src/${from}`, `export * from '../index.js';`),
-  cli: sample(`src/${from}`, `export * from '../cli.js';`),
-  fixtures: sample(`src/${from}`, `export * from '../../fixtures/index.js';`),
-}));
-
-const forms = [
-  `import type { Any } from '../node/any.js';\nexport type Same = Any;`,
-  `export const any = import('../node/any.js');`,
-  `import '../node/any.js';`,
-].map((code) => sample('src/cluster', code, layerRule));
-forms.push(sample('src/cluster', `export type Any = import('../node/any.js').Any;`, pluginRule));
-forms.push(sample('fixtures', `export * from '../src/time/any.js';`, layerRule));
-forms.push(sample('src/time', `export * from '../../fixtures/any.js';`, layerRule));
-
-const ownGroup = [
-  sample('src/commands/strings', `export * from '../cluster/any.js';`),
-  sample('src/commands/strings', `export * from '../scripting/any.js';`),
-  sample('src/commands/strings', `export * from '../command.js';`),
-];
+const typeQuery = sample('src/cluster', `export type Any = import('../node/any.js').Any;`, pluginRule);
 
 const impure: readonly (readonly [string, string])[] = [
   ['export const at = Date.now();', globalRule],
@@ -130,12 +62,11 @@ const impure: readonly (readonly [string, string])[] = [
   [`export { setTimeout } from 'node:timers';`, nodeRule],
   [`export { connect } from 'net';`, nodeRule],
 ];
-const pureFolders = layers.filter((layer) => !['io', 'testkit', 'hooks'].includes(layer));
 const inPure = impure.map(([code, breaks], index) =>
-  sample(`src/${pureFolders[index % pureFolders.length]}`, code, breaks),
+  sample(`src/${CORE[index % CORE.length]}`, code, breaks),
 );
-const everyPure = [...pureFolders.map((layer) => `src/${layer}`), 'src/commands/strings', 'fixtures'].map(
-  (folder) => sample(folder, 'export const at = Date.now();', globalRule),
+const everyPure = [...CORE.map((layer) => `src/${layer}`), 'src/commands/strings', 'fixtures'].map((folder) =>
+  sample(folder, 'export const at = Date.now();', globalRule),
 );
 const inIo = impure.filter(([code]) => !code.includes(`from 'net'`)).map(([code]) => sample('src/io', code));
 
@@ -156,7 +87,9 @@ const sleeps = [
   `await new Promise((resolve) => setTimeout(resolve, 50));`,
   `await new Promise<void>((resolve) => { setTimeout(resolve, 50); });`,
 ].map((code) => sample('test/cluster', `${code}\nexport {};`, pluginRule));
-sleeps.push(sample('test/cluster', `export { setTimeout as sleep } from 'node:timers/promises';`, layerRule));
+sleeps.push(
+  sample('test/cluster', `export { setTimeout as sleep } from 'node:timers/promises';`, importRule),
+);
 
 const devOnly = [
   sample('src/io', `export { Redis } from 'ioredis';`, 'lint/correctness/noUndeclaredDependencies'),
@@ -199,40 +132,14 @@ afterAll(() => {
   rmSync(project, { recursive: true, force: true });
 });
 
-describe('import directions of the layers', () => {
-  it.each(imports)('$from importing $to: $breaks', ({ flat, nested, breaks }) => {
-    for (const file of [flat, nested]) {
-      const rules = rulesBrokenBy(file).filter((rule) => rule === layerRule);
-      expect(rules, file.code).toEqual(breaks === undefined ? [] : [breaks]);
-    }
-  });
-
-  it.each(upward)('$from importing the entry points and the fixtures', ({ from, index, cli, fixtures }) => {
-    const leaf = [...leaves, 'hooks'].includes(from);
-    expect(rulesBrokenBy(index).includes(layerRule)).toBe(from !== 'hooks');
-    expect(rulesBrokenBy(cli)).toContain(layerRule);
-    expect(rulesBrokenBy(fixtures).includes(layerRule)).toBe(leaf);
-  });
-
-  it.each(forms)('is checked in every form of import: $code', (file) => {
-    expect(rulesBrokenBy(file)).toContain(file.breaks);
-  });
-
-  it.each(ownGroup)('leaves command groups named like a layer alone: $code', (file) => {
-    expect(rulesBrokenBy(file)).not.toContain(layerRule);
+describe('the source', () => {
+  it('hides no import in a type', () => {
+    expect(rulesBrokenBy(typeQuery)).toContain(pluginRule);
   });
 
   it('has no cycles, of types neither', () => {
     expect(found.get('src/time/first.ts')).toContain('lint/suspicious/noImportCycles');
     expect(found.get('src/node/part.ts')).toContain('lint/suspicious/noImportCycles');
-  });
-
-  it('knows every folder of src; programs stand above them all', () => {
-    const folders = existsSync(join(root, 'src'))
-      ? readdirSync(join(root, 'src'), { withFileTypes: true }).filter((entry) => entry.isDirectory())
-      : [];
-    const programs = ['command-line', 'page'];
-    expect([...layers, ...programs]).toEqual(expect.arrayContaining(folders.map((entry) => entry.name)));
   });
 });
 

@@ -1,12 +1,12 @@
 // A ClusterHost without anything behind it, for tests of single functions on a state made by hand.
 import { hashSlotOfBytes } from '../../fixtures/index.js';
-import type { BusLink } from '../../src/cluster/bus-link.js';
-import { ClusterNode } from '../../src/cluster/cluster-node.js';
+import type { BusLink } from '../../src/cluster/bus/bus-link.js';
 import { ClusterState } from '../../src/cluster/cluster-state.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
+import { ClusterNode } from '../../src/cluster/membership/cluster-node.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
 import type { ClusterConfig, ClusterHost } from '../../src/cluster/ports.js';
-import { addReplica } from '../../src/cluster/replica-list.js';
-import { joinShard } from '../../src/cluster/shards.js';
+import { addReplica } from '../../src/cluster/shards/replica-list.js';
+import { joinShard } from '../../src/cluster/shards/shards.js';
 import { Random } from '../../src/time/random.js';
 
 export const NOW_MS = 1_700_000_000_000;

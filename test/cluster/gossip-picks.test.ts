@@ -1,13 +1,13 @@
 /** Gossip between nodes that know each other from birth says and does what its entries would. */
 import { describe, expect, it } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/cluster-node.js';
+import { chooseGossip } from '../../src/cluster/bus/gossip.js';
+import { GossipPicks } from '../../src/cluster/bus/gossip-picks.js';
+import type { GossipEntry } from '../../src/cluster/bus/message.js';
+import { processGossip } from '../../src/cluster/bus/receive-gossip.js';
 import type { ClusterState } from '../../src/cluster/cluster-state.js';
-import { FormedView } from '../../src/cluster/formed-view.js';
-import { chooseGossip } from '../../src/cluster/gossip.js';
-import { GossipPicks } from '../../src/cluster/gossip-picks.js';
-import type { GossipEntry } from '../../src/cluster/message.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
-import { processGossip } from '../../src/cluster/receive-gossip.js';
+import type { ClusterNode } from '../../src/cluster/membership/cluster-node.js';
+import { FormedView } from '../../src/cluster/membership/formed-view.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
 import { Random } from '../../src/time/random.js';
 import { FakeHost, fakeLink, NOW_MS } from './fake-host.js';
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { SLOT_COUNT } from '../../src/cluster/constants.js';
 import { updateClusterState } from '../../src/cluster/health.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
 import { BrainCluster, slotRange } from './brain-harness.js';
 
 describe('the cluster state (3.3)', () => {

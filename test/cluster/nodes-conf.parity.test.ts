@@ -3,7 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { CorruptNodesConfError, readNodesConf, writeNodesConf } from '../../src/cluster/nodes-conf.js';
+import {
+  CorruptNodesConfError,
+  readNodesConf,
+  writeNodesConf,
+} from '../../src/cluster/nodes-conf/nodes-conf.js';
 import type { RedisVersion } from '../../src/releases/releases.js';
 import { describeParity, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { FakeHost } from './fake-host.js';

@@ -2,15 +2,15 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { hashSlotOfBytes } from '../../fixtures/index.js';
-import type { ClusterNode } from '../../src/cluster/cluster-node.js';
 import type { ClusterState } from '../../src/cluster/cluster-state.js';
+import type { ClusterNode } from '../../src/cluster/membership/cluster-node.js';
 import {
   type RoutingRequest,
   redirectError,
   redirectForBlockedClient,
   routeRequest,
   servesLocally,
-} from '../../src/cluster/routing.js';
+} from '../../src/cluster/slots/routing.js';
 import type { RedisVersion } from '../../src/releases/releases.js';
 import { addNode, becomeReplicaOf, FakeHost, fakeState } from './fake-host.js';
 

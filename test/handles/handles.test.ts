@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { assertAllowed } from '../../src/testkit/engines/permissions.js';
-import { assertPossible } from '../../src/testkit/engines/refusals.js';
+import { assertAllowed } from '../../src/backends/attached/permissions.js';
+import { assertPossible } from '../../src/backends/process/refusals.js';
 import { cellOf, PAGE, rowsOf } from './table.js';
 import { allTrials } from './trials.js';
 

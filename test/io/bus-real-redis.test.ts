@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { BusMessage } from '../../src/cluster/message.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
-import { SlotSet } from '../../src/cluster/slot-bitmap.js';
+import type { BusMessage } from '../../src/cluster/bus/message.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
+import { SlotSet } from '../../src/cluster/slots/slot-bitmap.js';
 import { encodeMessage } from '../../src/cluster/wire/encode-message.js';
 import { BusListener } from '../../src/io/bus-listener.js';
 import type { BusTcpLink } from '../../src/io/bus-tcp-link.js';

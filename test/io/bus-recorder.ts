@@ -1,5 +1,5 @@
 /** Handlers of bus links that keep what happened, in order, for tests to wait for. */
-import type { BusMessage } from '../../src/cluster/message.js';
+import type { BusMessage } from '../../src/cluster/bus/message.js';
 import type { DroppedPacket } from '../../src/cluster/wire/decode-message.js';
 import type { BusTcpHandlers, BusTcpLink, LinkClosure } from '../../src/io/bus-tcp-link.js';
 

@@ -1,9 +1,9 @@
 /** A cluster node driven by hand, for tests with a real redis-server: it answers pings and keeps every packet byte for byte. */
 
 import { createServer, type Server, type Socket } from 'node:net';
-import type { BusMessage, MessageHeader } from '../../src/cluster/message.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
-import { SlotSet } from '../../src/cluster/slot-bitmap.js';
+import type { BusMessage, MessageHeader } from '../../src/cluster/bus/message.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
+import { SlotSet } from '../../src/cluster/slots/slot-bitmap.js';
 import { decodeMessage } from '../../src/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../src/cluster/wire/encode-message.js';
 import { PacketReader } from '../../src/cluster/wire/packet-reader.js';

@@ -1,6 +1,6 @@
 // Rules of the network on messages that come over sockets: hold, delay and drop keep the order of each link.
 import { describe, expect, it } from 'vitest';
-import type { BusMessage } from '../../src/cluster/message.js';
+import type { BusMessage } from '../../src/cluster/bus/message.js';
 import type { BusTcpLink } from '../../src/io/bus-tcp-link.js';
 import { RuleGate } from '../../src/io/rule-gate.js';
 import { Network, type Verdict } from '../../src/network/network.js';

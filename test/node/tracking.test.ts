@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { commandTableOf } from '../../src/commands/index.js';
 import type { ClientTracking, Session } from '../../src/commands/session.js';
-import { Tracking } from '../../src/node/tracking.js';
+import { Tracking } from '../../src/node/notifications/tracking.js';
 import { type FakeSession, fakeSession } from './fake-session.js';
 
 const OPTIONS: ClientTracking = {

@@ -5,14 +5,14 @@ import { luaEngine } from '../../src/io/lua-interpreter.js';
 import { MemoryStorage } from '../../src/network/memory-storage.js';
 import { Network } from '../../src/network/network.js';
 import { NodeProcess } from '../../src/network/node-process.js';
-import type { ClientSession } from '../../src/node/client-session.js';
+import type { ClientSession } from '../../src/node/clients/client-session.js';
 import type { Node } from '../../src/node/node.js';
 import type { NodeEvent, ScriptingHost } from '../../src/node/ports.js';
 import type { RedisVersion } from '../../src/releases/releases.js';
 import { encodeRequest } from '../../src/resp/request-encoder.js';
-import { nodesConfsOf, planCluster } from '../../src/testkit/formation.js';
 import { Random } from '../../src/time/random.js';
 import { VirtualClock } from '../../src/time/virtual-clock.js';
+import { nodesConfsOf, planCluster } from '../../src/topologies/cluster/formation.js';
 
 export const START_MS = Date.UTC(2030, 0, 1);
 

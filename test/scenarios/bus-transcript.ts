@@ -1,5 +1,5 @@
 /** Writes down what goes over the cluster bus, as text with short names: M1, M2... for the masters and R1, R2... for their replicas. */
-import type { BusMessage } from '../../src/cluster/message.js';
+import type { BusMessage } from '../../src/cluster/bus/message.js';
 import type { Cluster, TestNode } from '../../src/index.js';
 
 /** Short names that do not depend on the ports, given by the role a node has now. */

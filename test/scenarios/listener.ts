@@ -1,7 +1,7 @@
 /** A client without a socket that keeps all that it gets: what subscribers hear. */
 import RedisParser from 'redis-parser';
 import type { Cluster, CommandReply, TestNode } from '../../src/index.js';
-import type { ClientSession } from '../../src/node/client-session.js';
+import type { ClientSession } from '../../src/node/clients/client-session.js';
 import { encodeRequest } from '../../src/resp/request-encoder.js';
 
 export class Listener {

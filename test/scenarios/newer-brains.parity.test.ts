@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { BusMessage } from '../../src/cluster/message.js';
-import { NodeFlag } from '../../src/cluster/node-flags.js';
-import { SlotBitmap, type SlotSet } from '../../src/cluster/slot-bitmap.js';
+import type { BusMessage } from '../../src/cluster/bus/message.js';
+import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
+import { SlotBitmap, type SlotSet } from '../../src/cluster/slots/slot-bitmap.js';
 import { keyForSlot, type RedisVersion, startCluster } from '../../src/index.js';
 import { inValkey } from '../../src/releases/since.js';
 import { HandDrivenPeer } from '../io/hand-driven-peer.js';

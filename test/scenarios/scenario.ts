@@ -1,7 +1,7 @@
 /** What the scenarios share: clusters on frozen virtual time with a fixed seed, short ways to look at them, and a client without sockets. */
 import { expect, onTestFinished } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/cluster-node.js';
 import type { ClusterState } from '../../src/cluster/cluster-state.js';
+import type { ClusterNode } from '../../src/cluster/membership/cluster-node.js';
 import {
   type Cluster,
   type ClusterLogEntry,
@@ -12,7 +12,7 @@ import {
   startCluster,
   type TestNode,
 } from '../../src/index.js';
-import { CommandClient } from '../../src/testkit/command-client.js';
+import { CommandClient } from '../../src/testkit/nodes/command-client.js';
 
 /** Virtual time at which a scenario begins. */
 export const START_TIME = Date.UTC(2030, 0, 1);

@@ -8,7 +8,7 @@ import {
   shareCluster,
   type TestNode,
 } from '../../src/index.js';
-import { startClusterInMemory } from '../../src/testkit/start-cluster.js';
+import { startClusterInMemory } from '../../src/start/start-cluster.js';
 import { failure, START_TIME, startStill } from './testkit.js';
 
 const DAY_MS = 86_400_000;

@@ -1,6 +1,6 @@
 /** Moving virtual time: advance(), waitFor() and the durations they take. */
 import { describe, expect, it, test, vi } from 'vitest';
-import { toMilliseconds } from '../../src/testkit/duration.js';
+import { toMilliseconds } from '../../src/base/duration.js';
 import { failure, openSocket, START_TIME, startStill } from './testkit.js';
 
 describe('a duration', () => {

@@ -1,7 +1,7 @@
 /** A slot migration at its source: it sends what the slots hold, then what is written to them, and holds back writes at the end. */
 import { lengthOfPieces } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
-import type { ClusterNode } from '../cluster-node.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
 import { MigrationTask, syncSlots, syncWordOf, type TaskWhat } from './redis-task.js';

@@ -1,6 +1,6 @@
 /** A slot migration at its destination, which leads it: CLUSTER MIGRATION IMPORT. */
 import { encodeRequest } from '../../resp/request-encoder.js';
-import type { ClusterNode } from '../cluster-node.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationStream } from './ports.js';
 import { MigrationTask, syncSlots, syncWordOf, type TaskState, type TaskWhat } from './redis-task.js';

@@ -1,5 +1,5 @@
 /** The atomic slot migrations of a node of Redis 8.4 and later: CLUSTER MIGRATION and SYNCSLOTS. */
-import type { ClusterNode } from '../cluster-node.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { SlotMigrationsPort } from '../ports.js';
 import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
 import type { MigrationHost, MigrationSession } from './ports.js';

@@ -1,8 +1,8 @@
 /** The last step of a migration, at the target: the slots are this node's from here on (performSlotImportJobFailover of cluster_migrateslots.c). */
 import { type ClusterState, Todo } from '../cluster-state.js';
-import { bumpConfigEpoch } from '../epochs.js';
+import { bumpConfigEpoch } from '../failover/epochs.js';
 import { updateClusterState } from '../health.js';
-import { addSlot, deleteSlot } from '../slot-assignment.js';
+import { addSlot, deleteSlot } from '../slots/slot-assignment.js';
 import { type SlotRange, slotsOf } from './slot-ranges.js';
 
 export function takeOverSlots(state: ClusterState, ranges: readonly SlotRange[]): void {

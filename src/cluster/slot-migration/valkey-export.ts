@@ -1,8 +1,8 @@
 /** A slot migration at its source, which leads it: CLUSTER MIGRATESLOTS (cluster_migrateslots.c, "SOURCE"). */
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
-import type { ClusterNode } from '../cluster-node.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationStream } from './ports.js';
 import { AnswerReader } from './request-reader.js';

@@ -1,8 +1,8 @@
 /** A slot migration at its target, which takes what comes (cluster_migrateslots.c, "TARGET"), and at the target's replicas. */
 
 import { encodeRequest } from '../../resp/request-encoder.js';
-import type { ClusterNode } from '../cluster-node.js';
 import { Todo } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, Importer, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
 import { type SlotRange, slotsOf } from './slot-ranges.js';

@@ -1,5 +1,5 @@
 /** One slot migration as Valkey 9 knows it, at either end (slotMigrationJob of cluster_migrateslots.c). */
-import type { ClusterNode } from '../cluster-node.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { MigrationHost } from './ports.js';
 import { printRanges, type SlotRange } from './slot-ranges.js';

@@ -1,5 +1,5 @@
 /** The atomic slot migrations of a node of Valkey 9: CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS. https://valkey.io/topics/atomic-slot-migration/ */
-import type { ClusterNode } from '../cluster-node.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
 import type { SlotMigrationsPort } from '../ports.js';
 import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
 import type { MigrationHost, MigrationSession } from './ports.js';

@@ -10,8 +10,8 @@ import {
   type MessageType,
   type ModuleMessage,
   type PublishMessage,
-} from '../message.js';
-import { SlotSet } from '../slot-bitmap.js';
+} from '../bus/message.js';
+import { SlotSet } from '../slots/slot-bitmap.js';
 import { decodeExtensions } from './extensions-codec.js';
 import { readGossip } from './gossip-codec.js';
 import { readHeader, UNTOLD_HEADER } from './header-codec.js';

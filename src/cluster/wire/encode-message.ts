@@ -1,7 +1,7 @@
 /** Turns a message of the cluster bus into the bytes that Redis sends for it. */
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
-import type { BusMessage } from '../message.js';
-import { MESSAGE_TYPES } from '../message.js';
+import type { BusMessage } from '../bus/message.js';
+import { MESSAGE_TYPES } from '../bus/message.js';
 import { encodeExtensions } from './extensions-codec.js';
 import { writeGossip } from './gossip-codec.js';
 import { type PacketFrame, writeHeader, writeLightHeader } from './header-codec.js';

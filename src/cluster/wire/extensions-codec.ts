@@ -5,8 +5,8 @@
 import type { RedisVersion } from '../../releases/releases.js';
 import { until } from '../../releases/since.js';
 import { asCString, type SliceableBuffer } from '../../resp/byte-string.js';
+import type { PingExtensions } from '../bus/message.js';
 import { NODE_ID_LENGTH } from '../constants.js';
-import type { PingExtensions } from '../message.js';
 import { readId, readU64, write64, writeId } from './packet-fields.js';
 
 const knowsHostnameOnly = until('7.2');

@@ -1,6 +1,6 @@
 /** The 104-byte gossip entries of pings, pongs and meets. */
 import type { SliceableBuffer } from '../../resp/byte-string.js';
-import type { Gossip, GossipEntry } from '../message.js';
+import type { Gossip, GossipEntry } from '../bus/message.js';
 import { readId, readText, writeId, writeText } from './packet-fields.js';
 import { GOSSIP_ENTRY_LENGTH, GossipOffset, HEADER_LENGTH, IP_FIELD_LENGTH } from './packet-layout.js';
 

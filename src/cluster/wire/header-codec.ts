@@ -1,8 +1,8 @@
 /** The 2256-byte header that begins every bus packet: what the sender says of itself. */
 import type { SliceableBuffer } from '../../resp/byte-string.js';
+import type { MessageHeader } from '../bus/message.js';
 import { NODE_ID_LENGTH } from '../constants.js';
-import type { MessageHeader } from '../message.js';
-import { SlotSet } from '../slot-bitmap.js';
+import { SlotSet } from '../slots/slot-bitmap.js';
 import {
   readI64,
   readId,

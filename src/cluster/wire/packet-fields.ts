@@ -1,7 +1,7 @@
 /** The field types of a bus packet that Buffer does not have: 64-bit integers as numbers, padded text, node ids, slot bitmaps. */
 import { asCString, type SliceableBuffer } from '../../resp/byte-string.js';
 import { NODE_ID_LENGTH, SLOT_BITMAP_BYTES } from '../constants.js';
-import { SlotSet } from '../slot-bitmap.js';
+import { SlotSet } from '../slots/slot-bitmap.js';
 
 const TWO_POW_32 = 0x1_0000_0000;
 

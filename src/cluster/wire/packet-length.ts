@@ -1,5 +1,5 @@
 /** How many bytes a message takes on the wire, without making them. */
-import type { BusMessage } from '../message.js';
+import type { BusMessage } from '../bus/message.js';
 import { extensionsLength } from './extensions-codec.js';
 import {
   FAIL_LENGTH,

@@ -1,10 +1,10 @@
 /** CLUSTER INFO, LINKS, MYID, MYSHARDID, NODES, SHARDS and SLOTS: the cluster as this node sees it. https://redis.io/docs/latest/commands/cluster-shards/ */
 
-import { describeInfo } from '../../cluster/describe-info.js';
-import { describeLinks } from '../../cluster/describe-links.js';
-import { describeNodes } from '../../cluster/describe-nodes.js';
-import { describeShards } from '../../cluster/describe-shards.js';
-import { describeSlots } from '../../cluster/describe-slots.js';
+import { describeInfo } from '../../cluster/describe/describe-info.js';
+import { describeLinks } from '../../cluster/describe/describe-links.js';
+import { describeNodes } from '../../cluster/describe/describe-nodes.js';
+import { describeShards } from '../../cluster/describe/describe-shards.js';
+import { describeSlots } from '../../cluster/describe/describe-slots.js';
 import { inValkey, until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { audienceOf, inClusterMode } from './subcommand.js';

@@ -1,8 +1,8 @@
 /** CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS of Valkey 9. https://valkey.io/commands/cluster-migrateslots/ */
 
 import type { ClusterBrain } from '../../cluster/brain.js';
-import type { ClusterNode } from '../../cluster/cluster-node.js';
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import {
   overlappingRange,
   printRanges,

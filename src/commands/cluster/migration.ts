@@ -1,6 +1,6 @@
 /** CLUSTER MIGRATION and SYNCSLOTS of Redis 8.4 and later. https://redis.io/docs/latest/commands/cluster-migration/ */
 import type { ClusterBrain } from '../../cluster/brain.js';
-import type { ClusterNode } from '../../cluster/cluster-node.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { RedisMigrations } from '../../cluster/slot-migration/redis-migrations.js';
 import type { MigrationTask } from '../../cluster/slot-migration/redis-task.js';
 import {

@@ -2,8 +2,8 @@
 
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { BUS_PORT_OFFSET, NODE_ID_LENGTH } from '../../cluster/constants.js';
-import { describeNode } from '../../cluster/describe-nodes.js';
-import { listedReplicas } from '../../cluster/replica-list.js';
+import { describeNode } from '../../cluster/describe/describe-nodes.js';
+import { listedReplicas } from '../../cluster/shards/replica-list.js';
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {

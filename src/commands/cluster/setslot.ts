@@ -1,7 +1,7 @@
 /** CLUSTER SETSLOT: opens a slot for migration, closes it again, or gives it to a node. https://redis.io/docs/latest/commands/cluster-setslot/ */
 import type { ClusterBrain } from '../../cluster/brain.js';
-import type { ClusterNode } from '../../cluster/cluster-node.js';
-import { movesReplicasToo } from '../../cluster/slot-commands.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import { movesReplicasToo } from '../../cluster/slots/slot-commands.js';
 import { since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {

@@ -2,7 +2,7 @@
 
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import type { ClusterBrain } from '../../cluster/brain.js';
-import { isSlot } from '../../cluster/slot-assignment.js';
+import { isSlot } from '../../cluster/slots/slot-assignment.js';
 import { since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {

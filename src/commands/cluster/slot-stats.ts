@@ -1,8 +1,8 @@
 /** CLUSTER SLOT-STATS: keys and use of the slots of this shard. https://valkey.io/commands/cluster-slot-stats/ */
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { SLOT_COUNT } from '../../cluster/constants.js';
-import { slotsIn } from '../../cluster/slot-bitmap.js';
-import type { SlotUsage } from '../../cluster/slot-stats.js';
+import { slotsIn } from '../../cluster/slots/slot-bitmap.js';
+import type { SlotUsage } from '../../cluster/slots/slot-stats.js';
 import { isSince, type Since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {

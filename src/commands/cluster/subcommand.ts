@@ -1,8 +1,8 @@
 /** What the subcommands of CLUSTER have in common (clusterCommand in cluster.c). */
 import type { ClusterBrain } from '../../cluster/brain.js';
-import type { ClusterNode } from '../../cluster/cluster-node.js';
 import { SLOT_COUNT } from '../../cluster/constants.js';
-import type { ClusterAudience } from '../../cluster/endpoint.js';
+import type { ClusterAudience } from '../../cluster/describe/endpoint.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
   CLUSTER_DISABLED,

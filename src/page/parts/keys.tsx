@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { slotForKey } from '../../../fixtures/keys.js';
-import type { NodePicture } from '../../testkit/api/picture.js';
+import type { NodePicture } from '../../report/picture.js';
 import { act, isAlive, move, picture, type SlotMove, shortName, source } from '../store.js';
 import { Choice } from './timeline.js';
 

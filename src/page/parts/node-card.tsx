@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { NodePicture, SeenNode } from '../../testkit/api/picture.js';
+import type { NodePicture, SeenNode } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
 import { act, isAlive, nodeNames, picture, selected, selectedNode, shortName, source } from '../store.js';
 import { Choice } from './timeline.js';

@@ -1,6 +1,6 @@
 /** All nodes as a table: what the ring shows, in words. */
 import type { JSX } from 'preact';
-import type { NodePicture } from '../../testkit/api/picture.js';
+import type { NodePicture } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
 import { picture, selected, shortName } from '../store.js';
 import { slotsText } from './node-card.js';

@@ -1,7 +1,7 @@
 /** The ring of slots with its owners, the nodes around it, and what is between them. A line drawn through it is a cut. */
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
-import type { NodePicture, Picture } from '../../testkit/api/picture.js';
+import type { NodePicture, Picture } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
 import {
   angleOf,

@@ -1,7 +1,7 @@
 /** A cluster in the page itself. */
-import type { ApiEvent } from '../../testkit/api/api-event.js';
-import { ApiSession } from '../../testkit/api/api-session.js';
-import type { Cluster } from '../../testkit/cluster.js';
+import type { ApiEvent } from '../../control/http/api-event.js';
+import { ApiSession } from '../../control/http/api-session.js';
+import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Source } from '../source.js';
 
 /** @param isAlive false: it is looked at, and nobody may disturb it. */

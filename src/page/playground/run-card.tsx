@@ -1,14 +1,14 @@
 /** A run of simulate(), again: fault by fault, up to what was broken. */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { Simulation } from '../../testkit/simulation/simulation.js';
-import { SimulationFailure } from '../../testkit/simulation/simulation-failure.js';
+import { Simulation } from '../../simulation/simulation.js';
+import { SimulationFailure } from '../../simulation/simulation-failure.js';
 import {
   planRuns,
   type RunPlan,
   repeatLine,
   type SimulateOptions,
-} from '../../testkit/simulation/simulation-options.js';
+} from '../../simulation/simulation-options.js';
 import { begin, look, source } from '../store.js';
 import { localSource } from './local-source.js';
 

@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { startClusterInMemory } from '../../testkit/start-cluster.js';
+import { startClusterInMemory } from '../../start/start-cluster.js';
 import { act, begin, isBusy } from '../store.js';
 import { asked, open } from './address.js';
 import { localSource } from './local-source.js';

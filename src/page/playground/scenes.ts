@@ -1,6 +1,7 @@
 /** What the playground can show. Each begins with a healthy cluster and what happens to it. */
-import type { Cluster } from '../../testkit/cluster.js';
-import type { TestNode } from '../../testkit/test-node.js';
+
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Cluster } from '../../topologies/cluster/cluster.js';
 
 export interface Scene {
   readonly name: string;

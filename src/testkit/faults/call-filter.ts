@@ -1,11 +1,11 @@
 /** Which commands of which clients a fault is about. */
 import { types } from 'node:util';
-import { checkOptions, invalid, type OptionNames, show } from '../../../fixtures/arguments.js';
 import { slotForKey } from '../../../fixtures/keys.js';
+import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { answersAtOnce } from '../../base/at-once.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { answersAtOnce } from '../at-once.js';
 import type { CommandCall } from './command-call.js';
 import { commandNameOf, isKeyless } from './command-names.js';
 import { type HitOptions, listOf, type OneOrMore } from './message-filter.js';

@@ -3,11 +3,11 @@
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { ClientDoor } from '../../network/node-process.js';
-import type { CommandFate } from '../../node/client-gate.js';
+import type { CommandFate } from '../../node/clients/client-gate.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
-import { ClientCounters } from '../counters.js';
-import type { TestNode } from '../test-node.js';
+import { ClientCounters } from '../clients/counters.js';
+import type { TestNode } from '../nodes/test-node.js';
 import type { IncomingCall } from './call-filter.js';
 import type { ClientFaults } from './client-faults.js';
 import { type CommandCall, callOf, commandName } from './command-call.js';

@@ -1,7 +1,7 @@
 /** Faults on the connections of clients: what they are, and their handles. */
-import type { Ending } from '../../node/client-gate.js';
-import type { CommandReply } from '../command-client.js';
-import type { TestNode } from '../test-node.js';
+import type { Ending } from '../../node/clients/client-gate.js';
+import type { CommandReply } from '../nodes/command-client.js';
+import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall } from './command-call.js';
 import type { ErrorWord } from './error-words.js';
 import { Fault } from './fault.js';

@@ -1,11 +1,11 @@
 /** Makes faults on clients out of what a test asks for. */
 import { types } from 'node:util';
+import { answersAtOnce } from '../../base/at-once.js';
 import type { Network } from '../../network/network.js';
-import type { CommandFate, Ending } from '../../node/client-gate.js';
+import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
-import { answersAtOnce } from '../at-once.js';
-import type { TestNode } from '../test-node.js';
+import type { TestNode } from '../nodes/test-node.js';
 import { type CallFilter, callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
 import {
   ClientFault,

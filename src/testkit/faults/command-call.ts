@@ -2,9 +2,9 @@
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import { withoutSecrets } from '../../node/secrets.js';
+import { withoutSecrets } from '../../node/statistics/secrets.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { TestNode } from '../test-node.js';
+import type { TestNode } from '../nodes/test-node.js';
 
 /** A command that a client sent. */
 export interface CommandCall {

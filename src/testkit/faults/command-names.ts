@@ -1,5 +1,5 @@
 /** Names of commands as people write them in filters. */
-import { didYouMean, invalid, show } from '../../../fixtures/arguments.js';
+import { didYouMean, invalid, show } from '../../base/arguments.js';
 import type { Command } from '../../commands/command.js';
 import { COMMAND_GROUPS } from '../../commands/groups.js';
 

@@ -1,5 +1,5 @@
 /** Errors that a test names by their first word, with the text that Redis gives them. */
-import { RedisTestClusterError } from '../../../fixtures/error.js';
+import { RedisTestClusterError } from '../../base/error.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 

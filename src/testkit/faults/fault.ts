@@ -1,6 +1,6 @@
 /** What every fault is for the test that made it: a handle that counts what it hit and ends it. */
-import { checkOptions, invalid, show } from '../../../fixtures/arguments.js';
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../limit.js';
+import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
 import type { FaultBook } from './fault-book.js';
 
 /** Hits that a fault keeps; the count goes on. */

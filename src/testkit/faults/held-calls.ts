@@ -1,7 +1,7 @@
 /** Commands and replies that a fault keeps waiting, and what lets them go: a time, or a hand. */
 import { startRealTimer } from '../../io/natives.js';
 import type { FrameInfo, Network } from '../../network/network.js';
-import type { CommandFate } from '../../node/client-gate.js';
+import type { CommandFate } from '../../node/clients/client-gate.js';
 import type { HeldCall, StrikesAt } from './client-fault.js';
 import type { CommandCall } from './command-call.js';
 import type { FaultBook } from './fault-book.js';

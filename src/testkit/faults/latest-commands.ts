@@ -1,7 +1,7 @@
 /** What clients sent to one node last, with all its words. Every command comes by here: nothing is looked at before somebody asks. */
 import type { Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { shortenedArguments } from '../shortened.js';
+import { shortenedArguments } from '../clients/shortened.js';
 
 /** Commands of a node that are kept. */
 const KEPT = 64;

@@ -1,10 +1,10 @@
 /** Faults between nodes: rules on the directed links of the bus and of replication, as TCP would let them happen. */
 
+import { type Duration, toMilliseconds } from '../../base/duration.js';
 import type { WaitingFrame } from '../../network/lane.js';
 import type { Network } from '../../network/network.js';
 import { CLIENTS, type FrameInfo, type Rule, type Traffic } from '../../network/network.js';
-import { type Duration, toMilliseconds } from '../duration.js';
-import type { TestNode } from '../test-node.js';
+import type { TestNode } from '../nodes/test-node.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
 import { type Message, type MessageNames, messageOf } from './message.js';

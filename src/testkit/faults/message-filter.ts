@@ -1,9 +1,9 @@
 /** Which messages a fault is about: options of tests, checked and turned into a question to each frame. */
-import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../../fixtures/arguments.js';
+import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { answersAtOnce } from '../../base/at-once.js';
 import type { FrameInfo, Traffic } from '../../network/network.js';
 import type { Random } from '../../time/random.js';
-import { answersAtOnce } from '../at-once.js';
-import type { TestNode } from '../test-node.js';
+import type { TestNode } from '../nodes/test-node.js';
 import {
   MESSAGE_TYPES,
   type Message,

@@ -1,9 +1,9 @@
 /** What goes between nodes, as a test sees it: typed, with sender and receiver, and a line that says what is in it. */
-import type { BusMessage, MessageType as WireType } from '../../cluster/message.js';
+import type { BusMessage, MessageType as WireType } from '../../cluster/bus/message.js';
 import type { FrameInfo, Traffic } from '../../network/network.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { logText } from '../logging.js';
-import type { TestNode } from '../test-node.js';
+import { logText } from '../events/logging.js';
+import type { TestNode } from '../nodes/test-node.js';
 
 /**
  * Types of bus messages by the names of the Redis Cluster specification; `STREAM` is a piece of a link between a master

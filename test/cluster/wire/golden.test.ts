@@ -1,7 +1,7 @@
 /** The bytes of bus packets: a MEET as a Redis 7.2.4 sent it, and one packet of every other type written out by hand. */
 import { describe, expect, it } from 'vitest';
-import type { BusMessage } from '../../../src/cluster/message.js';
-import { SlotSet } from '../../../src/cluster/slot-bitmap.js';
+import type { BusMessage } from '../../../src/cluster/bus/message.js';
+import { SlotSet } from '../../../src/cluster/slots/slot-bitmap.js';
 import { decodeMessage } from '../../../src/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../src/cluster/wire/encode-message.js';
 import { quietHeader } from './random-message.js';

@@ -1,5 +1,5 @@
 /** Messages of every type with random content, for property tests. */
-import { NODE_ID_LENGTH, SLOT_BITMAP_BYTES, SLOT_COUNT } from '../../../src/cluster/constants.js';
+
 import {
   type BusMessage,
   type GossipEntry,
@@ -7,8 +7,9 @@ import {
   type MessageHeader,
   type MessageType,
   type PingExtensions,
-} from '../../../src/cluster/message.js';
-import { SlotSet } from '../../../src/cluster/slot-bitmap.js';
+} from '../../../src/cluster/bus/message.js';
+import { NODE_ID_LENGTH, SLOT_BITMAP_BYTES, SLOT_COUNT } from '../../../src/cluster/constants.js';
+import { SlotSet } from '../../../src/cluster/slots/slot-bitmap.js';
 import type { Random } from '../../../src/time/random.js';
 
 const MAX_U16 = 0x1_0000;

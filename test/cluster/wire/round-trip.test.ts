@@ -1,8 +1,8 @@
 /** Properties of the bus codec over seeded random messages. */
 import { describe, expect, it } from 'vitest';
+import { type BusMessage, MESSAGE_TYPES, type PingMessage } from '../../../src/cluster/bus/message.js';
 import { NODE_ID_LENGTH } from '../../../src/cluster/constants.js';
-import { type BusMessage, MESSAGE_TYPES, type PingMessage } from '../../../src/cluster/message.js';
-import { SlotSet } from '../../../src/cluster/slot-bitmap.js';
+import { SlotSet } from '../../../src/cluster/slots/slot-bitmap.js';
 import { decodeMessage } from '../../../src/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../src/cluster/wire/encode-message.js';
 import { Random } from '../../../src/time/random.js';

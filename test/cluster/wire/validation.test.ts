@@ -1,6 +1,6 @@
 /** Which packets are dropped, and what Redis logs about them (clusterProcessPacket of Redis 7.2). */
 import { describe, expect, it } from 'vitest';
-import { type BusMessage, MESSAGE_TYPES } from '../../../src/cluster/message.js';
+import { type BusMessage, MESSAGE_TYPES } from '../../../src/cluster/bus/message.js';
 import { type DroppedPacket, decodeMessage } from '../../../src/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../src/cluster/wire/encode-message.js';
 import { Random } from '../../../src/time/random.js';

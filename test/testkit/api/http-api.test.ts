@@ -1,11 +1,11 @@
 /** The HTTP API of a cluster: every verb, what it refuses, and the stream of events. */
 import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
+import { VERBS } from '../../../src/control/http/verbs.js';
+import { METHODS } from '../../../src/control/rpc/methods.js';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
-import type { Picture } from '../../../src/testkit/api/picture.js';
-import { type PictureChanges, withChanges } from '../../../src/testkit/api/picture-changes.js';
-import { VERBS } from '../../../src/testkit/api/verbs.js';
-import { METHODS } from '../../../src/testkit/control/methods.js';
+import type { Picture } from '../../../src/report/picture.js';
+import { type PictureChanges, withChanges } from '../../../src/report/picture-changes.js';
 import { START_TIME } from '../testkit.js';
 import { type ControlClient, openStill } from './control-client.js';
 

@@ -1,6 +1,10 @@
 /** What attachCluster() lets nobody send without permission. */
 import { describe, expect, it } from 'vitest';
-import { type AttachPermission, permissionsOf, refusalOf } from '../../../src/testkit/engines/permissions.js';
+import {
+  type AttachPermission,
+  permissionsOf,
+  refusalOf,
+} from '../../../src/backends/attached/permissions.js';
 
 const COMMANDS: readonly (readonly [string, AttachPermission])[] = [
   ['FLUSHALL ASYNC', 'flush'],

@@ -6,6 +6,9 @@ import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { Cluster as IoRedis, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { ServerDisk } from '../../../src/backends/process/server-disk.js';
+import { ServerGuard } from '../../../src/backends/process/server-guard.js';
+import { ApiSession } from '../../../src/control/http/api-session.js';
 import {
   type Cluster,
   type ClusterOptions,
@@ -13,10 +16,7 @@ import {
   startCluster,
   type TestNode,
 } from '../../../src/index.js';
-import { ApiSession } from '../../../src/testkit/api/api-session.js';
-import type { Picture } from '../../../src/testkit/api/picture.js';
-import type { ServerDisk } from '../../../src/testkit/engines/server-disk.js';
-import { ServerGuard } from '../../../src/testkit/engines/server-guard.js';
+import type { Picture } from '../../../src/report/picture.js';
 import { firstLine, startProgram } from '../../command-line/program.js';
 import { failure, isListening } from '../testkit.js';
 

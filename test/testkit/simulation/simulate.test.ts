@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { checkDeterminism, keyForSlot, type SimulationFailure, simulate } from '../../../src/index.js';
-import { FAULT_KINDS } from '../../../src/testkit/simulation/simulation-options.js';
+import { FAULT_KINDS } from '../../../src/simulation/simulation-options.js';
 
 async function failureOf(run: Promise<unknown>): Promise<SimulationFailure> {
   return await run.then(

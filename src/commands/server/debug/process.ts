@@ -1,6 +1,6 @@
 /** DEBUG SEGFAULT, PANIC, RESTART, SLEEP and other things done to the whole process, and the switches for tests. */
 
-import { freeLink } from '../../../cluster/links.js';
+import { freeLink } from '../../../cluster/bus/links.js';
 import { parseMemory } from '../../../config/c-numbers.js';
 import { levelOfNews } from '../../../releases/news.js';
 import { asCString, type ByteString, toLowerAscii } from '../../../resp/byte-string.js';

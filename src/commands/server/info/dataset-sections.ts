@@ -1,6 +1,6 @@
 /** INFO replication, cluster and keyspace: the role of the node and what it holds. */
 
-import { describeInfo } from '../../../cluster/describe-info.js';
+import { describeInfo } from '../../../cluster/describe/describe-info.js';
 import type { RedisVersion } from '../../../releases/releases.js';
 import { perRelease, since } from '../../../releases/since.js';
 import type { CommandContext } from '../../context.js';

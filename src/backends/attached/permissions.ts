@@ -1,0 +1,127 @@
+/** What may be done to a cluster that somebody else runs: by the calls of the handle, and by the commands that they come down to. */
+import { didYouMean, show } from '../../base/arguments.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { ErrorReply } from '../../resp/reply.js';
+import { NOT_ALLOWED } from '../../testkit/nodes/command-client.js';
+import { withoutBus } from '../process/refusals.js';
+
+/**
+ * - `flush`: deleting data as a whole: `flush()`, `reset()`, `restore()`, FLUSHALL
+ * - `expire`: `advance()`, which lets all keys get older
+ * - `failover`: `failover()`, CLUSTER FAILOVER
+ * - `move`: `migrateSlot()`, `reshard()`, `rebalance()`, CLUSTER SETSLOT, MIGRATE
+ * - `members`: `removeNode()`, CLUSTER FORGET, MEET, REPLICATE and RESET
+ * - `config`: `announce()`, CONFIG SET, ACL SETUSER
+ * - `kill`: `kill()`, SHUTDOWN, DEBUG, CLIENT PAUSE, SAVE
+ */
+export type AttachPermission = 'flush' | 'expire' | 'failover' | 'move' | 'members' | 'config' | 'kill';
+
+const CALLS: Readonly<Record<string, AttachPermission | readonly AttachPermission[]>> = {
+  'flush()': 'flush',
+  'reset()': 'flush',
+  'restore()': 'flush',
+  'advance() of keys': 'expire',
+  'failover()': 'failover',
+  'migrateSlot()': 'move',
+  'reshard()': 'move',
+  'rebalance()': 'move',
+  'removeNode()': ['move', 'members', 'kill'],
+  'announce()': 'config',
+  'kill()': 'kill',
+};
+
+/** By the name of the command, with its subcommand where it has one. */
+const COMMANDS: Readonly<Record<AttachPermission, readonly string[]>> = {
+  flush: ['flushall', 'flushdb', 'function flush', 'function restore', 'script flush', 'cluster flushslots'],
+  expire: [],
+  failover: ['cluster failover', 'failover'],
+  move: [
+    'migrate',
+    'cluster setslot',
+    'cluster addslots',
+    'cluster addslotsrange',
+    'cluster delslots',
+    'cluster delslotsrange',
+    'cluster migrateslots',
+    'cluster cancelslotmigrations',
+    'cluster migration',
+    'cluster bumpepoch',
+    'cluster set-config-epoch',
+  ],
+  members: ['cluster forget', 'cluster meet', 'cluster replicate', 'cluster reset', 'replicaof', 'slaveof'],
+  config: [
+    'config set',
+    'config rewrite',
+    'config resetstat',
+    'acl setuser',
+    'acl deluser',
+    'acl load',
+    'acl save',
+    'module load',
+    'module loadex',
+    'module unload',
+  ],
+  // What stops a server for all is much the same as its end.
+  kill: ['shutdown', 'debug', 'client pause', 'save'],
+};
+
+/** `debug` has a subcommand, and all of them need the same. */
+const BY_COMMAND = new Map<string, AttachPermission>(
+  Object.entries(COMMANDS).flatMap(([permission, names]) =>
+    names.map((name) => [name, permission as AttachPermission] as const),
+  ),
+);
+const ALL = Object.keys(COMMANDS) as AttachPermission[];
+
+/** What a cluster that runs already can do with nobody's permission, as it has no call for it. */
+const IMPOSSIBLE: Readonly<Record<string, string>> = {
+  'addNode()': 'start it by what runs the cluster: it is found by itself',
+  'rollingReplace()': 'replace its nodes by what runs the cluster: the new ones are found by themselves',
+  'changeAddress()': 'let what runs the cluster start the node elsewhere',
+  'restart()': 'let what runs the cluster start it again: it is found by itself',
+  'jumpClock()': 'it goes by the clocks of its machines',
+  'node.pause()': "pause it by what runs the cluster, or let its clients wait by inject({ hold: 'command' })",
+  'pause()': 'it goes by the time of its servers',
+  'next()': 'wait for what is to happen by waitFor()',
+  'lostWrites()': 'read the keys back',
+};
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT */
+export function permissionsOf(allow: unknown): ReadonlySet<AttachPermission> {
+  if (!Array.isArray(allow))
+    return fail(`allow must be a list such as ['flush', 'failover'], got ${show(allow)}`);
+  for (const word of allow)
+    if (!ALL.includes(word))
+      fail(`allow has no ${show(word)}; it takes ${ALL.join(', ')}${didYouMean(String(word), ALL)}`);
+  return new Set(allow as AttachPermission[]);
+}
+
+function fail(message: string): never {
+  throw new RedisTestClusterError('INVALID_ARGUMENT', `attachCluster(): ${message}`);
+}
+
+/** @throws RedisTestClusterError UNSUPPORTED, NOT_ALLOWED */
+export function assertAllowed(call: string, allowed: ReadonlySet<AttachPermission>): void {
+  const instead = IMPOSSIBLE[call] ?? withoutBus(call);
+  if (instead !== null)
+    throw new RedisTestClusterError('UNSUPPORTED', `${call}: this cluster runs by itself; ${instead}`);
+  const missing = [CALLS[call] ?? []].flat().filter((permission) => !allowed.has(permission));
+  if (missing.length > 0) throw new RedisTestClusterError('NOT_ALLOWED', `${call}: ${wordsOf(missing)}`);
+}
+
+/** What a client is answered that sends a command which nobody allowed; null: it may. */
+export function refusalOf(
+  argv: readonly ByteString[],
+  allowed: ReadonlySet<AttachPermission>,
+): ErrorReply | null {
+  const [name = '', subcommand = ''] = argv.map((word) => word.toLowerCase());
+  const needed = BY_COMMAND.get(name) ?? BY_COMMAND.get(`${name} ${subcommand}`);
+  if (needed === undefined || allowed.has(needed)) return null;
+  return new ErrorReply(`${NOT_ALLOWED} ${wordsOf([needed])}`);
+}
+
+function wordsOf(permissions: readonly AttachPermission[]): string {
+  const list = permissions.map((permission) => `'${permission}'`).join(', ');
+  return `attachCluster() leaves the cluster as it is; to let this happen to it, say attachCluster(seeds, { allow: [${list}] })`;
+}

@@ -1,0 +1,65 @@
+/** The configuration file of a server that the test kit starts. */
+import type { ConfigValue } from '../../config/config.js';
+import { linesOf } from '../../config/config-file.js';
+import type { Identity } from '../../io/certificate.js';
+import type { PlannedAddress } from '../../topologies/cluster/formation.js';
+import type { InnerPorts } from './machine.js';
+
+export interface ConfigurationOptions {
+  /** What others are told. */
+  readonly announced: PlannedAddress;
+  /** Else it learns its address from the first who meets it. */
+  readonly tellsIp: boolean;
+  /** Where it listens. */
+  readonly bind: string;
+  readonly inner: InnerPorts;
+  readonly directory: string;
+  /** Other servers connect from there, by which they are told from clients; null: they cannot be. */
+  readonly peerSource: string | null;
+  /** Null without TLS. */
+  readonly identity: Identity | null;
+  /** What the test asks for. */
+  readonly config: Readonly<Record<string, ConfigValue>>;
+}
+
+/** Files of a certificate made for the cluster, beside those of the server. */
+export const TLS_FILES = { cert: 'test-cluster.crt', key: 'test-cluster.key' } as const;
+
+export function configurationOf(options: ConfigurationOptions): string {
+  const { announced, inner, bind, directory, peerSource, identity } = options;
+  const lines = linesOf({
+    save: '',
+    'repl-diskless-sync-delay': 0,
+    // Nodes list a replica in CLUSTER SLOTS when its offset is not 0 any more.
+    'repl-ping-replica-period': 1,
+    'enable-debug-command': 'yes',
+    ...(identity === null
+      ? {}
+      : {
+          'tls-cert-file': `${directory}/${TLS_FILES.cert}`,
+          'tls-key-file': `${directory}/${TLS_FILES.key}`,
+          'tls-ca-cert-file': `${directory}/${TLS_FILES.cert}`,
+          'tls-auth-clients': 'no',
+        }),
+    ...options.config,
+    ...(identity === null
+      ? { port: inner.port, 'cluster-announce-port': announced.port }
+      : {
+          port: 0,
+          'tls-port': inner.port,
+          'tls-cluster': 'yes',
+          'tls-replication': 'yes',
+          'cluster-announce-tls-port': announced.port,
+        }),
+    bind,
+    'protected-mode': 'no',
+    dir: directory,
+    daemonize: 'no',
+    'cluster-enabled': 'yes',
+    'cluster-port': inner.busPort,
+    ...(options.tellsIp ? { 'cluster-announce-ip': announced.ip } : {}),
+    'cluster-announce-bus-port': announced.busPort,
+    ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
+  });
+  return `${lines.map(({ text }) => text).join('\n')}\n`;
+}

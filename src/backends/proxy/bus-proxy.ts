@@ -1,0 +1,155 @@
+/** The cluster bus of real servers: every link goes through here, so that faults between nodes strike its messages. */
+import { createServer, type Server, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import type { BusMessage } from '../../cluster/bus/message.js';
+import { decodeMessage } from '../../cluster/wire/decode-message.js';
+import { encodeMessage } from '../../cluster/wire/encode-message.js';
+import { PacketReader } from '../../cluster/wire/packet-reader.js';
+import { onListening } from '../../io/listening.js';
+import { TcpConnector } from '../../io/outside-connector.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { TlsSettings } from '../../io/tls-settings.js';
+import type { FrameInfo } from '../../network/network.js';
+import type { NodeProcess } from '../../network/node-process.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { dial, type Place } from '../process/place.js';
+import { RuledPipe } from './ruled-pipe.js';
+
+interface Listening {
+  readonly server: Server;
+  readonly sockets: Set<Socket>;
+}
+
+/** Takes the place of the connector that lets our own nodes speak on their bus ports. */
+export class BusProxy extends TcpConnector {
+  readonly #listening = new Map<string, Listening>();
+  readonly #owners = new Map<string, NodeProcess>();
+  readonly #tls: TlsSettings | null;
+  readonly #busOf: (process: NodeProcess) => Place | null;
+
+  /** @param busOf where the bus port of a server really is; null: it does not run. */
+  constructor(
+    pump: RealTimePump,
+    version: RedisVersion,
+    tls: TlsSettings | null,
+    busOf: (process: NodeProcess) => Place | null,
+  ) {
+    super(pump, version, true, tls);
+    this.#tls = tls;
+    this.#busOf = busOf;
+  }
+
+  override async listen(host: string, port: number): Promise<number> {
+    const sockets = new Set<Socket>();
+    const key = `${host}:${port}`;
+    const accept = (socket: Socket): void => this.#accept(key, socket, sockets);
+    const server =
+      this.#tls === null
+        ? createServer({ noDelay: true }, accept)
+        : createTlsServer({ ...this.#tls.server, noDelay: true }, accept).on(
+            'tlsClientError',
+            () => undefined,
+          );
+    server.unref();
+    await onListening(server, { host, port });
+    this.#listening.set(key, { server, sockets });
+    return port;
+  }
+
+  override attach(host: string, busPort: number, process: NodeProcess): void {
+    this.#owners.set(`${host}:${busPort}`, process);
+  }
+
+  override async closeBus(host: string, busPort: number): Promise<void> {
+    const key = `${host}:${busPort}`;
+    const listening = this.#listening.get(key);
+    this.#listening.delete(key);
+    if (listening === undefined) return;
+    for (const socket of listening.sockets) socket.destroy();
+    await new Promise<void>((resolve) => {
+      listening.server.close(() => resolve());
+    });
+  }
+
+  #accept(key: string, socket: Socket, sockets: Set<Socket>): void {
+    const owner = this.#owners.get(key);
+    const place = owner === undefined ? null : this.#busOf(owner);
+    socket.on('error', () => undefined);
+    if (owner === undefined || place === null) {
+      socket.destroy();
+      return;
+    }
+    socket.unref();
+    const inner = dial(place);
+    for (const each of [socket, inner]) sockets.add(each);
+    new BusLinkProxy(socket, inner, owner, this);
+    socket.on('close', () => {
+      sockets.delete(socket);
+      inner.destroy();
+    });
+    inner.on('close', () => {
+      sockets.delete(inner);
+      socket.destroy();
+    });
+  }
+
+  processOf(name: string): NodeProcess | undefined {
+    for (const process of this.#owners.values()) if (process.name === name) return process;
+    return undefined;
+  }
+
+  /** A server goes by its name; who is not known yet, by its id. */
+  nameOf(id: string): string {
+    for (const process of this.#owners.values()) {
+      if (process.isRunning && process.node.cluster?.state.myself.id === id) return process.name;
+    }
+    return id;
+  }
+}
+
+/** One link: who opened it is known by its first message. */
+class BusLinkProxy {
+  readonly #bytes = new WeakMap<FrameInfo, Uint8Array>();
+  #peer = '';
+
+  constructor(outer: Socket, inner: Socket, receiver: NodeProcess, proxy: BusProxy) {
+    const { network, name } = receiver;
+    const direction = (from: Socket, to: Socket, isInbound: boolean): void => {
+      const reader = new PacketReader();
+      const pipe = new RuledPipe(network, (frame) => {
+        const bytes = this.#bytes.get(frame);
+        if (bytes !== undefined && !to.destroyed) to.write(bytes);
+      });
+      from.on('data', (chunk) => {
+        proxy.pump.input(() => {
+          reader.push(chunk);
+          for (let packet = reader.next(); packet !== null; packet = reader.next()) {
+            const message = decodeMessage(packet);
+            if ('dropped' in message) {
+              // A kind of message that only that server knows: no rule is about it.
+              to.write(packet);
+              continue;
+            }
+            if (isInbound) this.#peer = proxy.nameOf(message.sender);
+            const filter = (isInbound ? receiver : proxy.processOf(this.#peer))?.busFilter ?? null;
+            const heard = filter === null ? message : filter(message);
+            if (heard === null) continue;
+            const bytes = heard === message ? packet : encodeMessage(heard, receiver.options.version);
+            pipe.push(this.#frame(isInbound ? [this.#peer, name] : [name, this.#peer], heard, bytes));
+          }
+          if (reader.broken) from.destroy();
+        });
+      });
+      from.on('close', () => pipe.clear());
+    };
+    direction(outer, inner, true);
+    direction(inner, outer, false);
+  }
+
+  #frame([from, to]: readonly [string, string], payload: BusMessage, packet: Uint8Array): FrameInfo {
+    const frame: FrameInfo = { from, to, traffic: 'bus', step: 'data', payload, bytes: packet.length };
+    // The packet may be a view on a buffer that is written to again.
+    this.#bytes.set(frame, Buffer.from(packet));
+    return frame;
+  }
+}

@@ -1,0 +1,77 @@
+/** Durations and moments as tests write them: milliseconds, or a text such as '15s'; Unix milliseconds, or a Date. */
+import { invalid, show } from './arguments.js';
+import { RedisTestClusterError } from './error.js';
+
+/**
+ * Milliseconds, or numbers with units: `'250ms'`, `'15s'`, `'2m'`, `'1h'`, `'3d'`, `'1h30m'`, `'15 seconds'`.
+ * @example
+ * await cluster.advance('1h30m');
+ */
+export type Duration = number | string;
+
+/** The greatest first, as they follow each other in one text. */
+const UNITS: readonly (readonly [names: readonly string[], ms: number])[] = [
+  [['d', 'day', 'days'], 86_400_000],
+  [['h', 'hr', 'hrs', 'hour', 'hours'], 3_600_000],
+  [['m', 'min', 'mins', 'minute', 'minutes'], 60_000],
+  [['s', 'sec', 'secs', 'second', 'seconds'], 1000],
+  [['ms', 'msec', 'msecs', 'millisecond', 'milliseconds'], 1],
+];
+const FORM = /^(?:\d+(?:\.\d+)?\s*[a-z]+\s*)+$/i;
+const PART = /(\d+(?:\.\d+)?)\s*([a-z]+)/gi;
+/** Unix times from 2001 to 2286, when somebody gives them in seconds: as milliseconds they are of the spring of 1970. */
+const SECONDS = [1e9, 1e10] as const;
+
+/**
+ * @param name what the duration is for, for the message.
+ * @returns whole milliseconds.
+ * @throws RedisTestClusterError INVALID_ARGUMENT when it is negative, not finite or has no known unit.
+ */
+export function toMilliseconds(duration: Duration, name: string): number {
+  if (typeof duration === 'number') {
+    if (Number.isFinite(duration) && duration >= 0) return Math.round(duration);
+  } else if (typeof duration === 'string') {
+    const ms = parse(duration.trim());
+    if (ms !== null) return Math.round(ms);
+  }
+  throw new RedisTestClusterError(
+    'INVALID_ARGUMENT',
+    `${name} must be milliseconds (0 or more) or a text such as '250ms', '15s', '2m', '1h' or '3d', got ${show(duration)}`,
+  );
+}
+
+/**
+ * A duration forward, or back when it begins with a minus: `'-1h'`, -500.
+ * @returns whole milliseconds.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
+export function toSignedMilliseconds(duration: Duration, name: string): number {
+  const isBack = typeof duration === 'number' ? duration < 0 : /^\s*-/.test(String(duration));
+  if (!isBack) return toMilliseconds(duration, name);
+  return -toMilliseconds(typeof duration === 'number' ? -duration : duration.replace('-', ''), name);
+}
+
+/** @returns null when it is not clear what is meant: '10', '1h 2h', '5M' (minutes or months). */
+function parse(text: string): number | null {
+  if (!FORM.test(text)) return null;
+  let ms = 0;
+  let lastUnit = -1;
+  for (const [, count, word = ''] of text.matchAll(PART)) {
+    const unit = word === 'M' ? -1 : UNITS.findIndex(([names]) => names.includes(word.toLowerCase()));
+    if (unit <= lastUnit) return null;
+    lastUnit = unit;
+    ms += Number(count) * (UNITS[unit] as (typeof UNITS)[number])[1];
+  }
+  return ms;
+}
+
+/** @returns Unix milliseconds. @throws RedisTestClusterError INVALID_ARGUMENT, also for what is in seconds. */
+export function toUnixMs(call: string, name: string, moment: number | Date): number {
+  // A Date may be one of another realm.
+  const isDate = Object.prototype.toString.call(moment) === '[object Date]';
+  const ms = typeof moment === 'number' || isDate ? Number(moment) : Number.NaN;
+  if (!Number.isFinite(ms)) invalid(call, `${name} must be Unix milliseconds or a Date, got ${show(moment)}`);
+  if (!isDate && ms >= SECONDS[0] && ms < SECONDS[1])
+    invalid(call, `${name} must be Unix milliseconds, and ${ms} looks like seconds: ${ms * 1000}, or a Date`);
+  return ms;
+}

@@ -1,0 +1,98 @@
+/** The gossip of one ping. Between nodes that know each other from birth an entry is a row number with what changes; whoever wants to see entries gets them made. */
+
+import type { Kin, NodeRows } from '../membership/node-rows.js';
+import type { Gossip, GossipEntry } from './message.js';
+
+/** Numbers of a pick: the flags and the row (or a special entry: -1 - its index), the second of the last pong, and that of the ping which waits for one. */
+const PICK_LENGTH = 3;
+/** A pick has its row in that many bits, and the flags above them: there are fewer than 15 flags. */
+const ROW_BITS = 16;
+const ROW_MASK = 0xffff;
+
+export class GossipPicks implements Gossip {
+  readonly kin: Kin;
+  readonly #numbers: number[];
+  #length = 0;
+  readonly #specials: GossipEntry[] = [];
+  readonly #tls: boolean;
+  #entries: readonly GossipEntry[] | null = null;
+
+  /**
+   * @param size about how many there will be.
+   * @param tls the TLS port is the first one.
+   */
+  constructor(kin: Kin, size: number, tls: boolean) {
+    this.kin = kin;
+    this.#numbers = new Array(size * PICK_LENGTH);
+    this.#tls = tls;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** The node in that row, of which nothing else has to be said. */
+  addRow(rows: NodeRows, row: number): void {
+    const start = this.#length++ * PICK_LENGTH;
+    const numbers = this.#numbers;
+    numbers[start] = ((rows.flags[row] as number) << ROW_BITS) | row;
+    numbers[start + 1] = Math.floor((rows.pongReceivedMs[row] as number) / 1000);
+    numbers[start + 2] = rows.isPinged(row) ? Math.floor((rows.pingSentMs[row] as number) / 1000) : 0;
+  }
+
+  push(entry: GossipEntry): void {
+    const start = this.#length++ * PICK_LENGTH;
+    this.#numbers[start] = -1 - this.#specials.length;
+    this.#numbers[start + 1] = 0;
+    this.#numbers[start + 2] = 0;
+    this.#specials.push(entry);
+  }
+
+  /**
+   * A node with these rows hears it. Of most nodes it learns no more than when somebody heard of them, until `latestMs`.
+   * @param onEntry of any other node.
+   */
+  hear(rows: NodeRows, latestMs: number, onEntry: (entry: GossipEntry) => void): void {
+    const { pongReceivedMs } = rows;
+    const numbers = this.#numbers;
+    for (let index = 0; index < this.#length; index++) {
+      const start = index * PICK_LENGTH;
+      const pick = numbers[start] as number;
+      const row = pick & ROW_MASK;
+      if (pick < 0 || !rows.isHeardPlainly(row)) {
+        onEntry(this.#entryAt(index));
+        continue;
+      }
+      if (rows.isPinged(row)) continue;
+      const pongMs = (numbers[start + 1] as number) * 1000;
+      if (pongMs > (pongReceivedMs[row] as number) && pongMs <= latestMs) pongReceivedMs[row] = pongMs;
+    }
+  }
+
+  #entryAt(index: number): GossipEntry {
+    const start = index * PICK_LENGTH;
+    const pick = this.#numbers[start] as number;
+    if (pick < 0) return this.#specials[-1 - pick] as GossipEntry;
+    const row = pick & ROW_MASK;
+    const { ip, port, tlsPort, busPort } = this.kin.descriptions[row] as Kin['descriptions'][number];
+    return {
+      id: this.kin.ids[row] as string,
+      pingSentS: this.#numbers[start + 2] as number,
+      pongReceivedS: this.#numbers[start + 1] as number,
+      ip,
+      port: this.#tls ? tlsPort : port,
+      secondaryPort: this.#tls ? port : tlsPort,
+      busPort,
+      flags: pick >>> ROW_BITS,
+    };
+  }
+
+  [Symbol.iterator](): Iterator<GossipEntry> {
+    this.#entries ??= Array.from({ length: this.#length }, (_, index) => this.#entryAt(index));
+    return this.#entries[Symbol.iterator]();
+  }
+
+  toJSON(): readonly GossipEntry[] {
+    return [...this];
+  }
+}

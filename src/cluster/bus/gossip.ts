@@ -1,0 +1,82 @@
+/** Which nodes a ping, pong or meet tells about (cluster.c, clusterSendPing; specification, "Heartbeat packet content"). */
+import { since } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { GossipPicks } from './gossip-picks.js';
+import type { Gossip, GossipEntry } from './message.js';
+
+const GOSSIP_PERCENT = 10;
+const GOSSIP_MIN_ENTRIES = 3;
+const GOSSIP_TRIES_PER_ENTRY = 3;
+
+/** From there on nobody is told about himself. */
+const sparesReceiver = since({ redis: '7.4.0', valkey: '8.0.0' });
+
+/** A tenth of the known nodes, at least three, picked at random, then every node that is possibly failing. */
+export function chooseGossip(state: ClusterState, receiver: ClusterNode | null = null): Gossip {
+  const { nodes, myself } = state;
+  const tls = state.host.config['tls-cluster'];
+  const spared = receiver !== null && sparesReceiver(state.version) ? receiver : null;
+  // Not counted: myself and the receiver. Redis does not exclude the receiver from the pick all the same.
+  let candidates = nodes.size - 2;
+  const percent = state.host.config['cluster-message-gossip-perc'] ?? GOSSIP_PERCENT;
+  const wanted = Math.min(Math.max(Math.floor((nodes.size * percent) / 100), GOSSIP_MIN_ENTRIES), candidates);
+  const { list, rows, rowAt } = nodes;
+  const { random } = state.host;
+  const sparedPlace = spared !== null && list[spared.place] === spared ? spared.place : -1;
+  const gossiped = rows.kin?.gossiped ?? null;
+  gossiped?.beginPing();
+  const picks = rows.kin === null ? null : new GossipPicks(rows.kin, Math.max(0, wanted), tls);
+  const entries: GossipEntry[] = [];
+  const pingNumber = ++state.pingsBuilt;
+  let chosen = 0;
+
+  for (let tries = wanted * GOSSIP_TRIES_PER_ENTRY; tries > 0; tries--) {
+    if (candidates <= 0 || chosen >= wanted) break;
+    const place = random.below(list.length);
+    const row = rowAt[place] as number;
+    if (picks !== null && gossiped !== null && row !== -1 && rows.isGossipedPlainly(row)) {
+      if (place === sparedPlace || !gossiped.add(row)) continue;
+      picks.addRow(rows, row);
+      candidates--;
+      chosen++;
+      continue;
+    }
+    const node = list[place] as ClusterNode;
+    if (node === myself || node === spared || node.hasFlag(NodeFlag.PFAIL)) continue;
+    if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR) || (!node.hasLink && node.slots.count === 0)) {
+      // Drawing it again counts again; Redis accepts that the number of candidates then is too low.
+      candidates--;
+      continue;
+    }
+    if (node.gossipedInPing === pingNumber) continue;
+    node.gossipedInPing = pingNumber;
+    (picks ?? entries).push(gossipEntry(node, tls));
+    candidates--;
+    chosen++;
+  }
+
+  let failingWanted = state.pfailCount;
+  if (failingWanted > 0) {
+    for (const node of nodes.suspects) {
+      if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR)) continue;
+      (picks ?? entries).push(gossipEntry(node, tls));
+      if (--failingWanted === 0) break;
+    }
+  }
+  return picks ?? entries;
+}
+
+function gossipEntry(node: ClusterNode, tls: boolean): GossipEntry {
+  return {
+    id: node.id,
+    pingSentS: Math.floor(node.pingSentMs / 1000),
+    pongReceivedS: Math.floor(node.pongReceivedMs / 1000),
+    ip: node.ip,
+    port: tls ? node.tlsPort : node.port,
+    secondaryPort: tls ? node.port : node.tlsPort,
+    busPort: node.busPort,
+    flags: node.flags,
+  };
+}

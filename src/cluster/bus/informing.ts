@@ -1,0 +1,30 @@
+/** Tells nodes what they missed: the UPDATE message (cluster.c, clusterProcessPacket; specification, "Hash slots configuration propagation and update rules"). */
+
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { sendUpdate } from './broadcast.js';
+import type { MessageHeader } from './message.js';
+
+/** The sender claims a slot that went to somebody else under a greater epoch: it may be the only one who does not know. */
+export function informOfNewerOwner(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
+  const { slots } = state;
+  const senderSlots = sender.slots.snapshot().bytes;
+  const { bytes } = header.slots;
+  for (let index = 0; index < bytes.length; index++) {
+    const foreign = (bytes[index] ?? 0) & ~(senderSlots[index] ?? 0);
+    if (foreign === 0) continue;
+    for (let bit = 0; bit < 8; bit++) {
+      const slot = (index << 3) | bit;
+      if ((foreign & (1 << bit)) === 0 || slots.isUnclaimed(slot)) continue;
+      const owner = slots.ownerOf(slot);
+      if (owner === null || owner.configEpoch <= header.configEpoch) continue;
+      state.host.log(
+        'verbose',
+        `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${owner.id}`,
+      );
+      // Only the first one: the others follow with the next heartbeats.
+      sendUpdate(state, sender.link, owner);
+      return;
+    }
+  }
+}

@@ -1,0 +1,125 @@
+/** What third nodes are said to be like (cluster.c, clusterProcessGossipSection; specification, "Heartbeat packet content" and "Failure detection"). */
+import { allOf, perRelease, since, until } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import { markFailingIfNeeded } from '../failover/failure-detection.js';
+import {
+  addFailureReport,
+  countFailureReports,
+  deleteFailureReport,
+  isWitness,
+} from '../failover/failure-reports.js';
+import { loggedName } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { learnNode } from '../membership/handshake.js';
+import { addressOf, followNewAddress, setAddress } from '../membership/node-address.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { isNodeId } from '../membership/node-id.js';
+import { GossipPicks } from './gossip-picks.js';
+import { freeLink } from './links.js';
+import type { Gossip, GossipEntry } from './message.js';
+
+const FAILING = NodeFlag.FAIL | NodeFlag.PFAIL;
+/** How far in the future a pong time may lie on the clock of another node. */
+const CLOCK_TOLERANCE_MS = 500;
+
+/** One id that cannot be makes the whole section worthless. */
+const checksIds = since({ redis: '7.4.0', valkey: '8.0.0' });
+/** That a node is back anybody may say, and whoever says that it fails is a reason to count the reports. */
+const listensToAll = since({ valkey: '8.1.0' });
+const skipsMyself = since({ valkey: '8.0.0' });
+/** Of a node that it suspects or has not met it wants to hear by itself. */
+const asksSuspects = since({ valkey: '9.1.0' });
+const followsGossipedAddresses = since({ valkey: '8.1.0' });
+const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
+  allOf(since({ valkey: '8.1.0' }), until({ valkey: '9.1.0' })),
+  'notice',
+]);
+
+/** @param sender who gossips; null = a stranger, who may refresh what is known but cannot bring in anybody. */
+export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
+  if (gossip instanceof GossipPicks && gossip.kin === state.nodes.rows.kin) {
+    const latestMs = state.host.nowMs() + CLOCK_TOLERANCE_MS;
+    gossip.hear(state.nodes.rows, latestMs, (entry) => processEntry(state, sender, entry));
+    return;
+  }
+  if (checksIds(state.version)) {
+    const invalid = [...gossip].filter(({ id }) => !isNodeId(id)).length;
+    if (invalid > 0) {
+      const who = sender === null ? 'Unknown node' : `Node ${loggedName(state, sender)}`;
+      state.host.log('warning', `${who} gossiped ${invalid} nodes with invalid IDs.`);
+      return;
+    }
+  }
+  for (const entry of gossip) processEntry(state, sender, entry);
+}
+
+function processEntry(state: ClusterState, sender: ClusterNode | null, entry: GossipEntry): void {
+  const node = state.nodes.get(entry.id);
+  if (node !== undefined) {
+    processKnownNode(state, sender, node, entry);
+  } else if (
+    sender !== null &&
+    (entry.flags & NodeFlag.NOADDR) === 0 &&
+    !state.nodes.isBlacklisted(entry.id) &&
+    isNodeId(entry.id)
+  ) {
+    learnNode(state, entry);
+  }
+}
+
+function processKnownNode(
+  state: ClusterState,
+  sender: ClusterNode | null,
+  node: ClusterNode,
+  entry: GossipEntry,
+): void {
+  if (node === state.myself && skipsMyself(state.version)) return;
+  const saidToFail = (entry.flags & FAILING) !== 0;
+  if (sender !== null && node !== state.myself && (isWitness(state, sender) || listensToAll(state.version)))
+    takeReport(state, sender, node, saidToFail);
+
+  // Somebody else heard of the node, which saves this one a ping.
+  const isDoubted = node.hasFlag(FAILING | NodeFlag.HANDSHAKE | NodeFlag.MEET) && asksSuspects(state.version);
+  if (!saidToFail && !isDoubted && node.pingSentMs === 0 && countFailureReports(state, node) === 0) {
+    const pongMs = entry.pongReceivedS * 1000;
+    if (pongMs > node.pongReceivedMs && pongMs <= state.host.nowMs() + CLOCK_TOLERANCE_MS) {
+      node.pongReceivedMs = pongMs;
+    }
+  }
+
+  // I cannot reach it, the sender can, at another address: try that one.
+  if (!saidToFail && node.hasFlag(FAILING) && (entry.flags & NodeFlag.NOADDR) === 0) {
+    const address = addressOf(state, entry, entry.ip);
+    if (
+      node.ip.toLowerCase() === address.ip.toLowerCase() &&
+      node.port === address.port &&
+      node.tlsPort === address.tlsPort &&
+      node.busPort === address.busPort
+    ) {
+      return;
+    }
+    if (node.link !== null) freeLink(state, node.link);
+    setAddress(node, address);
+    node.flags &= ~NodeFlag.NOADDR;
+    if (followsGossipedAddresses(state.version)) followNewAddress(state, node);
+  }
+}
+
+function takeReport(state: ClusterState, sender: ClusterNode, node: ClusterNode, failing: boolean): void {
+  if (failing) {
+    if (isWitness(state, sender) && addFailureReport(state, node, sender)) {
+      logReport(state, sender, node, 'as not reachable');
+      state.host.emit({ kind: 'failure-reported', node: node.id, reporter: sender.id });
+    }
+    markFailingIfNeeded(state, node);
+  } else if (deleteFailureReport(state, node, sender)) {
+    logReport(state, sender, node, 'is back online');
+  }
+}
+
+function logReport(state: ClusterState, sender: ClusterNode, node: ClusterNode, news: string): void {
+  state.host.log(
+    levelOfReports(state.version),
+    `Node ${loggedName(state, sender)} reported node ${loggedName(state, node)} ${news}.`,
+  );
+}

@@ -1,0 +1,178 @@
+/** PING, PONG and MEET (cluster.c, the heartbeat part of clusterProcessPacket; specification, "Heartbeat and gossip messages"). */
+import { since } from '../../releases/since.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { resolveEpochCollision } from '../failover/epochs.js';
+import { clearFailureIfNeeded, clearPossibleFailure, setFailing } from '../failover/failure-detection.js';
+import { humanName, loggedName } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import {
+  bindsStrangers,
+  completeHandshake,
+  handshakeTimeoutMs,
+  meetsAgain,
+  meetsUntilAnswered,
+  onMeetOfStranger,
+} from '../membership/handshake.js';
+import { loseAddress, updateAddressIfNeeded } from '../membership/node-address.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { isNodeId } from '../membership/node-id.js';
+import { deleteNode } from '../membership/node-removal.js';
+import { addReplica, removeReplica } from '../shards/replica-list.js';
+import { setNodeAsMaster } from '../shards/roles.js';
+import { knowsShards, takeRoleInShard } from '../shards/shard-roles.js';
+import { setShardId } from '../shards/shards.js';
+import { deleteSlotsOf } from '../slots/slot-assignment.js';
+import { updateSlotOwnership } from '../slots/slot-ownership.js';
+import { sendFail, sendPing } from './broadcast.js';
+import type { BusLink } from './bus-link.js';
+import { noteAbility, processExtensions } from './extensions.js';
+import { informOfNewerOwner } from './informing.js';
+import { freeLink } from './links.js';
+import type { MessageHeader, PingMessage } from './message.js';
+import { processGossip } from './receive-gossip.js';
+
+/** A node whose address is somebody else's now has failed. */
+const givesUpLostNodes = since({ valkey: '8.1.0' });
+
+/** @param sender null when the id in the header is not known here. */
+export function onHeartbeat(
+  state: ClusterState,
+  link: BusLink,
+  message: PingMessage,
+  sender: ClusterNode | null,
+): void {
+  noteAbility(message, link, sender);
+  if (message.type !== 'pong') answer(state, link, message, sender);
+  if (sender?.hasFlag(NodeFlag.MEET) && meetsUntilAnswered(state.version)) {
+    sender.flags &= ~NodeFlag.MEET;
+    state.host.log('notice', `Successfully completed handshake with ${loggedName(state, sender)}`);
+  }
+  const linkNode = link.inbound ? null : link.node;
+  if (linkNode !== null && !checkIdentity(state, link, linkNode, message, sender)) return;
+
+  if (sender !== null) {
+    sender.flags = (sender.flags & ~NodeFlag.NOFAILOVER) | (message.flags & NodeFlag.NOFAILOVER);
+    if (message.type === 'ping' && !sender.inHandshake) updateAddressIfNeeded(state, sender, link, message);
+  }
+  if (linkNode !== null && message.type === 'pong') {
+    linkNode.pongReceivedMs = state.host.nowMs();
+    linkNode.pingSentMs = 0;
+    if (linkNode.isPossiblyFailing) clearPossibleFailure(state, linkNode);
+    else if (linkNode.isFailing) clearFailureIfNeeded(state, linkNode);
+  }
+  if (sender === null) return;
+
+  if (knowsShards(state.version)) {
+    if (!takeRoleInShard(state, sender, message)) return;
+  } else {
+    takeRole(state, sender, message);
+    takeSlots(state, sender, message);
+  }
+  if (state.myself.isMaster && sender.isMaster && message.configEpoch === state.myself.configEpoch) {
+    resolveEpochCollision(state, sender);
+  }
+  processGossip(state, link.node ?? sender, message.gossip);
+  processExtensions(state, sender, message.extensions);
+}
+
+/** Everybody gets a PONG, strangers too: it is how they learn who is here. */
+function answer(state: ClusterState, link: BusLink, message: PingMessage, sender: ClusterNode | null): void {
+  const { host, myself } = state;
+  // A MEET comes to the address we are to be known by, so it may correct it; a PING only fills the gap.
+  if ((message.type === 'meet' || myself.ip === '') && host.config['cluster-announce-ip'] === '') {
+    if (link.localIp !== '' && link.localIp !== myself.ip) {
+      myself.ip = link.localIp;
+      host.log('notice', `IP address for this node updated to ${myself.ip}`);
+      state.doBeforeSleep(Todo.SAVE_CONFIG);
+    }
+  }
+  if (sender === null && message.type === 'meet') {
+    // A second MEET may come before the handshake with the first one is over.
+    if (link.node === null || !bindsStrangers(state.version)) onMeetOfStranger(state, link, message);
+    // Without a known sender this only refreshes nodes we know; it adds none.
+    processGossip(state, link.node, message.gossip);
+  } else if (message.type === 'meet' && sender?.link && meetsAgain(state.version)) {
+    const ageMs = host.nowMs() - sender.createdAtMs;
+    if (ageMs > handshakeTimeoutMs(state)) {
+      host.log(
+        'notice',
+        `Freeing outbound link to node ${loggedName(state, sender)} after receiving a MEET packet from this known node`,
+      );
+      // It thinks that I do not know it: a new connection with a PING shows that I do.
+      freeLink(state, sender.link);
+    }
+  }
+  sendPing(state, link, 'pong');
+}
+
+/** On my own connection: is the node at the other end the one I meant? @returns false when there is nothing more to do with the message. */
+function checkIdentity(
+  state: ClusterState,
+  link: BusLink,
+  node: ClusterNode,
+  header: MessageHeader,
+  sender: ClusterNode | null,
+): boolean {
+  if (node.inHandshake) {
+    if (sender !== null) {
+      state.host.log(
+        'verbose',
+        `Handshake: we already know node ${sender.id} (${humanName(state, sender)}), updating the address if needed.`,
+      );
+      updateAddressIfNeeded(state, sender, link, header);
+      deleteNode(state, node, 'handshake with a known node');
+      return false;
+    }
+    // A name that is no id would make the node one that nobody can look up.
+    if (!isNodeId(header.sender)) return false;
+    completeHandshake(state, node, header);
+    return true;
+  }
+  if (node.id === header.sender) return true;
+  loseAddress(state, node);
+  if (givesUpLostNodes(state.version) && !node.isFailing) {
+    // Nobody will hear of it again, so that nobody would ever fail it over.
+    setFailing(state, node);
+    sendFail(state, node);
+  }
+  return false;
+}
+
+/** Who is a replica of whom is decided by the master a header names, not by its flags. */
+function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
+  if (header.replicaOf === null) {
+    setNodeAsMaster(state, sender);
+    return;
+  }
+  const wasMaster = sender.isMaster;
+  if (wasMaster) {
+    deleteSlotsOf(state, sender);
+    sender.flags = (sender.flags & ~(NodeFlag.MASTER | NodeFlag.MIGRATE_TO)) | NodeFlag.REPLICA;
+    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  }
+  const master = state.nodes.get(header.replicaOf);
+  const hasNewMaster = master !== undefined && sender.replicaOf !== master;
+  if (hasNewMaster) {
+    if (sender.replicaOf !== null) removeReplica(sender.replicaOf, sender);
+    addReplica(master, sender);
+    sender.replicaOf = master;
+    setShardId(state, sender, master.shardId);
+    state.doBeforeSleep(Todo.SAVE_CONFIG);
+  }
+  if ((wasMaster || hasNewMaster) && sender !== state.myself) {
+    state.host.emit({ kind: 'role-seen', node: sender.id, role: 'replica', of: header.replicaOf });
+  }
+}
+
+/** Compares the slots the sender, or its master, claims with those it has in my view. */
+function takeSlots(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
+  const owner = sender.isMaster ? sender : sender.replicaOf;
+  if (owner === null) return;
+  if (owner.slots.snapshot().equals(header.slots)) {
+    // Views that agree keep one copy of the bitmap between them, and compare by identity from now on.
+    owner.slots.shareWith(header.slots);
+    return;
+  }
+  if (sender.isMaster) updateSlotOwnership(state, sender, header.configEpoch, header.slots);
+  informOfNewerOwner(state, sender, header);
+}

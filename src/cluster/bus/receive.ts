@@ -1,0 +1,199 @@
+/** What a message does to this node, by type (cluster.c, clusterProcessPacket). Nothing that arrives on the bus may make it throw. */
+import { since } from '../../releases/since.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { onVote } from '../failover/election.js';
+import { onFail } from '../failover/failure-detection.js';
+import { onManualFailoverStart, onPausedMasterOffset } from '../failover/manual-failover.js';
+import { onVoteRequest } from '../failover/votes.js';
+import { loggedName } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { ABILITY_FLAGS } from '../membership/node-flags.js';
+import { setNodeAsMaster } from '../shards/roles.js';
+import { updateSlotOwnership } from '../slots/slot-ownership.js';
+import type { BusLink } from './bus-link.js';
+import { takesLightMessages } from './light-messages.js';
+import { bindInboundLink, countsTraffic, freeLink } from './links.js';
+import {
+  type BusMessage,
+  MESSAGE_TYPES,
+  type MessageHeader,
+  type MessageType,
+  type ModuleMessage,
+  type PublishMessage,
+  type UpdateMessage,
+} from './message.js';
+import { onHeartbeat } from './receive-heartbeat.js';
+
+const learnsEpochsOfMastersOnly = since({ valkey: '8.0.0' });
+const namesDroppedType = since({ valkey: '8.1.0' });
+const restartsLostElections = since({ valkey: '8.1.0' });
+
+export function receiveMessage(state: ClusterState, link: BusLink, message: BusMessage): void {
+  state.messagesReceived[message.type]++;
+  if (countsTraffic(state.version)) state.traffic.countReceived(message);
+  if (message.type === state.droppedType || state.droppedType === 'all') {
+    const which = namesDroppedType(state.version) ? ` of type ${message.type}` : '';
+    state.host.log('warning', `Dropping packet${which} that matches debug drop filter`);
+    if (state.closesLinkOnDrop) {
+      freeLink(state, link);
+      state.host.log(
+        'warning',
+        `Closing link for matching packet type ${MESSAGE_TYPES.indexOf(message.type)}`,
+      );
+    }
+    return;
+  }
+  if ('light' in message && message.light === true) {
+    receiveLightMessage(state, link, message);
+    return;
+  }
+  const sender = identifySender(state, link, message.sender);
+  if (sender !== null) {
+    sender.dataReceivedMs = state.host.nowMs();
+    if (takesLightMessages(state.version))
+      sender.flags = (sender.flags & ~ABILITY_FLAGS) | (message.flags & ABILITY_FLAGS);
+    if (!sender.inHandshake) takeHeader(state, sender, message);
+  }
+
+  if (message.type === 'ping' || message.type === 'pong' || message.type === 'meet') {
+    onHeartbeat(state, link, message, sender);
+    return;
+  }
+  // Everything but heartbeats is for acquaintances only.
+  if (sender === null) {
+    if (message.type === 'fail') {
+      state.host.log(
+        'notice',
+        `Ignoring FAIL message from unknown node ${message.sender} about ${message.failedNode}`,
+      );
+    }
+    return;
+  }
+  switch (message.type) {
+    case 'fail': {
+      const failing = state.nodes.get(message.failedNode);
+      if (failing !== undefined) onFail(state, sender, failing);
+      return;
+    }
+    case 'publish':
+    case 'publishshard':
+      state.host.clients.deliverPublish(message.channel, message.payload, message.type === 'publishshard');
+      return;
+    case 'auth-req':
+      onVoteRequest(state, sender, message);
+      return;
+    case 'auth-ack':
+      // The epoch of a node in handshake is not read from its header.
+      onVote(state, sender, sender.inHandshake ? 0 : message.currentEpoch);
+      return;
+    case 'mfstart':
+      onManualFailoverStart(state, sender, link);
+      return;
+    case 'update':
+      onUpdate(state, message);
+      return;
+    case 'module':
+      // No modules here to hand it to.
+      return;
+  }
+}
+
+/** Who sent it is known of the link alone, so it cannot be the first message there. */
+function receiveLightMessage(
+  state: ClusterState,
+  link: BusLink,
+  message: PublishMessage | ModuleMessage,
+): void {
+  const { node } = link;
+  if (node === null || node.inHandshake) {
+    const name = node === null ? '<unknown> (<unknown>)' : loggedName(state, node);
+    state.host.log(
+      'notice',
+      `Closing link for node ${name} that sent a lightweight message of type ${message.type} as its first message on the link`,
+    );
+    freeLink(state, link);
+    return;
+  }
+  node.dataReceivedMs = state.host.nowMs();
+  if (message.type === 'module') return;
+  state.host.clients.deliverPublish(message.channel, message.payload, message.type === 'publishshard');
+}
+
+/** A packet that is not processed, as the wire codec reports it. */
+export interface IgnoredPacket {
+  /** Null = no type that is counted. */
+  readonly type: MessageType | null;
+  /** What Redis logs about it; null = nothing. */
+  readonly warning: string | null;
+  /** Of a packet of unknown type only. */
+  readonly header: MessageHeader | null;
+}
+
+export function receiveIgnored(state: ClusterState, link: BusLink, packet: IgnoredPacket): void {
+  if (packet.type !== null) state.messagesReceived[packet.type]++;
+  if (packet.warning !== null) state.host.log('warning', packet.warning);
+  if (packet.header === null) return;
+  const sender = identifySender(state, link, packet.header.sender);
+  if (sender === null) return;
+  sender.dataReceivedMs = state.host.nowMs();
+  if (!sender.inHandshake) takeHeader(state, sender, packet.header);
+}
+
+/**
+ * A bound link tells who speaks, except in a handshake, when the node still goes by a random id. Otherwise the id in the
+ * header does, and an inbound link gets bound to that node.
+ */
+function identifySender(state: ClusterState, link: BusLink, id: string): ClusterNode | null {
+  if (link.node !== null && !link.node.inHandshake) return link.node;
+  const sender = state.nodes.get(id) ?? null;
+  if (sender !== null && link.node === null && link.inbound) bindInboundLink(state, sender, link);
+  return sender;
+}
+
+/** What every message tells of its sender. */
+function takeHeader(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
+  const { myself, manualFailover } = state;
+  if (header.currentEpoch > state.currentEpoch) state.currentEpoch = header.currentEpoch;
+  // Before Valkey 8 of replicas too, whose headers carry the epoch of their master.
+  if (
+    header.configEpoch > sender.configEpoch &&
+    (header.replicaOf === null || !learnsEpochsOfMastersOnly(state.version))
+  ) {
+    sender.configEpoch = header.configEpoch;
+    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+    if (restartsLostElections(state.version)) restartLostElection(state, sender);
+  }
+  sender.replicationOffset = header.offset;
+  sender.replicationOffsetTimeMs = state.host.nowMs();
+  if (
+    header.paused &&
+    manualFailover.endMs !== 0 &&
+    manualFailover.masterOffset === -1 &&
+    myself.isReplica &&
+    myself.replicaOf === sender
+  ) {
+    onPausedMasterOffset(state, header.offset);
+  }
+}
+
+/** Somebody has the epoch that this node asks votes for, or a greater one: with its own it cannot win any more. */
+function restartLostElection(state: ClusterState, sender: ClusterNode): void {
+  const { election, host } = state;
+  if (election.timeMs === 0 || !election.sent || sender.configEpoch < election.epoch) return;
+  election.timeMs = 0;
+  host.log(
+    'warning',
+    `Failover election in progress for epoch ${election.epoch}, but received a claim from node ${loggedName(state, sender)} with an equal or higher epoch ${sender.configEpoch}. Resetting the election since we cannot win an election in the past.`,
+  );
+  state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+}
+
+/** A third node knows a newer configuration of some node than the one this node acts on. */
+function onUpdate(state: ClusterState, message: UpdateMessage): void {
+  const subject = state.nodes.get(message.subject);
+  if (subject === undefined || subject.configEpoch >= message.subjectConfigEpoch) return;
+  if (subject.isReplica) setNodeAsMaster(state, subject);
+  subject.configEpoch = message.subjectConfigEpoch;
+  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+  updateSlotOwnership(state, subject, message.subjectConfigEpoch, message.subjectSlots);
+}

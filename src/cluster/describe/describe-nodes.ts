@@ -1,0 +1,120 @@
+/** The lines of CLUSTER NODES, CLUSTER REPLICAS and nodes.conf (cluster.c, clusterGenNodeDescription). https://redis.io/docs/latest/commands/cluster-nodes/ */
+import type { ByteString } from '../../resp/byte-string.js';
+import { VerbatimReply } from '../../resp/reply.js';
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import type { NodeDescription } from '../membership/node-description.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import type { SlotSet } from '../slots/slot-bitmap.js';
+import { type ClusterAudience, clientIp, clientPort } from './endpoint.js';
+
+/** In the order of printing. The other flags are not shown. */
+const FLAG_NAMES = [
+  [NodeFlag.MYSELF, 'myself'],
+  [NodeFlag.MASTER, 'master'],
+  [NodeFlag.REPLICA, 'slave'],
+  [NodeFlag.PFAIL, 'fail?'],
+  [NodeFlag.FAIL, 'fail'],
+  [NodeFlag.HANDSHAKE, 'handshake'],
+  [NodeFlag.NOADDR, 'noaddr'],
+  [NodeFlag.NOFAILOVER, 'nofailover'],
+] as const;
+
+/** The reply of CLUSTER NODES: every known node, handshakes too. */
+export function describeNodes(state: ClusterState, audience: ClusterAudience): VerbatimReply {
+  let lines = '';
+  for (const node of state.nodes.list) lines += `${describeNode(state, node, audience)}\n`;
+  return new VerbatimReply('txt', lines);
+}
+
+/** One line as a client sees it, without the line end. */
+export function describeNode(state: ClusterState, node: ClusterNode, audience: ClusterAudience): ByteString {
+  const port = clientPort(state.host.config, node, audience);
+  const address = `${clientIp(node, audience)}:${port}@${node.busPort}`;
+  return textOfLine(lineOf(state, node), node.hostname === '' ? address : `${address},${node.hostname}`);
+}
+
+export function nodeAddress({ ip, busPort }: NodeDescription, port: number): ByteString {
+  return `${ip}:${port}@${busPort}`;
+}
+
+/** What the line of a node says at one moment. */
+export interface NodeLine {
+  readonly id: string;
+  readonly description: NodeDescription;
+  readonly flags: number;
+  readonly masterId: string | null;
+  readonly pingSentMs: number;
+  readonly pongReceivedMs: number;
+  readonly epoch: number;
+  readonly isConnected: boolean;
+  readonly slots: SlotSet;
+  /** Only a node's own line tells of the slots it is handing over or taking over. */
+  readonly openSlots: string;
+}
+
+export function lineOf(state: ClusterState, node: ClusterNode): NodeLine {
+  const master = node.replicaOf;
+  return {
+    id: node.id,
+    description: node.description,
+    flags: node.flags,
+    masterId: master === null ? null : master.id,
+    pingSentMs: node.pingSentMs,
+    pongReceivedMs: node.pongReceivedMs,
+    epoch: node.isReplica && master !== null ? master.configEpoch : node.configEpoch,
+    isConnected: node.hasLink || node.isMyself,
+    slots: node.slots.snapshot(),
+    openSlots: node.isMyself ? openSlots(state) : '',
+  };
+}
+
+/** @param address what stands between the id and the flags; nodes.conf writes more there than clients see. */
+export function textOfLine(line: NodeLine, address: ByteString): ByteString {
+  return (
+    `${line.id} ${address} ${flagNames(line.flags)} ${line.masterId ?? '-'}` +
+    ` ${line.pingSentMs} ${line.pongReceivedMs} ${line.epoch} ${line.isConnected ? 'connected' : 'disconnected'}` +
+    slotRangesOf(line.slots) +
+    line.openSlots
+  );
+}
+
+export function flagNames(flags: number): string {
+  let names = '';
+  for (const [flag, name] of FLAG_NAMES) {
+    if ((flags & flag) !== 0) names += names === '' ? name : `,${name}`;
+  }
+  return names === '' ? 'noflags' : names;
+}
+
+/** The flag a name in nodes.conf stands for, 0 for `noflags`; undefined when there is no such flag. */
+export function flagOfName(name: string): number | undefined {
+  const wanted = name.toLowerCase();
+  if (wanted === 'noflags') return 0;
+  return FLAG_NAMES.find(([, known]) => known === wanted)?.[0];
+}
+
+/** Scattered slots make long texts, and nodes.conf is written whenever anything else changes too. */
+const rangeTexts = new WeakMap<SlotSet, string>();
+
+function slotRangesOf(slots: SlotSet): string {
+  let text = rangeTexts.get(slots);
+  if (text === undefined) {
+    text = slots.ranges.map(([start, end]) => (start === end ? ` ${start}` : ` ${start}-${end}`)).join('');
+    rangeTexts.set(slots, text);
+  }
+  return text;
+}
+
+function openSlots(state: ClusterState): string {
+  const { migratingTo, importingFrom } = state.slots;
+  if (migratingTo.size === 0 && importingFrom.size === 0) return '';
+  const open = new Set([...migratingTo.keys(), ...importingFrom.keys()]);
+  let text = '';
+  for (const slot of [...open].sort((first, second) => first - second)) {
+    const target = migratingTo.get(slot);
+    text +=
+      target === undefined ? ` [${slot}-<-${importingFrom.get(slot)!.id}]` : ` [${slot}->-${target.id}]`;
+  }
+  return text;
+}

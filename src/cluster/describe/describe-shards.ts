@@ -1,0 +1,72 @@
+/** The reply of CLUSTER SHARDS (cluster.c, clusterReplyShards). https://redis.io/docs/latest/commands/cluster-shards/ */
+import { since } from '../../releases/since.js';
+import { MapReply, type Reply } from '../../resp/reply.js';
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { nodesInShard } from '../shards/shards.js';
+import { topMasterOf } from '../shards/top-master.js';
+import { type ClusterAudience, clientIp, preferredEndpoint } from './endpoint.js';
+
+const knowsShards = since('7.2');
+
+/** The slots are told of whoever has them: a master that fails may still count as one. */
+const goesByOwner = since({ valkey: '8.0.0' });
+const tellsShardIds = since({ valkey: '9.1.0' });
+
+/** 7.2: an entry for each shard, its nodes in the order in which they joined. 7.0 knows no shards: an entry for each master. */
+export function describeShards(state: ClusterState, audience: ClusterAudience): Reply {
+  const entries: Reply[] = [];
+  const { version } = audience;
+  if (!knowsShards(version)) {
+    for (const node of state.nodes.list) {
+      if (node.isMaster) entries.push(shardEntry(state, node, [node, ...node.replicas], audience));
+    }
+    return entries;
+  }
+  const described = new Set<string>();
+  for (const { shardId, inHandshake } of state.nodes.list) {
+    if (inHandshake || described.has(shardId)) continue;
+    described.add(shardId);
+    const members = nodesInShard(state, shardId);
+    const [first] = members;
+    if (first === undefined) continue;
+    const owner = goesByOwner(version) ? members.find(({ slots }) => slots.count > 0) : topMasterOf(first);
+    entries.push(shardEntry(state, owner ?? first, members, audience));
+  }
+  return entries;
+}
+
+function shardEntry(
+  state: ClusterState,
+  master: ClusterNode,
+  members: readonly ClusterNode[],
+  audience: ClusterAudience,
+): Reply {
+  const slots = master.slots.ranges.flat();
+  const nodes = members.map((node) => nodeEntry(state, node, audience));
+  const entry: Reply[] = ['slots', slots, 'nodes', nodes];
+  if (tellsShardIds(state.version)) entry.push('id', master.shardId);
+  return new MapReply(entry);
+}
+
+function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudience): Reply {
+  // 7.0 keeps one port and a plain one for TLS clusters: it knows no TLS port in a plain cluster.
+  const tlsPort = knowsShards(audience.version) || state.host.config['tls-cluster'] ? node.tlsPort : 0;
+  const offset = node.isMyself ? state.host.replication.offset() : node.replicationOffset;
+  const entry: Reply[] = ['id', node.id];
+  const mapped = audience.told?.(node.id)?.port;
+  if (node.port !== 0) entry.push('port', mapped ?? (node.clientPort || node.port));
+  if (tlsPort !== 0) entry.push('tls-port', mapped ?? (node.clientTlsPort || tlsPort));
+  entry.push('ip', clientIp(node, audience));
+  entry.push('endpoint', preferredEndpoint(state.host.config, node, audience));
+  if (node.hostname !== '') entry.push('hostname', node.hostname);
+  entry.push('role', node.isReplica ? 'replica' : 'master');
+  entry.push('replication-offset', offset, 'health', healthOf(node, offset));
+  if (node.availabilityZone !== '') entry.push('availability-zone', node.availabilityZone);
+  return new MapReply(entry);
+}
+
+function healthOf(node: ClusterNode, offset: number): string {
+  if (node.isFailing) return 'fail';
+  return node.isReplica && offset === 0 ? 'loading' : 'online';
+}

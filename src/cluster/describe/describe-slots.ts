@@ -1,0 +1,53 @@
+/** The reply of CLUSTER SLOTS (cluster.c, clusterReplyMultiBulkSlots). https://redis.io/docs/latest/commands/cluster-slots/ */
+import { MapReply, type Reply } from '../../resp/reply.js';
+import type { ClusterState } from '../cluster-state.js';
+import { SLOT_COUNT } from '../constants.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { listedReplicas } from '../shards/replica-list.js';
+import { type ClusterAudience, clientIp, clientPort, preferredEndpoint } from './endpoint.js';
+
+export function describeSlots(state: ClusterState, audience: ClusterAudience): Reply {
+  const ranges: Reply[] = [];
+  /** What follows the slot numbers is the same for every range of a master. */
+  const nodesOf = new Map<ClusterNode, Reply[]>();
+  let start = 0;
+  for (let slot = 1; slot <= SLOT_COUNT; slot++) {
+    const owner = state.slots.ownerOf(start);
+    if (slot < SLOT_COUNT && state.slots.ownerOf(slot) === owner) continue;
+    if (owner !== null) {
+      let nodes = nodesOf.get(owner);
+      if (nodes === undefined) {
+        nodes = nodesServing(state, owner, audience);
+        nodesOf.set(owner, nodes);
+      }
+      ranges.push([start, slot - 1, ...nodes]);
+    }
+    start = slot;
+  }
+  return ranges;
+}
+
+function nodesServing(state: ClusterState, owner: ClusterNode, audience: ClusterAudience): Reply[] {
+  const nodes = [nodeEntry(state, owner, audience)];
+  for (const replica of listedReplicas(owner, state.version)) {
+    if (isAvailable(state, replica)) nodes.push(nodeEntry(state, replica, audience));
+  }
+  return nodes;
+}
+
+/** A replica without an offset has not finished its first synchronization. A node's entry of itself holds no offset. */
+function isAvailable(state: ClusterState, replica: ClusterNode): boolean {
+  if (replica.isFailing) return false;
+  return (replica.isMyself ? state.host.replication.offset() : replica.replicationOffset) !== 0;
+}
+
+function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudience): Reply {
+  const preferred = state.host.config['cluster-preferred-endpoint-type'];
+  const endpoint =
+    preferred === 'unknown-endpoint' ? null : preferredEndpoint(state.host.config, node, audience);
+  const metadata: Reply[] = [];
+  if (preferred !== 'ip') metadata.push('ip', clientIp(node, audience));
+  if (preferred !== 'hostname' && node.hostname !== '') metadata.push('hostname', node.hostname);
+  if (node.availabilityZone !== '') metadata.push('availability-zone', node.availabilityZone);
+  return [endpoint, clientPort(state.host.config, node, audience), node.id, new MapReply(metadata)];
+}

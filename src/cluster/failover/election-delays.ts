@@ -1,0 +1,94 @@
+/** How long replicas wait before they ask for votes, so that they do not stand in each other's way (cluster.c, clusterHandleSlaveFailover). */
+import { perRelease, since } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import {
+  ELECTION_FIXED_DELAY_MS,
+  ELECTION_RANDOM_DELAY_MS,
+  ELECTION_RANK_DELAY_MS,
+  ELECTION_TIMEOUTS_A_DELAY,
+} from '../constants.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+
+export interface ElectionDelays {
+  /** Lets the FAIL message spread. */
+  readonly fixedMs: number;
+  /** Up to so much more keeps replicas from asking at the same moment. */
+  readonly randomMs: number;
+  /** For each replica with better data. */
+  readonly rankMs: number;
+  /** For each other failed master whose replicas go first. */
+  readonly failedMasterMs: number;
+}
+
+const USUAL: ElectionDelays = {
+  fixedMs: ELECTION_FIXED_DELAY_MS,
+  randomMs: ELECTION_RANDOM_DELAY_MS,
+  rankMs: ELECTION_RANK_DELAY_MS,
+  failedMasterMs: 0,
+};
+
+/** @param nodeTimeoutMs cluster-node-timeout: short ones make for short delays in Valkey 9. */
+const delaysOf = perRelease<(nodeTimeoutMs: number) => ElectionDelays>(
+  () => USUAL,
+  [since({ valkey: '9.0.0' }), inProportion],
+  [since({ valkey: '8.1.0' }), () => ({ ...USUAL, failedMasterMs: ELECTION_FIXED_DELAY_MS })],
+);
+
+function inProportion(nodeTimeoutMs: number): ElectionDelays {
+  const delayMs = Math.min(Math.floor(nodeTimeoutMs / ELECTION_TIMEOUTS_A_DELAY), ELECTION_FIXED_DELAY_MS);
+  return { fixedMs: delayMs, randomMs: delayMs, rankMs: 2 * delayMs, failedMasterMs: delayMs };
+}
+
+export function electionDelays(state: ClusterState): ElectionDelays {
+  return delaysOf(state.version)(state.host.config['cluster-node-timeout']);
+}
+
+/** Of two replicas with the same data, the one with the smaller id goes first. */
+const breaksTies = since({ valkey: '8.0.0' });
+
+/** How many other replicas of my master go before me, most of all because they have more of its data. */
+export function replicaRank(state: ClusterState, master: ClusterNode): number {
+  const { myself } = state;
+  const offset = state.host.replication.offset();
+  let rank = 0;
+  for (const replica of master.replicas) {
+    if (replica === myself || replica.hasFlag(NodeFlag.NOFAILOVER)) continue;
+    if (replica.replicationOffset > offset) rank++;
+    else if (replica.replicationOffset === offset && replica.id < myself.id && breaksTies(state.version))
+      rank++;
+  }
+  return rank;
+}
+
+const ranksFailedMasters = since({ valkey: '8.1.0' });
+
+/** How many other masters failed whose shards come first: their replicas would take the votes from each other. */
+export function failedMasterRank(state: ClusterState): number {
+  if (!ranksFailedMasters(state.version)) return 0;
+  const { config } = state.host;
+  const longAgoMs = config['cluster-node-timeout'] * config['cluster-replica-validity-factor'];
+  const nowMs = state.host.nowMs();
+  let rank = 0;
+  for (const node of state.nodes.list) {
+    if (!node.isFailing || !node.isMaster || node.slots.count === 0 || node.replicas.length === 0) continue;
+    if (longAgoMs !== 0 && nowMs - node.failTimeMs > longAgoMs) continue;
+    if (node.shardId < state.myself.shardId) rank++;
+  }
+  return rank;
+}
+
+const bestGoesAtOnce = since({ valkey: '9.1.0' });
+
+/** All replicas of my master have told that it fails, and with that how much of its data they have: nobody has more than I. */
+export function isBestReplica(state: ClusterState, master: ClusterNode): boolean {
+  const { election, host, manualFailover } = state;
+  return (
+    bestGoesAtOnce(state.version) &&
+    manualFailover.endMs === 0 &&
+    host.replication.offset() !== 0 &&
+    election.rank === 0 &&
+    election.failedMasterRank === 0 &&
+    master.replicas.every((replica) => replica.hasFlag(NodeFlag.MY_MASTER_FAILS))
+  );
+}

@@ -1,0 +1,39 @@
+/** Logs why a failover does not get on, but only now and then (cluster.c, clusterLogCantFailover). */
+import { wordsOf } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+import type { ClusterState, StalledReason } from '../cluster-state.js';
+import { STALLED_LOG_DELAY_MS, STALLED_RELOG_PERIOD_S } from '../constants.js';
+
+const textsOf = (primary: string): Record<StalledReason, string> => ({
+  none: 'Unknown reason code.',
+  'data-age': `Disconnected from ${primary} for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option.`,
+  'waiting-delay': 'Waiting the delay before I can start a new failover.',
+  expired: 'Failover attempt expired.',
+  'waiting-votes': 'Waiting for votes, but majority still not reached.',
+});
+
+/** Old data does not get younger: there it says so ten times less often. */
+const tiresOfDataAge = since({ valkey: '8.1.0' });
+
+function relogPeriodS({ version }: ClusterState, reason: StalledReason): number {
+  return STALLED_RELOG_PERIOD_S * (reason === 'data-age' && tiresOfDataAge(version) ? 10 : 1);
+}
+
+export function logStalledFailover(state: ClusterState, reason: StalledReason): void {
+  const { election, host, myself } = state;
+  const nowMs = host.nowMs();
+  const elapsedS = Math.floor(nowMs / 1000) - Math.floor(election.stalledLoggedAtMs / 1000);
+  if (reason === election.stalledReason && elapsedS < relogPeriodS(state, reason)) return;
+  election.stalledReason = reason;
+
+  // A failover that takes its usual time is not worth a line.
+  const master = myself.replicaOf;
+  const quietMs = host.config['cluster-node-timeout'] + STALLED_LOG_DELAY_MS;
+  if (master?.isFailing && nowMs - master.failTimeMs < quietMs) return;
+
+  election.stalledLoggedAtMs = nowMs;
+  host.log('notice', `Currently unable to failover: ${textsOf(wordsOf(state.version).primary)[reason]}`);
+  if (reason === 'waiting-votes' || reason === 'expired') {
+    host.log('notice', `Needed quorum: ${state.quorum}. Number of votes received so far: ${election.votes}`);
+  }
+}

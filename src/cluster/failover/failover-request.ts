@@ -1,0 +1,49 @@
+/** What CLUSTER FAILOVER sets off on the replica it is sent to (cluster.c, clusterCommand; CLUSTER FAILOVER command page). */
+import { wordsOf } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+import { sendManualFailoverStart } from '../bus/broadcast.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { bumpConfigEpoch } from './epochs.js';
+import { letManualFailoverStart, manualFailoverTimeoutMs, resetManualFailover } from './manual-failover.js';
+import { replaceMyMaster } from './promotion.js';
+
+/** default = with the consent of the master, force = without it, takeover = without anybody's. */
+export type FailoverMode = 'default' | 'force' | 'takeover';
+
+/** A forced failover does not wait for the cron. */
+const isPrompt = since({ valkey: '8.1.0' });
+const namesRequester = since({ valkey: '8.0.0' });
+
+/** Who asked, as log lines show it. */
+export interface Requester {
+  readonly who: 'user' | 'primary';
+  readonly client: () => string;
+}
+
+export function requestFailover(
+  state: ClusterState,
+  mode: FailoverMode,
+  { who, client }: Requester = { who: 'user', client: () => '' },
+): void {
+  const { host, manualFailover, myself } = state;
+  if (myself.isMaster || myself.replicaOf === null) {
+    throw new Error(`node ${myself.id} was told to fail over without being a replica of a known master`);
+  }
+  resetManualFailover(state);
+  manualFailover.endMs = host.nowMs() + manualFailoverTimeoutMs(state);
+  host.emit({ kind: 'manual-failover', step: 'started' });
+  const request = namesRequester(state.version) ? `${who} request from '${client()}'` : 'user request';
+  const byRequester = namesRequester(state.version) ? ` (${request})` : '';
+  if (mode === 'takeover') {
+    host.log('notice', `Taking over the ${wordsOf(state.version).primary} (${request}).`);
+    bumpConfigEpoch(state);
+    replaceMyMaster(state);
+  } else if (mode === 'force') {
+    host.log('notice', `Forced failover ${who} request accepted${byRequester}.`);
+    letManualFailoverStart(state);
+    if (isPrompt(state.version)) state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
+  } else {
+    host.log('notice', `Manual failover user request accepted${byRequester}.`);
+    sendManualFailoverStart(state, myself.replicaOf);
+  }
+}

@@ -1,0 +1,62 @@
+/** A replica takes the place of its master (cluster.c, clusterFailoverReplaceYourMaster). */
+import { since } from '../../releases/since.js';
+import { broadcastPong } from '../bus/broadcast.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { updateClusterState } from '../health.js';
+import { loggedName } from '../log/logged-name.js';
+import { saveConfigOrDie } from '../nodes-conf/saving.js';
+import { setNodeAsMaster } from '../shards/roles.js';
+import { verifyKeysAfterLoad } from '../slots/dataset-check.js';
+import { addSlotRange, deleteSlotRange } from '../slots/slot-assignment.js';
+import { resetManualFailover } from './manual-failover.js';
+
+const tellsShard = since({ valkey: '8.1.0' });
+const savesLater = since({ valkey: '8.1.0' });
+/** A new master owns what its master owned, and nothing else of what it holds. */
+const dropsForeignKeys = since({ valkey: '9.0.0' });
+
+/** The caller has seen to it that this node has a new config epoch. */
+export function replaceMyMaster(state: ClusterState): void {
+  const { host, myself } = state;
+  const formerMaster = myself.replicaOf;
+  if (myself.isMaster || formerMaster === null) return;
+
+  if (tellsShard(state.version)) {
+    const { shardId } = myself;
+    host.log(
+      'notice',
+      `Setting myself to primary in shard ${shardId} after failover; my old primary is ${loggedName(state, formerMaster)}`,
+    );
+  }
+  setNodeAsMaster(state, myself);
+  host.replication.stopReplicating();
+
+  const slotCount = formerMaster.slots.count;
+  for (const [first, last] of formerMaster.slots.ranges) {
+    deleteSlotRange(state, formerMaster, first, last);
+    addSlotRange(state, myself, first, last);
+  }
+  const epoch = myself.configEpoch;
+  host.emit({ kind: 'promoted', epoch, slotCount, formerMaster: formerMaster.id });
+  if (slotCount > 0) {
+    host.emit({
+      kind: 'slots-moved',
+      from: formerMaster.id,
+      to: myself.id,
+      slotCount,
+      epoch,
+    });
+  }
+
+  updateClusterState(state);
+  if (savesLater(state.version)) {
+    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG | Todo.BROADCAST);
+  } else {
+    saveConfigOrDie(state, true);
+    broadcastPong(state, 'all');
+  }
+  resetManualFailover(state);
+  host.slotMigrations?.onOwnershipChanged();
+  if (dropsForeignKeys(state.version)) verifyKeysAfterLoad(state);
+  if (savesLater(state.version)) state.election.timeMs = 0;
+}

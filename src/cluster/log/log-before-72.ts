@@ -1,0 +1,49 @@
+/** What the brain logs, as 7.0 says it: nodes have no names in brackets there, and the steps of a failover are warnings (serverLog in cluster.c of both). */
+import type { ClusterHost } from '../ports.js';
+
+export interface LoggedLine {
+  readonly level: Parameters<ClusterHost['log']>[0];
+  readonly text: string;
+}
+
+/** A node's id with the name behind it. */
+const NAMED_NODE = /\b([0-9a-f]{40}) \([^()]*\)/g;
+
+/** Beginnings of lines that became notices with 7.2. */
+const WARNINGS: readonly string[] = [
+  'Address updated for node',
+  'All master replication stream processed',
+  'Configuration change detected.',
+  'Currently unable to failover',
+  'Discarding UPDATE message about myself',
+  'Failover auth granted',
+  'Failover election won',
+  'Forced failover user request accepted',
+  'I have keys for ',
+  "I'm a sub-replica!",
+  'IP address for this node updated',
+  'Manual failover requested by replica',
+  'Manual failover user request accepted',
+  'Migrating to orphaned master',
+  'New configEpoch set to',
+  'Received replication offset for paused master',
+  'Replica rank updated',
+  'Skipping unknown cluster config variable',
+  'Start of election delayed',
+  'Starting a failover election',
+  'Taking over the master',
+  'configEpoch set to',
+  'configEpoch updated after importing',
+];
+
+/** Lines that 7.0 does not have. */
+const LATER: readonly string[] = ['Needed quorum'];
+
+/** @returns null for a line that 7.0 does not log. */
+export function asLoggedBefore72({ level, text }: LoggedLine): LoggedLine | null {
+  const begins = (beginning: string): boolean => text.startsWith(beginning);
+  if (LATER.some(begins)) return null;
+  const isWarning = level === 'notice' && WARNINGS.some(begins);
+  const plain = text.replace(NAMED_NODE, '$1').replace(/^(Clear FAIL state for node \w+:)(?=\w)/, '$1 ');
+  return { level: isWarning ? 'warning' : level, text: plain };
+}

@@ -1,0 +1,23 @@
+/** How log lines name a node: its id, and beside it the name its operator gave it (humanNodename of cluster_legacy.c in Valkey). */
+import { since } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+
+const namesByAddress = since({ valkey: '9.1.0' });
+
+/** The announced name; where a release does not leave that empty, the address. */
+export function humanName(state: ClusterState, node: ClusterNode): string {
+  if (node.nodename !== '' || !namesByAddress(state.version)) return node.nodename;
+  const port = state.host.config['tls-cluster'] ? node.tlsPort : node.port;
+  return node.ip.includes(':') ? `[${node.ip}]:${port}` : `${node.ip}:${port}`;
+}
+
+/** `<id> (<name>)` */
+export function loggedName(state: ClusterState, node: ClusterNode): string {
+  return `${node.id} (${humanName(state, node)})`;
+}
+
+/** `<id> (<name>) in shard <id>` */
+export function loggedPlace(state: ClusterState, node: ClusterNode): string {
+  return `${loggedName(state, node)} in shard ${node.shardId}`;
+}

@@ -1,0 +1,448 @@
+/** What one node knows of another (clusterNode of Redis). Times are Unix milliseconds of the knowing node's clock, 0 = never. */
+import type { BusMessage } from '../bus/message.js';
+import { SlotBitmap } from '../slots/slot-bitmap.js';
+import { describeNode, type NodeDescription } from './node-description.js';
+import { NodeFlag } from './node-flags.js';
+import { Mark, marksOf, type NodeRows, rowsWithRoom, TIMES, Time } from './node-rows.js';
+
+/** Who has to know when the cron has to look at a node again. */
+export interface NodeWatcher {
+  /** Its flags or its replicas are others now, or it has slots for the first time or none any more. */
+  onNodeChanged(node: ClusterNode): void;
+  /** @param hadLink before. */
+  onLinkChanged(node: ClusterNode, hadLink: boolean): void;
+  /** Makes a link that stands for itself so far; see `joinLate`. */
+  makeLink(node: ClusterNode, inbound: boolean): void;
+}
+
+const NO_REPLICAS: readonly ClusterNode[] = [];
+
+// A thousand nodes have a million views of each other: what they have in common is shared, and what few need is made for those.
+export class ClusterNode {
+  id: string;
+  /** Place in the table of the one who knows it. */
+  place = -1;
+  watcher: NodeWatcher | null = null;
+  /** Where what changes with heartbeats is. */
+  readonly rows: NodeRows;
+  readonly row: number;
+  #description: NodeDescription;
+  configEpoch = 0;
+  #slots = SlotBitmap.EMPTY;
+  #replicas: ClusterNode[] | null = null;
+  /** The master of this node; null for masters and for replicas whose master is unknown. */
+  replicaOf: ClusterNode | null = null;
+  replicationOffset = 0;
+  /** Number of the last ping this node was gossiped in, so that no ping names it twice; of kin `Kin.gossiped` keeps it. */
+  gossipedInPing = 0;
+  /** Place among the members of its shard: a greater number joined later. */
+  shardOrder = 0;
+  #link: BusLink | 'late' | null = null;
+  #inboundLink: BusLink | 'late' | null = null;
+  /** Made when it is needed: most nodes are never reported. */
+  #failReports: Map<ClusterNode, number> | null = null;
+
+  /**
+   * @param description or its shard id, when nothing else is known yet.
+   * @param rows those of its kin, whose next row is this node's.
+   */
+  constructor(
+    id: string,
+    description: string | NodeDescription,
+    flags: number,
+    createdAtMs: number,
+    rows: NodeRows = rowsWithRoom(),
+  ) {
+    this.id = id;
+    this.#description =
+      typeof description === 'string' ? describeNode({ shardId: description }) : description;
+    this.rows = rows;
+    this.row = rows.take();
+    rows.flags[this.row] = flags;
+    rows.marks[this.row] = Mark.UNLINKED | marksOf(flags);
+    this.#setTime(Time.CREATED, createdAtMs);
+    this.#setTime(Time.INBOUND_LINK_LOST, createdAtMs);
+  }
+
+  get flags(): number {
+    return this.rows.flags[this.row] as number;
+  }
+
+  set flags(flags: number) {
+    if (flags === this.flags) return;
+    this.rows.flags[this.row] = flags;
+    this.#mark(Mark.FAILING | Mark.UNUSUAL, false);
+    this.#mark(marksOf(flags), true);
+    this.watcher?.onNodeChanged(this);
+  }
+
+  #mark(mark: number, holds: boolean): void {
+    const { marks } = this.rows;
+    const before = marks[this.row] as number;
+    marks[this.row] = holds ? before | mark : before & ~mark;
+  }
+
+  /** It is not in the table any more. */
+  markGone(): void {
+    this.#mark(Mark.GONE, true);
+  }
+
+  /** It has another id than its kin know. */
+  markRenamed(): void {
+    this.#mark(Mark.RENAMED, true);
+  }
+
+  get isGone(): boolean {
+    return ((this.rows.marks[this.row] as number) & Mark.GONE) !== 0;
+  }
+
+  /** Its hash slots. Who changes them takes `ownSlots`. */
+  get slots(): SlotBitmap {
+    return this.#slots;
+  }
+
+  set slots(slots: SlotBitmap) {
+    this.#slots = slots;
+  }
+
+  /** The same, as a set that no other view shares. */
+  get ownSlots(): SlotBitmap {
+    if (this.#slots.isShared) this.#slots = this.#slots.copy();
+    return this.#slots;
+  }
+
+  /** This node's replicas in the order in which they were learned; replica-list.ts changes them. */
+  get replicas(): readonly ClusterNode[] {
+    return this.#replicas ?? NO_REPLICAS;
+  }
+
+  get ownReplicas(): ClusterNode[] {
+    this.#replicas ??= [];
+    return this.#replicas;
+  }
+
+  get link(): BusLink | null {
+    if (this.#link === 'late') this.watcher?.makeLink(this, false);
+    return this.#link === 'late' ? null : this.#link;
+  }
+
+  set link(link: BusLink | null) {
+    if (link === this.#link) return;
+    const hadLink = this.hasLink;
+    this.#link = link;
+    this.#mark(Mark.UNLINKED, link === null);
+    this.watcher?.onLinkChanged(this, hadLink);
+  }
+
+  /** There is a link to it: to know that does not make one that nobody has used. */
+  get hasLink(): boolean {
+    return this.#link !== null;
+  }
+
+  get inboundLink(): BusLink | null {
+    if (this.#inboundLink === 'late') this.watcher?.makeLink(this, true);
+    return this.#inboundLink === 'late' ? null : this.#inboundLink;
+  }
+
+  set inboundLink(link: BusLink | null) {
+    this.#inboundLink = link;
+  }
+
+  get hasInboundLink(): boolean {
+    return this.#inboundLink !== null;
+  }
+
+  /** Bytes that wait to leave over its links. */
+  get unsentBytes(): number {
+    let bytes = 0;
+    for (const link of [this.#link, this.#inboundLink])
+      if (link !== null && link !== 'late') bytes += link.sendBufferBytes;
+    return bytes;
+  }
+
+  /** Both links are there from now on, without having been made: the watcher makes one when it is asked for. */
+  joinLate(nowMs: number): void {
+    this.pongReceivedMs = nowMs;
+    this.#link = 'late';
+    this.#inboundLink = 'late';
+    this.#mark(Mark.UNLINKED, false);
+  }
+
+  makeLateLinks(): void {
+    if (this.#link === 'late') this.watcher?.makeLink(this, false);
+    if (this.#inboundLink === 'late') this.watcher?.makeLink(this, true);
+  }
+
+  /** Here is what was late. */
+  takeLateLink(link: BusLink): void {
+    if (link.inbound) {
+      this.#inboundLink = link;
+    } else {
+      this.#link = link;
+      // It has shown that already.
+      if (this.hasFlag(NodeFlag.EXTENSIONS)) link.takesExtensions = true;
+    }
+    link.node = this;
+  }
+
+  /** Who reported this node as failing, and when. */
+  get failReports(): Map<ClusterNode, number> {
+    this.#failReports ??= new Map();
+    this.#mark(Mark.REPORTED, true);
+    return this.#failReports;
+  }
+
+  get hasFailReports(): boolean {
+    if (this.#failReports === null) return false;
+    if (this.#failReports.size > 0) return true;
+    this.#failReports = null;
+    this.#mark(Mark.REPORTED, false);
+    return false;
+  }
+
+  #time(which: number): number {
+    return this.rows.times[this.row * TIMES + which] as number;
+  }
+
+  #setTime(which: number, timeMs: number): void {
+    this.rows.times[this.row * TIMES + which] = timeMs;
+  }
+
+  get createdAtMs(): number {
+    return this.#time(Time.CREATED);
+  }
+
+  /** When the ping that is still unanswered was sent; 0 = none is pending. */
+  get pingSentMs(): number {
+    return this.rows.pingSentMs[this.row] as number;
+  }
+
+  set pingSentMs(timeMs: number) {
+    this.rows.pingSentMs[this.row] = timeMs;
+    this.#mark(Mark.PINGED, timeMs !== 0);
+  }
+
+  get pongReceivedMs(): number {
+    return this.rows.pongReceivedMs[this.row] as number;
+  }
+
+  set pongReceivedMs(timeMs: number) {
+    this.rows.pongReceivedMs[this.row] = timeMs;
+  }
+
+  get dataReceivedMs(): number {
+    return this.#time(Time.DATA_RECEIVED);
+  }
+
+  set dataReceivedMs(timeMs: number) {
+    this.#setTime(Time.DATA_RECEIVED, timeMs);
+  }
+
+  get replicationOffsetTimeMs(): number {
+    return this.#time(Time.OFFSET_HEARD);
+  }
+
+  set replicationOffsetTimeMs(timeMs: number) {
+    this.#setTime(Time.OFFSET_HEARD, timeMs);
+  }
+
+  /** When the last connection from it ended, or it became known. */
+  get inboundLinkLostAtMs(): number {
+    return this.#time(Time.INBOUND_LINK_LOST);
+  }
+
+  set inboundLinkLostAtMs(timeMs: number) {
+    this.#setTime(Time.INBOUND_LINK_LOST, timeMs);
+  }
+
+  get failTimeMs(): number {
+    return this.#time(Time.FAILED);
+  }
+
+  set failTimeMs(timeMs: number) {
+    this.#setTime(Time.FAILED, timeMs);
+  }
+
+  get votedTimeMs(): number {
+    return this.#time(Time.VOTED);
+  }
+
+  set votedTimeMs(timeMs: number) {
+    this.#setTime(Time.VOTED, timeMs);
+  }
+
+  get orphanedTimeMs(): number {
+    return this.#time(Time.ORPHANED);
+  }
+
+  set orphanedTimeMs(timeMs: number) {
+    this.#setTime(Time.ORPHANED, timeMs);
+  }
+
+  get meetSentMs(): number {
+    return this.#time(Time.MEET_SENT);
+  }
+
+  set meetSentMs(timeMs: number) {
+    this.#setTime(Time.MEET_SENT, timeMs);
+  }
+
+  get description(): NodeDescription {
+    return this.#description;
+  }
+
+  #tell(news: Partial<NodeDescription>): void {
+    this.#description = { ...this.#description, ...news };
+    this.#mark(Mark.CHANGED, true);
+  }
+
+  get shardId(): string {
+    return this.#description.shardId;
+  }
+
+  set shardId(shardId: string) {
+    if (shardId !== this.#description.shardId) this.#tell({ shardId });
+  }
+
+  get ip(): string {
+    return this.#description.ip;
+  }
+
+  set ip(ip: string) {
+    if (ip !== this.#description.ip) this.#tell({ ip });
+  }
+
+  get port(): number {
+    return this.#description.port;
+  }
+
+  set port(port: number) {
+    if (port !== this.#description.port) this.#tell({ port });
+  }
+
+  get tlsPort(): number {
+    return this.#description.tlsPort;
+  }
+
+  set tlsPort(tlsPort: number) {
+    if (tlsPort !== this.#description.tlsPort) this.#tell({ tlsPort });
+  }
+
+  get busPort(): number {
+    return this.#description.busPort;
+  }
+
+  set busPort(busPort: number) {
+    if (busPort !== this.#description.busPort) this.#tell({ busPort });
+  }
+
+  get hostname(): string {
+    return this.#description.hostname;
+  }
+
+  set hostname(hostname: string) {
+    if (hostname !== this.#description.hostname) this.#tell({ hostname });
+  }
+
+  get nodename(): string {
+    return this.#description.nodename;
+  }
+
+  set nodename(nodename: string) {
+    if (nodename !== this.#description.nodename) this.#tell({ nodename });
+  }
+
+  get clientIpv4(): string {
+    return this.#description.clientIpv4;
+  }
+
+  set clientIpv4(clientIpv4: string) {
+    if (clientIpv4 !== this.#description.clientIpv4) this.#tell({ clientIpv4 });
+  }
+
+  get clientIpv6(): string {
+    return this.#description.clientIpv6;
+  }
+
+  set clientIpv6(clientIpv6: string) {
+    if (clientIpv6 !== this.#description.clientIpv6) this.#tell({ clientIpv6 });
+  }
+
+  get clientPort(): number {
+    return this.#description.clientPort;
+  }
+
+  set clientPort(clientPort: number) {
+    if (clientPort !== this.#description.clientPort) this.#tell({ clientPort });
+  }
+
+  get clientTlsPort(): number {
+    return this.#description.clientTlsPort;
+  }
+
+  set clientTlsPort(clientTlsPort: number) {
+    if (clientTlsPort !== this.#description.clientTlsPort) this.#tell({ clientTlsPort });
+  }
+
+  get availabilityZone(): string {
+    return this.#description.availabilityZone;
+  }
+
+  set availabilityZone(availabilityZone: string) {
+    if (availabilityZone !== this.#description.availabilityZone) this.#tell({ availabilityZone });
+  }
+
+  hasFlag(flag: number): boolean {
+    return (this.flags & flag) !== 0;
+  }
+
+  get isMaster(): boolean {
+    return (this.flags & NodeFlag.MASTER) !== 0;
+  }
+
+  get isReplica(): boolean {
+    return (this.flags & NodeFlag.REPLICA) !== 0;
+  }
+
+  get isFailing(): boolean {
+    return (this.flags & NodeFlag.FAIL) !== 0;
+  }
+
+  get isPossiblyFailing(): boolean {
+    return (this.flags & NodeFlag.PFAIL) !== 0;
+  }
+
+  get inHandshake(): boolean {
+    return (this.flags & NodeFlag.HANDSHAKE) !== 0;
+  }
+
+  get isMyself(): boolean {
+    return (this.flags & NodeFlag.MYSELF) !== 0;
+  }
+}
+
+/**
+ * A link of the cluster bus as the brain sees it: it sends typed messages and can be closed. Bytes, sockets and latency are
+ * the network's business. Declared here because nodes and links name each other; bus-link.ts is where others import it from.
+ */
+export interface BusLink {
+  /** The node this link is bound to; null for an inbound link whose sender is not known yet. Set by the brain. */
+  node: ClusterNode | null;
+  /** The other end has shown that it takes ping extensions. Set by the brain. */
+  takesExtensions?: boolean;
+  /** True when the other side connected to us. */
+  readonly inbound: boolean;
+  readonly createdAtMs: number;
+  /** Address of the other end, as TCP would tell it. */
+  readonly peerIp: string;
+  /** The port at the other end. */
+  readonly peerPort?: number;
+  /** Our own address on this connection. */
+  readonly localIp: string;
+  /** Bytes of memory that messages not yet sent take. */
+  readonly sendBufferBytes: number;
+  /** Queues a message; on a link that is still connecting it goes out after the connect. Lost when the link is closed. */
+  send(message: BusMessage): void;
+  /** Closes the connection and drops what is queued. The brain is not called back for a link it closed itself. */
+  close(): void;
+}

@@ -1,0 +1,98 @@
+/** A cluster that is formed already, as all of its nodes see it: one description, from which each of them makes its state. */
+
+import { ClusterState } from '../cluster-state.js';
+import { SLOT_COUNT } from '../constants.js';
+import type { ClusterHost } from '../ports.js';
+import { addReplica } from '../shards/replica-list.js';
+import { SlotBitmap } from '../slots/slot-bitmap.js';
+import { ClusterNode } from './cluster-node.js';
+import { describeNode, type NodeDescription } from './node-description.js';
+import { NodeFlag } from './node-flags.js';
+import { GossipedRows, type Kin, NodeRows } from './node-rows.js';
+
+export interface FormedNode {
+  readonly id: string;
+  readonly shardId: string;
+  readonly ip: string;
+  readonly port: number;
+  readonly tlsPort: number;
+  readonly busPort: number;
+  /** Index of the master this node replicates; null for a master. */
+  readonly masterIndex: number | null;
+  /** Inclusive slot range of a master; all of them together are all slots. */
+  readonly slots: readonly [number, number] | null;
+  readonly configEpoch: number;
+}
+
+/** What a node begins with instead of a nodes.conf. */
+export interface BornState {
+  stateFor(host: ClusterHost): ClusterState;
+}
+
+export class FormedView implements Kin {
+  readonly #nodes: readonly FormedNode[];
+  /** Shared by the views of all nodes until they differ. */
+  readonly #slots: readonly SlotBitmap[];
+  readonly gossiped: GossipedRows;
+  readonly ids: readonly string[];
+  readonly descriptions: readonly NodeDescription[];
+  /** For each slot the place of its owner among the nodes, from 1 on. */
+  readonly #owners = new Uint16Array(SLOT_COUNT);
+
+  constructor(nodes: readonly FormedNode[]) {
+    this.#nodes = nodes;
+    this.gossiped = new GossipedRows(nodes.length);
+    this.ids = nodes.map(({ id }) => id);
+    this.descriptions = nodes.map(({ shardId, ip, port, tlsPort, busPort }) =>
+      describeNode({ shardId, ip, port, tlsPort, busPort }),
+    );
+    this.#slots = nodes.map(({ slots }, index) => {
+      if (slots === null) return SlotBitmap.EMPTY;
+      const [first, last] = slots;
+      this.#owners.fill(index + 1, first, last + 1);
+      const set = new SlotBitmap();
+      set.addRange(first, last);
+      return SlotBitmap.shared(set.snapshot());
+    });
+  }
+
+  /** What the node with that index begins with. */
+  seenBy(index: number): BornState {
+    return { stateFor: (host) => this.#stateFor(host, index) };
+  }
+
+  #stateFor(host: ClusterHost, myIndex: number): ClusterState {
+    const nowMs = host.nowMs();
+    const rows = new NodeRows(this.#nodes.length, this);
+    const nodes = this.#nodes.map((formed, index) => {
+      const role = formed.masterIndex === null ? NodeFlag.MASTER : NodeFlag.REPLICA;
+      const flags = index === myIndex ? role | NodeFlag.MYSELF : role;
+      const node = new ClusterNode(
+        formed.id,
+        this.descriptions[index] as NodeDescription,
+        flags,
+        nowMs,
+        rows,
+      );
+      node.configEpoch = formed.configEpoch;
+      node.shardOrder = index + 1;
+      node.slots = this.#slots[index] as SlotBitmap;
+      return node;
+    });
+    for (const [index, { masterIndex }] of this.#nodes.entries()) {
+      if (masterIndex === null) continue;
+      const node = nodes[index] as ClusterNode;
+      const master = nodes[masterIndex] as ClusterNode;
+      node.replicaOf = master;
+      addReplica(master, node);
+    }
+    const myself = nodes[myIndex] as ClusterNode;
+    const state = new ClusterState(host, myself);
+    for (const node of nodes) if (node !== myself) state.nodes.add(node);
+    state.slots.begin(this.#owners, nodes);
+    state.shardJoins = nodes.length;
+    // Redis-cli gives every node an epoch of its own.
+    state.currentEpoch = nodes.length;
+    return state;
+  }
+}

@@ -1,0 +1,65 @@
+/** CLUSTER RESET (cluster.c, clusterReset). */
+import { since } from '../../releases/since.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { NODE_ID_LENGTH, SLOT_COUNT } from '../constants.js';
+import { resetManualFailover } from '../failover/manual-failover.js';
+import { setNodeAsMaster } from '../shards/roles.js';
+import { joinShard } from '../shards/shards.js';
+import { deleteSlot } from '../slots/slot-assignment.js';
+import { deleteNode } from './node-removal.js';
+
+/** A reset makes a shard of its own of the node, whatever it was before. */
+const leavesShard = since({ valkey: '9.0.0' });
+/** Before, nodes that were forgotten stay away for their minute. */
+const forgetsForgotten = since('7.2');
+
+/** @param hard also gives up the identity of the node: id, shard and epochs. */
+export function resetCluster(state: ClusterState, hard: boolean): void {
+  const { host, myself } = state;
+  if (myself.isReplica && !leavesShard(state.version)) dropMaster(state);
+  state.slots.closeAllOpenSlots();
+  resetManualFailover(state);
+  for (let slot = 0; slot < SLOT_COUNT; slot++) deleteSlot(state, slot);
+  for (const node of state.nodes.list) {
+    if (node !== myself) deleteNode(state, node, 'cluster reset');
+  }
+  if (forgetsForgotten(state.version)) state.nodes.clearBlacklist();
+  host.slotMigrations?.onOwnershipChanged();
+  if (hard) {
+    state.currentEpoch = 0;
+    state.lastVoteEpoch = 0;
+    myself.configEpoch = 0;
+    host.log('notice', 'configEpoch set to 0 via CLUSTER RESET HARD');
+    state.nodes.rename(myself, host.random.hex(NODE_ID_LENGTH));
+    if (!leavesShard(state.version)) myself.shardId = host.random.hex(NODE_ID_LENGTH);
+    host.log('notice', `Node hard reset, now I'm ${myself.id}`);
+  }
+  if (leavesShard(state.version)) {
+    myself.shardId = host.random.hex(NODE_ID_LENGTH);
+    host.log('notice', `Moving myself to a new shard ${myself.shardId}.`);
+    if (myself.isReplica) dropMaster(state);
+  }
+  joinShard(state, myself);
+  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG);
+  host.emit({ kind: 'reset', hard });
+}
+
+/** CLUSTER REPLICATE NO ONE (Valkey 9). */
+export function replicateNobody(state: ClusterState): void {
+  const { host, myself } = state;
+  if (myself.isMaster) return;
+  dropMaster(state);
+  state.slots.closeAllOpenSlots();
+  resetManualFailover(state);
+  myself.shardId = host.random.hex(NODE_ID_LENGTH);
+  joinShard(state, myself);
+  host.log('notice', `Moving myself to a new shard ${myself.shardId}.`);
+  state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG | Todo.BROADCAST);
+}
+
+/** What it has is its master's, so that nothing is left of it. */
+function dropMaster(state: ClusterState): void {
+  setNodeAsMaster(state, state.myself);
+  state.host.replication.stopReplicating();
+  state.host.keys.emptyDataset();
+}

@@ -1,0 +1,25 @@
+/** How many replicas masters have, for replicas that may move to another one. */
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { countNonFailingReplicas } from './replica-list.js';
+
+export class ReplicaCensus {
+  readonly #myself: ClusterNode;
+  orphanedMasters = 0;
+  /** Most working replicas one master has. */
+  maxReplicas = 0;
+  /** Working replicas of my master. */
+  siblings = 0;
+
+  constructor(myself: ClusterNode) {
+    this.#myself = myself;
+  }
+
+  count(node: ClusterNode): void {
+    if (!node.isMaster || node.isFailing) return;
+    const working = countNonFailingReplicas(node);
+    if (working === 0 && node.slots.count > 0 && node.hasFlag(NodeFlag.MIGRATE_TO)) this.orphanedMasters++;
+    if (working > this.maxReplicas) this.maxReplicas = working;
+    if (this.#myself.replicaOf === node) this.siblings = working;
+  }
+}

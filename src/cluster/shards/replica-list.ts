@@ -1,0 +1,39 @@
+/** The list of replicas a master has (cluster.c, clusterNodeAddSlave, clusterNodeRemoveSlave, clusterCountNonFailingSlaves). */
+import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+
+const sortsReplicas = since({ valkey: '8.0.0' });
+
+/** In the order in which CLUSTER SLOTS and CLUSTER REPLICAS tell of them: as they came, or by their ids, alike on every node. */
+export function listedReplicas(master: ClusterNode, version: RedisVersion): readonly ClusterNode[] {
+  const { replicas } = master;
+  if (replicas.length < 2 || !sortsReplicas(version)) return replicas;
+  return [...replicas].sort((one, other) => (one.id < other.id ? -1 : 1));
+}
+
+/** Also makes the master one that replicas of other masters may migrate to. */
+export function addReplica(master: ClusterNode, replica: ClusterNode): void {
+  if (master.replicas.includes(replica)) return;
+  master.ownReplicas.push(replica);
+  master.watcher?.onNodeChanged(master);
+  master.flags |= NodeFlag.MIGRATE_TO;
+}
+
+export function removeReplica(master: ClusterNode, replica: ClusterNode): void {
+  const index = master.replicas.indexOf(replica);
+  if (index === -1) return;
+  master.ownReplicas.splice(index, 1);
+  master.watcher?.onNodeChanged(master);
+  if (master.replicas.length === 0) master.flags &= ~NodeFlag.MIGRATE_TO;
+}
+
+/** Replicas without FAIL; possibly failing ones count. */
+export function countNonFailingReplicas(master: ClusterNode): number {
+  let count = 0;
+  for (const replica of master.replicas) {
+    if (!replica.isFailing) count++;
+  }
+  return count;
+}

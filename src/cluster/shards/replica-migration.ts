@@ -1,0 +1,69 @@
+/** A replica of a master that has several moves to a master that has none (cluster.c, clusterHandleSlaveMigration; specification, "Replica migration"). */
+import { since } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import { REPLICA_MIGRATION_DELAY_MS } from '../constants.js';
+import { loggedPlace } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import type { ReplicaCensus } from './replica-census.js';
+import { countNonFailingReplicas } from './replica-list.js';
+import { setMyMaster } from './roles.js';
+
+const namesShard = since({ valkey: '8.0.0' });
+
+/** A master keeps its only replica, whatever the others have. */
+export function mayMigrate({ myself }: ClusterState): boolean {
+  return (myself.replicaOf?.replicas.length ?? 0) > 1;
+}
+
+/** Only a replica of a master with the most replicas, at least two, has a reason to move. */
+export function considerReplicaMigration(state: ClusterState, census: ReplicaCensus): void {
+  const { orphanedMasters, maxReplicas, siblings } = census;
+  if (orphanedMasters === 0 || maxReplicas < 2 || siblings !== maxReplicas) return;
+  if (!state.host.config['cluster-allow-replica-migration'] || !state.ok) return;
+  if (!leavesEnoughReplicas(state)) return;
+  const { target, candidate } = findTargetAndCandidate(state, maxReplicas);
+  if (target === null || candidate !== state.myself) return;
+  // During a failover a new master looks orphaned until its replicas have said that they follow it.
+  if (state.host.nowMs() - target.orphanedTimeMs <= REPLICA_MIGRATION_DELAY_MS) return;
+  const name = namesShard(state.version) ? loggedPlace(state, target) : target.id;
+  state.host.log('notice', `Migrating to orphaned master ${name}`);
+  state.host.emit({ kind: 'replica-migration', to: target.id });
+  setMyMaster(state, target, { afresh: true });
+}
+
+/** My master keeps cluster-migration-barrier working replicas when I leave. I count among those it has now. */
+function leavesEnoughReplicas(state: ClusterState): boolean {
+  const master = state.myself.replicaOf;
+  if (master === null) return false;
+  let working = 0;
+  for (const replica of master.replicas) {
+    if (!replica.hasFlag(NodeFlag.FAIL | NodeFlag.PFAIL)) working++;
+  }
+  return working > state.host.config['cluster-migration-barrier'];
+}
+
+/** All replicas come to the same candidate, so that one of them moves and not all. */
+function findTargetAndCandidate(
+  state: ClusterState,
+  maxReplicas: number,
+): { target: ClusterNode | null; candidate: ClusterNode } {
+  const nowMs = state.host.nowMs();
+  let target: ClusterNode | null = null;
+  let candidate = state.myself;
+  for (const node of state.nodes.list) {
+    const working = node.isMaster ? countNonFailingReplicas(node) : 0;
+    const orphaned = !node.isReplica && !node.isFailing && node.hasFlag(NodeFlag.MIGRATE_TO) && working === 0;
+    if (orphaned) {
+      if (target === null && node.slots.count > 0) target = node;
+      if (node.orphanedTimeMs === 0) node.orphanedTimeMs = nowMs;
+    } else {
+      node.orphanedTimeMs = 0;
+    }
+    if (working !== maxReplicas) continue;
+    for (const replica of node.replicas) {
+      if (replica.id < candidate.id) candidate = replica;
+    }
+  }
+  return { target, candidate };
+}

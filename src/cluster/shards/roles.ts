@@ -1,0 +1,91 @@
+/** Turning nodes into masters and this node into a replica (cluster.c, clusterSetNodeAsMaster and clusterSetMaster). */
+
+import { since } from '../../releases/since.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { SLOT_COUNT } from '../constants.js';
+import { resetManualFailover } from '../failover/manual-failover.js';
+import { loggedName } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { addReplica, removeReplica } from './replica-list.js';
+import { setShardId } from './shards.js';
+
+/** Slots stay open through a failover of their shard, and an election for the old master is over with the new one. */
+const shardsMoveOn = since({ valkey: '8.0.0' });
+/** Others are told at once when this node changes its place or its epoch. */
+export const announcesChanges = since({ valkey: '8.1.0' });
+const dropsChannelsOfOtherShards = since({ redis: '7.4.0', valkey: '8.0.0' });
+const tellsOfRoles = since({ valkey: '9.0.0' });
+
+/** A node that was a replica acts as a master now. */
+export function setNodeAsMaster(state: ClusterState, node: ClusterNode): void {
+  if (node.isMaster) return;
+  if (node.replicaOf !== null) {
+    removeReplica(node.replicaOf, node);
+    // It took over from a master that had replicas, so it shall get replicas again.
+    if (node !== state.myself) node.flags |= NodeFlag.MIGRATE_TO;
+  }
+  if (tellsOfRoles(state.version)) {
+    state.host.log(
+      'notice',
+      `Reconfiguring node ${loggedName(state, node)} as primary for shard ${node.shardId}`,
+    );
+  }
+  node.flags = (node.flags & ~NodeFlag.REPLICA) | NodeFlag.MASTER;
+  node.replicaOf = null;
+  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  if (node !== state.myself) state.host.emit({ kind: 'role-seen', node: node.id, role: 'master', of: null });
+}
+
+export interface NewMaster {
+  /** The master has another history: Valkey does not even try to go on from the data that is here. */
+  readonly afresh?: boolean;
+  /** Slots that are being moved stay so: the master has just taken over from one of the same shard. */
+  readonly keepsOpenSlots?: boolean;
+}
+
+/** Makes this node a replica of `master`, from a master without slots or from a replica of whomever. */
+export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMaster = {}): void {
+  const { myself } = state;
+  if (master === myself) throw new Error(`node ${myself.id} was told to replicate itself`);
+  if (myself.slots.count !== 0) {
+    throw new Error(
+      `node ${myself.id} was told to become a replica while it owns ${myself.slots.count} slots`,
+    );
+  }
+  if (myself.isMaster) {
+    myself.flags &= ~(NodeFlag.MASTER | NodeFlag.MIGRATE_TO);
+    myself.flags |= NodeFlag.REPLICA;
+    if (!shardsMoveOn(state.version)) state.slots.closeAllOpenSlots();
+  } else if (myself.replicaOf !== null) {
+    removeReplica(myself.replicaOf, myself);
+  }
+  if (shardsMoveOn(state.version) && how.keepsOpenSlots !== true) state.slots.closeAllOpenSlots();
+  myself.replicaOf = master;
+  setShardId(state, myself, master.shardId);
+  addReplica(master, myself);
+  replicateFrom(state, master, how.afresh === true && shardsMoveOn(state.version));
+  if (dropsChannelsOfOtherShards(state.version)) dropChannelsOutside(state, master);
+  resetManualFailover(state);
+  state.host.slotMigrations?.onOwnershipChanged();
+  if (shardsMoveOn(state.version)) state.election.timeMs = 0;
+  state.host.emit({ kind: 'became-replica', of: master.id });
+}
+
+/** Subscribers of slots that the master does not have would never get a message here (removeAllNotOwnedShardChannelSubscriptions of Valkey). */
+function dropChannelsOutside({ host }: ClusterState, master: ClusterNode): void {
+  let first = 0;
+  for (const [start, end] of master.slots.ranges) {
+    host.clients.dropShardChannels(first, start - 1);
+    first = end + 1;
+  }
+  host.clients.dropShardChannels(first, SLOT_COUNT - 1);
+}
+
+/** Points the replication of this node at the address that `master` has now. */
+export function replicateFrom(state: ClusterState, master: ClusterNode, afresh = false): void {
+  const { config, clients, replication } = state.host;
+  // Redis sends blocked clients away each time it gets a master, even when it had another one before.
+  clients.disconnectBlockedClients();
+  replication.replicateFrom(master.ip, config['tls-replication'] ? master.tlsPort : master.port, !afresh);
+}

@@ -1,0 +1,54 @@
+/** Shard membership: a master and its replicas share a shard id (cluster.c, clusterAddNodeToShard and updateShardId). */
+import { since } from '../../releases/since.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { topMasterOf } from './top-master.js';
+
+/** A replica is of its master's shard, whatever it says. */
+const holdsReplicasToShard = since({ valkey: '8.1.0' });
+
+/** Puts a node that has just become known at the end of its shard. */
+export function joinShard(state: ClusterState, node: ClusterNode): void {
+  state.shardJoins++;
+  node.shardOrder = state.shardJoins;
+}
+
+/** Takes over the shard id that a node announced or got from its master. */
+export function setShardId(state: ClusterState, node: ClusterNode, shardId: string): void {
+  const { myself } = state;
+  if (holdsReplicasToShard(state.version) && node.isReplica && topMasterOf(node).shardId !== shardId) {
+    state.host.log(
+      'notice',
+      `Shard id ${shardId} update request for node id ${node.id} diverges from existing primary shard id ${topMasterOf(node).shardId}, rejecting!`,
+    );
+    return;
+  }
+  if (node.shardId !== shardId) {
+    node.shardId = shardId;
+    joinShard(state, node);
+    state.doBeforeSleep(Todo.SAVE_CONFIG);
+  }
+  // The two differ only after an upgrade from a version without shard ids.
+  if (node !== myself && myself.replicaOf === node && myself.shardId !== shardId) {
+    myself.shardId = shardId;
+    joinShard(state, myself);
+    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+  }
+}
+
+export function isInSameShard(one: ClusterNode, other: ClusterNode): boolean {
+  return one.shardId === other.shardId;
+}
+
+/** The members of a shard in the order in which they joined it; handshakes belong to none. */
+export function nodesInShard(state: ClusterState, shardId: string): ClusterNode[] {
+  const members: ClusterNode[] = [];
+  for (const node of state.nodes.list) {
+    if (node.shardId === shardId && !node.inHandshake) members.push(node);
+  }
+  return members.sort(byShardOrder);
+}
+
+function byShardOrder(first: ClusterNode, second: ClusterNode): number {
+  return first.shardOrder - second.shardOrder;
+}

@@ -1,0 +1,42 @@
+/**
+ * The slots that a master of Valkey has open for a move, as its snapshots for replicas tell them: `<slot><<source>,` for each
+ * that it imports and `<slot>><target>,` for each that it migrates (cluster_legacy.c, clusterEncodeOpenSlotsAuxField).
+ */
+
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { NODE_ID_LENGTH } from '../constants.js';
+import { ClusterNode } from '../membership/cluster-node.js';
+import { isSlot } from './slot-assignment.js';
+import { movesReplicasToo } from './slot-commands.js';
+
+const OPEN_SLOT = new RegExp(`(\\d+)([<>])(.{${NODE_ID_LENGTH}}),`, 'gs');
+
+/** Null when there is none to tell of, or the release tells of none. */
+export function openSlotsText({ version, slots }: ClusterState): string | null {
+  const { importingFrom, migratingTo } = slots;
+  if (!movesReplicasToo(version) || importingFrom.size + migratingTo.size === 0) return null;
+  const list = (open: ReadonlyMap<number, ClusterNode>, sign: string) =>
+    [...open].map(([slot, { id }]) => `${slot}${sign}${id},`).join('');
+  return list(importingFrom, '<') + list(migratingTo, '>');
+}
+
+/** A replica takes over what its master has open. */
+export function takeOpenSlots(state: ClusterState, text: string): void {
+  if (!movesReplicasToo(state.version)) return;
+  for (const [, digits, sign, id] of text.matchAll(OPEN_SLOT)) {
+    const slot = Number(digits);
+    if (!isSlot(slot)) return;
+    const open = sign === '<' ? state.slots.importingFrom : state.slots.migratingTo;
+    open.set(slot, nodeOf(state, id!));
+    state.doBeforeSleep(Todo.SAVE_CONFIG);
+  }
+}
+
+/** One that this node has not heard of yet gets no flags, as in nodes.conf. */
+function nodeOf({ nodes, host }: ClusterState, id: string): ClusterNode {
+  const known = nodes.get(id);
+  if (known !== undefined) return known;
+  const node = new ClusterNode(id, host.random.hex(NODE_ID_LENGTH), 0, host.nowMs());
+  nodes.add(node);
+  return node;
+}

@@ -1,0 +1,76 @@
+/**
+ * Slots that SETSLOT opened for a move, and what becomes of the move when one of its two shards fails over or is done with
+ * it: since Valkey 8.0, where replicas know of such slots too (cluster_legacy.c, clusterUpdateSlotsConfigWith).
+ */
+
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { bumpConfigEpoch } from '../failover/epochs.js';
+import { loggedName } from '../log/logged-name.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { isInSameShard } from '../shards/shards.js';
+import { addSlot, deleteSlot } from './slot-assignment.js';
+import type { SlotSet } from './slot-bitmap.js';
+
+const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG;
+
+/** The slot goes to `claimer`, who had it not. */
+export function followOpenSlot(state: ClusterState, claimer: ClusterNode, slot: number): void {
+  const { host, myself } = state;
+  const { migratingTo, importingFrom } = state.slots;
+  const target = migratingTo.get(slot);
+  // Within my shard it is a failover, after which the move goes on; else somebody has moved the slot.
+  if (target !== undefined && !isInSameShard(claimer, myself)) {
+    host.log('notice', `Slot ${slot} is no longer being migrated to node ${inShard(state, target)}.`);
+    migratingTo.delete(slot);
+  }
+  const source = importingFrom.get(slot);
+  if (source === undefined || source === claimer) return;
+  if (isInSameShard(claimer, source)) {
+    host.log(
+      'verbose',
+      `Failover occurred in migration source. Update importing source for slot ${slot} to node ${inShard(state, claimer)}.`,
+    );
+    importingFrom.set(slot, claimer);
+  } else {
+    host.log('notice', `Slot ${slot} is no longer being imported from node ${inShard(state, source)}.`);
+    importingFrom.delete(slot);
+  }
+}
+
+/** Slots that `owner` does not claim, as far as this node moves them. */
+export function followUnclaimedSlots(
+  state: ClusterState,
+  owner: ClusterNode,
+  epoch: number,
+  claimed: SlotSet,
+): void {
+  const { host, myself, slots } = state;
+  for (const [slot, target] of slots.migratingTo) {
+    if (claimed.has(slot) || target === owner || !isInSameShard(target, owner)) continue;
+    if (target.configEpoch >= epoch && !target.isReplica) continue;
+    host.log(
+      'verbose',
+      `Failover occurred in migration target. Slot ${slot} is now being migrated to node ${inShard(state, owner)}.`,
+    );
+    slots.migratingTo.set(slot, owner);
+    state.doBeforeSleep(SAVE_AND_UPDATE);
+  }
+  for (const [slot, source] of slots.importingFrom) {
+    if (claimed.has(slot) || source !== owner || !myself.isMaster) continue;
+    host.log(
+      'notice',
+      `Slot ${slot} is no longer being imported from node ${inShard(state, owner)}; Clear my importing source for the slot.`,
+    );
+    slots.importingFrom.delete(slot);
+    if (slots.ownerOf(slot) === myself) continue;
+    // The source has let go of it, and the master that was to take it went down before it could.
+    deleteSlot(state, slot);
+    addSlot(state, myself, slot);
+    bumpConfigEpoch(state);
+    state.doBeforeSleep(SAVE_AND_UPDATE);
+  }
+}
+
+function inShard(state: ClusterState, node: ClusterNode): string {
+  return `${loggedName(state, node)} in shard ${node.shardId}`;
+}

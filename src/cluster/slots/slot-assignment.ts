@@ -1,0 +1,65 @@
+/** Gives slots to nodes and takes them away, with what hangs on it (cluster.c, "Slots management"). */
+import { since } from '../../releases/since.js';
+import type { ClusterState } from '../cluster-state.js';
+import { SLOT_COUNT } from '../constants.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
+
+const dropsEverywhere = since('7.2');
+
+/** @returns false when the slot has an owner. */
+export function addSlot(state: ClusterState, node: ClusterNode, slot: number): boolean {
+  if (!state.slots.assign(slot, node)) return false;
+  // A new master may get replicas of other masters, but only in a cluster that has replicas at all.
+  if (node.slots.count === 1 && anyMasterHasReplicas(state)) node.flags |= NodeFlag.MIGRATE_TO;
+  return true;
+}
+
+/** Gives slots that have no owner to a node. */
+export function addSlotRange(state: ClusterState, node: ClusterNode, first: number, last: number): void {
+  const isNewMaster = node.slots.count === 0;
+  state.slots.assignRange(first, last, node);
+  if (isNewMaster && anyMasterHasReplicas(state)) node.flags |= NodeFlag.MIGRATE_TO;
+}
+
+/** Takes slots from the node that owns all of them. */
+export function deleteSlotRange(state: ClusterState, owner: ClusterNode, first: number, last: number): void {
+  const { clients } = state.host;
+  if (losesSubscribers(state, owner)) clients.dropShardChannels(first, last);
+  state.slots.unassignRange(first, last, owner);
+}
+
+/** @returns false when the slot has no owner. */
+export function deleteSlot(state: ClusterState, slot: number): boolean {
+  const owner = state.slots.ownerOf(slot);
+  if (owner === null) return false;
+  if (losesSubscribers(state, owner)) state.host.clients.dropShardChannels(slot, slot);
+  state.slots.unassign(slot);
+  return true;
+}
+
+/**
+ * Subscribers of the slot's channels have to subscribe again, at the new owner: wherever they are, since 7.2. Before, those
+ * stay who are at a node that did not serve the slot (clusterDelSlot of cluster.c), as one that takes it over.
+ */
+function losesSubscribers({ version, myself }: ClusterState, owner: ClusterNode): boolean {
+  return dropsEverywhere(version) || owner === myself || owner.replicas.includes(myself);
+}
+
+/** @returns how many slots the node had. */
+export function deleteSlotsOf(state: ClusterState, node: ClusterNode): number {
+  const { count, ranges } = node.slots;
+  for (const [first, last] of ranges) deleteSlotRange(state, node, first, last);
+  return count;
+}
+
+export function isSlot(slot: number): boolean {
+  return Number.isInteger(slot) && slot >= 0 && slot < SLOT_COUNT;
+}
+
+function anyMasterHasReplicas(state: ClusterState): boolean {
+  for (const node of state.nodes.list) {
+    if (!node.isReplica && node.replicas.length > 0) return true;
+  }
+  return false;
+}

@@ -1,0 +1,17 @@
+/** The atomic slot migrations of a node, by the family of its release: the two have different commands, states and wires. */
+import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+import type { MigrationHost } from '../slot-migration/ports.js';
+import { RedisMigrations } from '../slot-migration/redis-migrations.js';
+import { ValkeyMigrations } from '../slot-migration/valkey-migrations.js';
+
+export type SlotMigrations = ValkeyMigrations | RedisMigrations;
+
+const isOfValkey = since({ valkey: '9.0.0' });
+const isOfRedis = since({ redis: '8.4.0' });
+
+/** @returns null where the release has none. */
+export function createSlotMigrations(version: RedisVersion, host: MigrationHost): SlotMigrations | null {
+  if (isOfValkey(version)) return new ValkeyMigrations(host);
+  return isOfRedis(version) ? new RedisMigrations(host) : null;
+}

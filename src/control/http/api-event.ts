@@ -1,0 +1,26 @@
+/** Events of the timeline for callers that have nothing but JSON, with their words. */
+
+import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import { describeEvent } from '../../testkit/events/timeline.js';
+import type { Cluster } from '../../topologies/cluster/cluster.js';
+
+export interface ApiEvent {
+  /** Counts the events of the cluster, from 1 on. */
+  readonly number: number;
+  readonly atMs: number;
+  readonly node: string;
+  readonly kind: string;
+  readonly text: string;
+  readonly event: ClusterLogEntry['event'];
+}
+
+export function apiEvent(cluster: Cluster, { atMs, node, event }: ClusterLogEntry, number: number): ApiEvent {
+  return {
+    number,
+    atMs,
+    node,
+    kind: event.kind,
+    text: describeEvent(event, cluster.parts.events.names.nameOfId),
+    event,
+  };
+}

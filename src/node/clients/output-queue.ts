@@ -1,0 +1,100 @@
+/** What a session has put out and its connection has not got yet: short texts joined, long ones and bytes by themselves. */
+import type { RedisVersion } from '../../releases/releases.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { LongBytes } from '../../resp/long-bytes.js';
+import { LONGEST_STRING } from '../../resp/longest-string.js';
+import { addPiece, lengthOfPieces } from '../../resp/pieces.js';
+import type { Reply } from '../../resp/reply.js';
+import { encodeReply, type Protocol, replyPieces } from '../../resp/reply-encoder.js';
+
+/** From here on a copy of a value costs more than writes of its own. */
+const LONG_VALUE = 512 * 1024;
+
+interface Chunk {
+  readonly bytes: ByteString | Uint8Array;
+  /** What the connection is told of it. */
+  readonly mark?: object | undefined;
+}
+
+interface Outlet {
+  write(bytes: ByteString | Uint8Array, mark?: object): void;
+}
+
+export class OutputQueue {
+  #chunks: Chunk[] = [];
+  #chunkBytes = 0;
+  /** It follows the chunks. */
+  #text = '';
+
+  get length(): number {
+    return this.#chunkBytes + this.#text.length;
+  }
+
+  add(bytes: ByteString | Uint8Array): void {
+    if (typeof bytes !== 'string' || bytes.length >= LONG_VALUE) {
+      this.addApart(bytes);
+      return;
+    }
+    if (this.#text.length + bytes.length > LONGEST_STRING) this.seal();
+    this.#text += bytes;
+  }
+
+  addApart(bytes: ByteString | Uint8Array, mark?: object): void {
+    this.seal();
+    this.#chunks.push({ bytes, mark });
+    this.#chunkBytes += bytes.length;
+  }
+
+  addReply(reply: Reply, protocol: Protocol, version: RedisVersion): void {
+    const whole = inOnePiece(reply, protocol, version);
+    if (whole !== null) this.add(whole);
+    else for (const piece of replyPieces(reply, protocol, version)) this.add(piece);
+  }
+
+  /** Sets apart what is queued from what follows. @returns the place, for `takeFrom`. */
+  seal(): number {
+    if (this.#text !== '') {
+      this.#chunks.push({ bytes: this.#text });
+      this.#chunkBytes += this.#text.length;
+      this.#text = '';
+    }
+    return this.#chunks.length;
+  }
+
+  /** Takes back what was added since a `seal`. */
+  takeFrom(place: number): ByteString[] {
+    this.seal();
+    const pieces: ByteString[] = [];
+    for (const { bytes } of this.#chunks.splice(place))
+      addPiece(pieces, typeof bytes === 'string' ? bytes : new LongBytes(bytes));
+    this.#chunkBytes -= lengthOfPieces(pieces);
+    return pieces;
+  }
+
+  /** In one write where it is only short texts. */
+  moveTo(outlet: Outlet | null): void {
+    if (this.#chunks.length > 0) {
+      for (const { bytes, mark } of this.#chunks) outlet?.write(bytes, mark);
+      this.#chunks = [];
+      this.#chunkBytes = 0;
+    }
+    const text = this.#text;
+    this.#text = '';
+    if (text !== '') outlet?.write(text);
+  }
+
+  clear(): void {
+    this.moveTo(null);
+  }
+}
+
+/** Null: it is too long for that. */
+function inOnePiece(reply: Reply, protocol: Protocol, version: RedisVersion): ByteString | null {
+  if (typeof reply === 'string' && reply.length >= LONG_VALUE) return null;
+  try {
+    return encodeReply(reply, protocol, version);
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+/**
+ * A replica that loads straight from the socket waits there, and looks at its clients only after each
+ * loading-process-events-interval-bytes (rdbLoadProgressCallback of rdb.c).
+ */
+import type { ClientReading } from '../../replication/ports.js';
+
+export class UnreadClients<Client> {
+  readonly #goOn: (client: Client) => void;
+  readonly #unread = new Set<Client>();
+  readonly #due = new Set<Client>();
+  #isReading = true;
+
+  constructor(goOn: (client: Client) => void) {
+    this.#goOn = goOn;
+  }
+
+  /** True: what the client sent has to wait, and it is told when to go on. */
+  holds(client: Client): boolean {
+    if (this.#isReading || this.#due.delete(client)) return false;
+    this.#unread.add(client);
+    return true;
+  }
+
+  read(when: ClientReading): void {
+    this.#isReading = when === 'always';
+    if (when !== 'once') this.#due.clear();
+    if (when === 'not') return;
+    for (const client of this.#unread) {
+      if (when === 'once') this.#due.add(client);
+      this.#goOn(client);
+    }
+    this.#unread.clear();
+  }
+}

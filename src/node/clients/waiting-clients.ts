@@ -1,0 +1,152 @@
+/** Clients that wait, for keys or for the end of a pause, and how they go on when that is over. */
+
+import type { ClusterBrain } from '../../cluster/brain.js';
+import type { ToldAddresses } from '../../cluster/describe/endpoint.js';
+import { redirectForBlockedClient } from '../../cluster/slots/routing.js';
+import type { KeyWait } from '../../commands/context.js';
+import type { Config } from '../../config/config.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import { typeOfValue } from '../../keyspace/values/stored-value.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { since, until } from '../../releases/since.js';
+import type { MasterAddress } from '../../replication/ports.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { FORCED_UNBLOCK, redirectToMaster } from '../../resp/errors/index.js';
+import type { ErrorReply } from '../../resp/reply.js';
+import type { Dispatcher } from '../execution/dispatch.js';
+import type { Executor } from '../execution/execution.js';
+import type { Waiter } from './blocked-on-keys.js';
+import type { ClientSession } from './client-session.js';
+
+/** Later ones ask for the client whose command runs, and there is none. */
+const asksWhoWaits = until('7.2');
+
+interface WaitingOwner {
+  readonly version: RedisVersion;
+  readonly config: Config;
+  readonly keyspace: Keyspace;
+  readonly cluster: ClusterBrain | null;
+  readonly executor: Executor;
+  readonly sessions: ReadonlyMap<number, ClientSession>;
+  readonly toldAddresses: ToldAddresses | null;
+  onOutput(session: ClientSession): void;
+}
+
+const runsAgain = since('7.2');
+
+/** In a cluster: to the new master. Who waits for something else than keys goes on with that. */
+const sendsBlockedOn = since({ valkey: '9.0.0' });
+
+export class WaitingClients {
+  readonly #node: WaitingOwner;
+  readonly #dispatcher: Dispatcher;
+  /** A pause holds their command back. */
+  readonly #postponed = new Set<ClientSession>();
+  /** Sessions that go on with their input after the input in hand: their wait ended. */
+  readonly #unblocked = new Set<ClientSession>();
+
+  constructor(node: WaitingOwner, dispatcher: Dispatcher) {
+    this.#node = node;
+    this.#dispatcher = dispatcher;
+  }
+
+  postpone(session: ClientSession, argv: readonly ByteString[]): void {
+    this.#postponed.add(session);
+    session.postponed = argv;
+    session.block({
+      kind: 'pause',
+      timeoutAtMs: 0,
+      onTimeout: () => null,
+      release: () => this.#postponed.delete(session),
+    });
+  }
+
+  /** The pause is over. */
+  resumePostponed(): void {
+    const sessions = [...this.#postponed];
+    this.#postponed.clear();
+    for (const session of sessions) {
+      if (!session.closed) session.resume();
+    }
+  }
+
+  /** Since 7.2 the whole command runs again with all checks; before, it took what the ready key has. */
+  serve({ session: waiting, command, wait }: Waiter, key: ByteString): void {
+    const node = this.#node;
+    const session = node.sessions.get(waiting.id);
+    if (session === undefined) return;
+    const again = runsAgain(node.version);
+    if (!again && this.#holds(session, wait, key) && wait.hasNews?.(key) === false) return;
+    node.executor.isRetry = true;
+    if (again) session.retry(() => this.#dispatcher.dispatch(session, wait.argv));
+    else if (wait.withoutKey !== undefined && !this.#holds(session, wait, key))
+      session.unblock(wait.withoutKey);
+    else session.retry(() => this.#dispatcher.runUnchecked(session, command, wait.narrowedTo(key)));
+    node.executor.isRetry = false;
+  }
+
+  /** The error for a client that waits for a key in a slot which this node does not serve any more; null = it may wait (clusterRedirectBlockedClientIfNeeded of cluster.c). */
+  redirectOf(session: ClientSession): ErrorReply | null {
+    const { cluster, config, version } = this.#node;
+    const keyed = session.blocked?.keyed;
+    if (cluster === null || keyed === undefined) return null;
+    const tls = asksWhoWaits(version) ? session.tls : config.values['tls-cluster'];
+    return redirectForBlockedClient(
+      cluster.state,
+      { ...keyed, readonlyMode: session.readonlyMode },
+      { version, tls, told: this.#node.toldAddresses ?? null },
+    );
+  }
+
+  /** The data they wait for is no longer this node's to change: it became a replica, or lost a slot. */
+  disconnectBlocked(master?: MasterAddress): void {
+    const { cluster, version } = this.#node;
+    const areSentOn = cluster !== null && sendsBlockedOn(version);
+    for (const session of [...this.#node.sessions.values()]) {
+      const { blocked } = session;
+      if (blocked === null || blocked.kind === 'pause' || blocked.kind === 'script') continue;
+      if (areSentOn) {
+        const redirect = this.redirectOf(session);
+        if (redirect !== null) session.unblock(redirect);
+        continue;
+      }
+      if (master !== undefined && sendsBlockedOn(version)) {
+        if (session.readonlyMode && blocked.keyed?.isWrite !== true) continue;
+        if (session.followsRedirects && blocked.keyed !== undefined) {
+          session.unblock(redirectToMaster(master.host, master.port));
+          continue;
+        }
+      }
+      session.closeAfterReply = true;
+      session.unblock(FORCED_UNBLOCK);
+      this.#node.onOutput(session);
+    }
+  }
+
+  onUnblocked(session: ClientSession): void {
+    this.#unblocked.add(session);
+  }
+
+  /**
+   * Not where the wait ends, for that may be in the middle of another client's command.
+   * @returns the sessions that go on now.
+   */
+  takeUnblocked(): readonly ClientSession[] {
+    if (this.#unblocked.size === 0) return NONE;
+    const sessions = [...this.#unblocked];
+    this.#unblocked.clear();
+    return sessions;
+  }
+
+  forget(session: ClientSession): void {
+    this.#postponed.delete(session);
+    this.#unblocked.delete(session);
+  }
+
+  #holds(session: ClientSession, { type }: KeyWait, key: ByteString): boolean {
+    const value = this.#node.keyspace.database(session.dbIndex).peek(key);
+    return value !== undefined && typeOfValue(value) === (type as string);
+  }
+}
+
+const NONE: readonly ClientSession[] = [];

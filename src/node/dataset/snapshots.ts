@@ -1,0 +1,161 @@
+/** The dataset as an RDB file, for replicas and for the disk: written from the keyspace, read into it. */
+
+import type { ValkeyMigrations } from '../../cluster/slot-migration/valkey-migrations.js';
+import { openSlotsText, takeOpenSlots } from '../../cluster/slots/open-slots-text.js';
+import type { NodeContext } from '../../commands/context.js';
+import { valueLimitsOf } from '../../commands/value-limits.js';
+import type { ExpiredKey, LoadedRdb, LoadRdbOptions, RdbToWrite } from '../../persistence/ports.js';
+import { AUX_OPEN_SLOTS, type ReplicationPoint } from '../../rdb/rdb-file.js';
+import { RdbFormatError } from '../../rdb/rdb-format-error.js';
+import { type RdbInfo, type RdbSink, readRdb } from '../../rdb/read-rdb.js';
+import { writeRdb } from '../../rdb/write-rdb.js';
+import { releaseOf } from '../../releases/releases.js';
+import type { SnapshotRequest } from '../../replication/ports.js';
+import type { Functions } from '../scripts/functions.js';
+
+export interface SnapshotContext extends NodeContext {
+  /** By its role in the cluster: replication may not have begun. */
+  readonly isReplica: boolean;
+  readonly functions: Functions | null;
+}
+
+export class Snapshots {
+  readonly #context: SnapshotContext;
+
+  constructor(context: SnapshotContext) {
+    this.#context = context;
+  }
+
+  /** For replicas. */
+  create(request: SnapshotRequest): Uint8Array {
+    const { cluster } = this.#context;
+    const openSlots = cluster === null ? null : openSlotsText(cluster.state);
+    return this.#write({ ...request, replication: request, isAofBase: false, openSlots });
+  }
+
+  /** For the disk. An RDB file tells where in the replication stream it was made, the base of an AOF does not. */
+  createFile({ isAofBase }: RdbToWrite): Uint8Array {
+    const replication = isAofBase ? undefined : (this.#context.replication.point ?? undefined);
+    return this.#write({ replication, excludeData: false, excludeFunctions: false, isAofBase });
+  }
+
+  /** Keys of a snapshot. Throws RdbFormatError. */
+  countKeys(rdb: Uint8Array): number {
+    return this.#read(rdb, { onKey: () => true }).keys;
+  }
+
+  countFirstKeys(beginning: Uint8Array): number {
+    let keys = 0;
+    try {
+      this.#read(beginning, { onKey: () => ++keys > 0 });
+    } catch (error) {
+      if (!(error instanceof RdbFormatError)) throw error;
+    }
+    return keys;
+  }
+
+  /** Replaces the dataset with the master's. Throws RdbFormatError; the dataset is empty then, as after a load that failed in Redis. */
+  load(rdb: Uint8Array): RdbInfo {
+    const { keyspace, functions, cluster } = this.#context;
+    keyspace.flush(null);
+    functions?.flush();
+    try {
+      const info = this.#read(rdb, {
+        onKey(dbIndex, key, value, expiresAtMs, use): boolean {
+          const database = keyspace.database(dbIndex);
+          if (database.isStored(key)) return false;
+          database.load(key, value, expiresAtMs);
+          if (use !== null) database.setAccess(key, use);
+          return true;
+        },
+        onFunction: (code) => functions?.loadFromRdb(code),
+      });
+      const openSlots = info.aux.get(AUX_OPEN_SLOTS);
+      if (cluster !== null && openSlots !== undefined) takeOpenSlots(cluster.state, openSlots);
+      this.#migrations?.onLoaded(info.slotImports);
+      return info;
+    } catch (error) {
+      keyspace.flush(null);
+      functions?.flush();
+      throw error;
+    }
+  }
+
+  /** Adds a file of the disk to the dataset. Throws RdbFormatError. */
+  loadFile(rdb: Uint8Array, { isAofBase, mayReplace }: LoadRdbOptions): LoadedRdb {
+    const { keyspace, clock, isReplica, functions } = this.#context;
+    const nowMs = clock.nowMs();
+    // What a replica's key becomes is for its master to say.
+    const dropsExpired = !isAofBase && !isReplica;
+    const expired: ExpiredKey[] = [];
+    const info = this.#read(rdb, {
+      onKey(dbIndex, key, value, expiresAtMs, use): boolean {
+        if (dropsExpired && expiresAtMs !== null && expiresAtMs < nowMs) {
+          expired.push({ dbIndex, key });
+          return true;
+        }
+        const database = keyspace.database(dbIndex);
+        if (mayReplace !== true && database.isStored(key)) return false;
+        database.load(key, value, expiresAtMs);
+        if (use !== null) database.setAccess(key, use);
+        return true;
+      },
+      onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
+    });
+    this.#migrations?.onLoaded(info.slotImports);
+    return { ...info, keys: info.keys - expired.length, expired };
+  }
+
+  #write(what: {
+    readonly replication: ReplicationPoint | undefined;
+    readonly excludeData: boolean;
+    readonly excludeFunctions: boolean;
+    readonly isAofBase: boolean;
+    readonly isForOlder?: boolean;
+    readonly openSlots?: string | null;
+  }): Uint8Array {
+    const { keyspace, config, version, clock, functions } = this.#context;
+    return writeRdb(what.excludeData ? [] : keyspace.databases, {
+      rdbVersion: what.isForOlder === true ? releaseOf('7.2').rdbVersion : this.#rdbVersion,
+      redisVersion: releaseOf(version).number,
+      family: releaseOf(version).family,
+      nowMs: clock.nowMs(),
+      usedMemoryBytes: 0,
+      replication: what.replication,
+      functions: what.excludeFunctions ? [] : (functions?.codes ?? []),
+      isAofBase: what.isAofBase,
+      openSlots: what.openSlots ?? null,
+      slotImports: what.isForOlder === true || what.excludeData ? [] : (this.#migrations?.imports ?? []),
+      use: useKeptUnder(config.values['maxmemory-policy']),
+      compress: config.values.rdbcompression,
+      checksum: config.values.rdbchecksum,
+    });
+  }
+
+  #read(rdb: Uint8Array, sink: RdbSink): ReturnType<typeof readRdb> {
+    const { keyspace, config } = this.#context;
+    return readRdb(rdb, sink, {
+      rdbVersion: this.#rdbVersion,
+      isRelaxed: config.values['rdb-version-check'] === 'relaxed',
+      databaseCount: keyspace.databases.length,
+      checksum: config.values.rdbchecksum,
+      limits: valueLimitsOf(this.#context),
+    });
+  }
+
+  /** Only Valkey tells of them in its files. */
+  get #migrations(): ValkeyMigrations | null {
+    const { slotMigrations } = this.#context;
+    return slotMigrations?.family === 'valkey' ? slotMigrations : null;
+  }
+
+  get #rdbVersion(): number {
+    return releaseOf(this.#context.version).rdbVersion;
+  }
+}
+
+/** Policies that go by neither keep neither (rdbSaveKeyValuePair of rdb.c). */
+function useKeptUnder(policy: string): 'idle' | 'frequency' | undefined {
+  if (policy.endsWith('-lru')) return 'idle';
+  return policy.endsWith('-lfu') ? 'frequency' : undefined;
+}

@@ -1,0 +1,94 @@
+/** Gives the cluster brain what it needs of its node (cluster/ports.ts). */
+
+import { ClusterBrain } from '../../cluster/brain.js';
+import type { BusLink } from '../../cluster/bus/bus-link.js';
+import { asLoggedBefore72 } from '../../cluster/log/log-before-72.js';
+import type { ClientsPort, ClusterHost, SlotMigrationsPort } from '../../cluster/ports.js';
+import type { Config } from '../../config/config.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import { KeyspaceSlotKeys } from '../../keyspace/slot-keys.js';
+import { inLogWordsOf } from '../../releases/log-words.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { since, until } from '../../releases/since.js';
+import type { Replication } from '../../replication/replication.js';
+import type { PauseState } from '../clients/pause.js';
+import type { PubSub } from '../notifications/pub-sub.js';
+import type { NodeHost } from '../ports.js';
+
+interface BrainOwner {
+  readonly version: RedisVersion;
+  readonly config: Config;
+  readonly keyspace: Keyspace;
+  readonly replication: Replication;
+  readonly slotMigrations: SlotMigrationsPort | null;
+  readonly pause: PauseState;
+  readonly pubSub: PubSub;
+  readonly waiting: { disconnectBlocked(): void };
+}
+
+interface ClusterHostParts {
+  readonly host: NodeHost;
+  readonly version: RedisVersion;
+  readonly config: Config;
+  readonly keyspace: Keyspace;
+  readonly replication: Replication;
+  readonly clients: ClientsPort;
+  readonly slotMigrations: SlotMigrationsPort | null;
+}
+
+const deletesOnReplicas = since('7.2');
+const speaksOldWay = until('7.2');
+
+function createClusterHost(parts: ClusterHostParts): ClusterHost {
+  const { host, config, keyspace, replication, clients } = parts;
+  return {
+    version: parts.version,
+    random: host.random,
+    config: config.values,
+    keys: new KeyspaceSlotKeys(keyspace, deletesOnReplicas(parts.version)),
+    replication,
+    clients,
+    ...(parts.slotMigrations !== null && { slotMigrations: parts.slotMigrations }),
+    nowMs: () => host.clock.nowMs(),
+    connect: (ip: string, busPort: number): BusLink | null => host.connectBus(ip, busPort),
+    saveNodesConf(write: () => string, fsync: boolean): void {
+      const { storage } = host;
+      const file = config.values['cluster-config-file'];
+      if (storage.takesLateContent === true) storage.write(file, () => Buffer.from(write(), 'latin1'), fsync);
+      else if (storage.overwrite !== undefined)
+        storage.overwrite(file, Buffer.from(write(), 'latin1'), fsync);
+      else storage.write(file, Buffer.from(write(), 'latin1'), fsync);
+    },
+    log: (level, text) => {
+      const line = speaksOldWay(parts.version) ? asLoggedBefore72({ level, text }) : { level, text };
+      if (line !== null) host.log(line.level, inLogWordsOf(parts.version, line.text));
+    },
+    emit: (event) => host.emit(event),
+  };
+}
+
+/** The brain of a node, with what its nodes.conf says. */
+export function createBrain(node: BrainOwner, host: NodeHost): ClusterBrain {
+  const clusterHost = createClusterHost({
+    host,
+    version: node.version,
+    config: node.config,
+    keyspace: node.keyspace,
+    replication: node.replication,
+    slotMigrations: node.slotMigrations,
+    clients: {
+      pauseWritesForFailover: (untilMs) => {
+        node.slotMigrations?.onPause?.('manual failover');
+        node.pause.pause('failover', 'write', untilMs);
+      },
+      endFailoverPause: () => node.pause.unpause('failover'),
+      deliverPublish: (channel, payload, sharded) => void node.pubSub.publish(channel, payload, sharded),
+      dropShardChannels: (first, last) => node.pubSub.dropShardChannels(first, last),
+      disconnectBlockedClients: () => node.waiting.disconnectBlocked(),
+    },
+  });
+  const born = host.takeBornState?.() ?? null;
+  if (born !== null) return new ClusterBrain(clusterHost, born);
+  const saved = host.storage.read(node.config.values['cluster-config-file']);
+  return new ClusterBrain(clusterHost, saved === null ? null : Buffer.from(saved).toString('latin1'));
+}

@@ -1,0 +1,99 @@
+/** Gives the keyspace of a node what it needs of it. */
+
+import type { NotificationClass } from '../../commands/context.js';
+import type { Session } from '../../commands/session.js';
+import type { Config } from '../../config/config.js';
+import type { DeletionReason, KeyspaceHost } from '../../keyspace/host.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { inValkey } from '../../releases/since.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import type { BlockedOnKeys } from '../clients/blocked-on-keys.js';
+import type { PauseState } from '../clients/pause.js';
+import type { Propagation } from '../execution/propagation.js';
+import type { Tracking } from '../notifications/tracking.js';
+import type { NodeHost } from '../ports.js';
+import type { LatencyMonitor } from '../statistics/latency-monitor.js';
+
+interface KeyspaceOwner {
+  readonly version: RedisVersion;
+  readonly config: Config;
+  readonly replication: { readonly isReplica: boolean };
+  readonly replaying: boolean;
+  readonly isInScript: boolean;
+  readonly executor: { readonly nowMs: number; readonly runsFor: Session | null };
+  readonly pause: PauseState;
+  readonly propagation: Propagation;
+  readonly latency: LatencyMonitor;
+  readonly tracking: Tracking;
+  readonly slotMigrations: { onFlush(dbIndex: number | null): void } | null;
+  readonly blockedOnKeys: BlockedOnKeys;
+  notify(eventClass: NotificationClass, event: string, key: ByteString, dbIndex: number): void;
+}
+
+const LAZY_DELETION_DIRECTIVES = {
+  expire: 'lazyfree-lazy-expire',
+  eviction: 'lazyfree-lazy-eviction',
+  slot: 'lazyfree-lazy-server-del',
+} as const satisfies Record<DeletionReason, string>;
+
+/** Redis tells its replicas of one field after the other, Valkey of all at once, and of the key. */
+const deletesFieldsTogether = inValkey;
+
+/** @param runsForMaster whether the command in hand came over the link to the master. */
+export function createKeyspaceHost(
+  node: KeyspaceOwner,
+  host: NodeHost,
+  runsForMaster: () => boolean,
+): KeyspaceHost {
+  const isImporting = (): boolean => node.config.values['import-mode'] && !node.replication.isReplica;
+  // Whether a key of a slot on its way has expired is for the source to say.
+  const isReplayed = (): boolean => node.replaying || node.executor.runsFor?.kind === 'import';
+  return {
+    random: host.random,
+    nowMs: () => (node.isInScript ? node.executor.nowMs : host.clock.nowMs()),
+    // For expiry a master in import-mode is a writable replica of the clients that say that they are its source.
+    isReplica: () => node.replication.isReplica || isReplayed() || isImporting(),
+    isWritableReplica: () => !node.config.values['replica-read-only'] || isImporting(),
+    isMasterLink: () =>
+      runsForMaster() || isReplayed() || (isImporting() && node.executor.runsFor?.isImportSource === true),
+    expiryPaused: () => node.pause.active !== null,
+    // What the node deletes by itself is deleted on its replicas by its word.
+    propagateDeletion: (dbIndex, key, reason) => {
+      const lazily = node.config.values[LAZY_DELETION_DIRECTIVES[reason]];
+      node.propagation.add(dbIndex, [lazily ? 'UNLINK' : 'DEL', key]);
+    },
+    onFieldsExpired: (dbIndex, key, fields, isEmptied) => {
+      const { propagation, version } = node;
+      const isTogether = deletesFieldsTogether(version);
+      if (isTogether) {
+        propagation.enter();
+        propagation.add(dbIndex, ['HDEL', key, ...fields]);
+        if (isEmptied) {
+          const lazily = node.config.values['lazyfree-lazy-expire'];
+          propagation.add(dbIndex, [lazily ? 'UNLINK' : 'DEL', key]);
+        }
+        propagation.leave(true);
+      } else {
+        for (const field of fields) propagation.add(dbIndex, ['HDEL', key, field]);
+      }
+      node.notify(isTogether ? 'x' : 'h', 'hexpired', key, dbIndex);
+      if (isEmptied) node.notify('g', 'del', key, dbIndex);
+    },
+    onExpired: (pieces) => {
+      if (!node.config.values['lazyfree-lazy-expire']) node.latency.onExpired(pieces);
+    },
+    notify: (eventClass, event, key, dbIndex) => node.notify(eventClass, event, key, dbIndex),
+    onKeyModified: (_dbIndex, key, byNode) => node.tracking.onKeyModified(key, byNode),
+    onFlush(dbIndex): void {
+      node.tracking.onFlush();
+      node.slotMigrations?.onFlush(dbIndex);
+    },
+    hasKeyWaiters: () => !node.blockedOnKeys.isEmpty,
+    onKeyAdded: (dbIndex, key) => {
+      if (!node.blockedOnKeys.isEmpty) node.blockedOnKeys.signalReady(dbIndex, key);
+    },
+    onKeyRemoved: (dbIndex, key) => {
+      if (node.blockedOnKeys.awaitsDeletions) node.blockedOnKeys.signalRemoved(dbIndex, key);
+    },
+  };
+}

@@ -1,0 +1,85 @@
+/** Gives persistence what it needs of its node (persistence/ports.ts). */
+import { hasTooLongArgument } from '../../commands/long-arguments.js';
+import type { CommandTable } from '../../commands/table.js';
+import type { Config } from '../../config/config.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { LoadedRdb, PersistenceHost } from '../../persistence/ports.js';
+import type { ReplicationPoint } from '../../rdb/rdb-file.js';
+import type { Replication } from '../../replication/replication.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { TOO_LONG_HERE } from '../../resp/errors/index.js';
+import { ClientSession, type SessionOwner } from '../clients/client-session.js';
+import type { Snapshots } from '../dataset/snapshots.js';
+import type { Executor } from '../execution/execution.js';
+import type { NodeHost } from '../ports.js';
+import type { Functions } from '../scripts/functions.js';
+
+interface PersistenceOwner extends SessionOwner {
+  readonly config: Config;
+  readonly commands: CommandTable;
+  readonly keyspace: Keyspace;
+  readonly replication: Replication;
+  readonly executor: Executor;
+  readonly functions: Functions | null;
+  readonly isReplica: boolean;
+  replaying: boolean;
+  adoptReplicationPoint(point: ReplicationPoint): void;
+  exit(reason: string, code: number): void;
+}
+
+export function createPersistenceHost(
+  node: PersistenceOwner,
+  host: NodeHost,
+  snapshots: Snapshots,
+): PersistenceHost {
+  let replaySession: ClientSession | null = null;
+  return {
+    version: node.version,
+    clock: host.clock,
+    config: node.config.values,
+    storage: host.storage,
+    keyspace: node.keyspace,
+    processId: host.processId,
+    get isReplica(): boolean {
+      return node.isReplica;
+    },
+    get isInTransaction(): boolean {
+      return node.executor.isInExec;
+    },
+    get streamOffset(): number {
+      return node.replication.streamOffset;
+    },
+    writeRdb: (what) => snapshots.createFile(what),
+    loadRdb: (file, options) => snapshots.loadFile(file, options),
+    emptyDataset(): void {
+      node.keyspace.flush(null);
+      node.functions?.flush();
+    },
+    functions: () => node.functions?.codes ?? [],
+    replay(argv: readonly ByteString[]): boolean {
+      const command = node.commands.resolve(argv);
+      if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) return false;
+      if (hasTooLongArgument(command, argv)) {
+        host.log('warning', TOO_LONG_HERE.text);
+        return false;
+      }
+      replaySession ??= new ClientSession(node, 0, 'aof', null);
+      node.replaying = true;
+      node.executor.replay(replaySession, command, argv);
+      node.replaying = false;
+      return true;
+    },
+    adoptReplicationPoint(loaded: LoadedRdb): void {
+      const { streamDbIndex, replicationId, replicationOffset, expired } = loaded;
+      if (streamDbIndex === null || streamDbIndex < 0 || replicationId === null || replicationOffset === null)
+        return;
+      node.adoptReplicationPoint({ streamDbIndex, replicationId, replicationOffset });
+      // Who goes on from there has them still.
+      const deletion = node.config.values['lazyfree-lazy-expire'] ? 'UNLINK' : 'DEL';
+      for (const { dbIndex, key } of expired) node.replication.propagate(dbIndex, [deletion, key]);
+    },
+    spawnChild: (onKilled) => host.spawnChild?.(onKilled) ?? null,
+    exit: (code) => node.exit('', code),
+    log: (level, text) => host.log(level, text),
+  };
+}

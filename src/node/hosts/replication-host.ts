@@ -1,0 +1,118 @@
+/** Gives replication what it needs of its node (replication/ports.ts). */
+
+import type { Config } from '../../config/config.js';
+import { keyDelayMs } from '../../persistence/child.js';
+import type { Persistence } from '../../persistence/persistence.js';
+import { inLogWordsOf } from '../../releases/log-words.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+import type { ClientReading, MasterAddress, ReplicationHost } from '../../replication/ports.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import type { ClientSession } from '../clients/client-session.js';
+import type { PauseState } from '../clients/pause.js';
+import type { Snapshots } from '../dataset/snapshots.js';
+import type { NodeHost } from '../ports.js';
+import type { ServerStats } from '../statistics/stats.js';
+
+const tellsWhatIsFsynced = since('7.2');
+
+export interface ReplicationHostParts {
+  readonly host: NodeHost;
+  readonly version: RedisVersion;
+  readonly config: Config;
+  readonly stats: ServerStats;
+  readonly snapshots: Snapshots;
+  persistence(): Persistence;
+  readonly pause: PauseState;
+  /** The session that the master's stream runs in. */
+  masterSession(): ClientSession;
+  /** The link to the master is up: from now on it is a client like others. */
+  onMasterLinkUp(): void;
+  /** Null: the node is in no cluster. */
+  clusterNodeId(): string | null;
+  isManualFailoverInProgress(): boolean;
+  dispatch(session: ClientSession, argv: readonly ByteString[]): void;
+  isHeldBack(session: ClientSession, argv: readonly ByteString[]): boolean;
+  disconnectBlockedClients(master: MasterAddress): void;
+  /** A snapshot is being loaded: nothing is served meanwhile, or the old data. */
+  setLoading(mode: 'blocking' | 'async' | null): void;
+  readClients(when: ClientReading): void;
+}
+
+export function createReplicationHost(parts: ReplicationHostParts): ReplicationHost {
+  const { host, config, stats, snapshots, pause } = parts;
+  return {
+    version: parts.version,
+    clock: host.clock,
+    random: host.random,
+    config: config.values,
+    stats,
+    connect: (ip, port, handlers) =>
+      host.connectStream(ip, port, {
+        onConnected: () => handlers.onConnected(),
+        onData(chunk) {
+          stats.reads++;
+          parts.masterSession().lastInteractionMs = host.clock.nowMs();
+          stats.totalNetInputBytes += chunk.length;
+          stats.replicationInputBytes += chunk.length;
+          handlers.onData(chunk);
+        },
+        onClose: (reason) => handlers.onClose(reason),
+      }),
+    createSnapshot: (request) => snapshots.create(request),
+    saver: {
+      get running() {
+        return parts.persistence().runningSnapshot;
+      },
+      start: (rdb, target, watcher) => parts.persistence().saveForReplicas(rdb, target === 'disk', watcher),
+      abandon: () => parts.persistence().abandonSnapshot(),
+    },
+    isDatasetEmpty: () => parts.persistence().isDatasetEmpty,
+    beforeLoad: () => parts.persistence().beforeSync(),
+    loading: {
+      get keyDelayMs() {
+        return keyDelayMs(config.values['key-load-delay']);
+      },
+      begin(isAsync, totalBytes) {
+        parts.persistence().startLoad(totalBytes);
+        parts.setLoading(isAsync ? 'async' : 'blocking');
+      },
+      end: () => parts.setLoading(null),
+      get intervalBytes() {
+        return config.values['loading-process-events-interval-bytes'];
+      },
+      countFirstKeys: (beginning) => snapshots.countFirstKeys(beginning),
+      readClients: (when) => parts.readClients(when),
+    },
+    countKeys: (rdb) => snapshots.countKeys(rdb),
+    loadSnapshot(rdb) {
+      const loaded = snapshots.load(rdb);
+      parts.persistence().onSnapshotLoaded(loaded, rdb.length);
+      return loaded;
+    },
+    onInSync: (rdb) => parts.persistence().afterSync(rdb),
+    onPromoted: () => void parts.persistence().followAppendOnly(),
+    fsyncedOffset: () => (tellsWhatIsFsynced(parts.version) ? parts.persistence().aof.fsyncedOffset : null),
+    resetMasterSession(dbIndex) {
+      const session = parts.masterSession();
+      session.transaction = null;
+      if (dbIndex !== null) session.dbIndex = dbIndex;
+    },
+    applyFromMaster: (argv) => parts.dispatch(parts.masterSession(), argv),
+    isHeldBack: (argv) => parts.isHeldBack(parts.masterSession(), argv),
+    masterSessionDbIndex: () => parts.masterSession().dbIndex,
+    localListeningPort: () =>
+      config.values['tls-replication'] ? config.values['tls-port'] : config.values.port,
+    isStreamPaused: () => pause.active !== null,
+    clusterNodeId: () => parts.clusterNodeId(),
+    isManualFailoverInProgress: () => parts.isManualFailoverInProgress(),
+    pauseWritesForFailover: (untilMs) => pause.pause('failover', 'write', untilMs),
+    endFailoverPause: () => pause.unpause('failover'),
+    disconnectBlockedClients: (master) => parts.disconnectBlockedClients(master),
+    log: (level, text) => host.log(level, inLogWordsOf(parts.version, text)),
+    emit(event) {
+      if (event.kind === 'in-sync') parts.onMasterLinkUp();
+      host.emit(event);
+    },
+  };
+}

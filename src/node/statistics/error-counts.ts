@@ -1,0 +1,28 @@
+/** INFO errorstats. Scripts can make up any number of codes, which later releases put a limit on. */
+import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
+
+const MOST_CODES = 128;
+/** It forgets all codes, and counts none until CONFIG RESETSTAT. */
+const givesUp = since({ redis: '7.4.0' });
+const GIVEN_UP = 'ERRORSTATS_DISABLED';
+/** Further codes of scripts count as one. */
+const overflows = since({ valkey: '8.0.0' });
+const OVERFLOW = 'ERRORSTATS_OVERFLOW';
+
+export function countError(
+  counts: Map<string, number>,
+  version: RedisVersion,
+  code: string,
+  isOfScript: boolean,
+): void {
+  if (givesUp(version) && counts.has(GIVEN_UP)) return;
+  let counted = code;
+  if (counts.size >= MOST_CODES && !counts.has(code)) {
+    if (givesUp(version)) {
+      counts.clear();
+      counted = GIVEN_UP;
+    } else if (isOfScript && overflows(version)) counted = OVERFLOW;
+  }
+  counts.set(counted, (counts.get(counted) ?? 0) + 1);
+}

@@ -1,0 +1,115 @@
+/** The time of a cluster in another process. */
+import { checkOptions, type OptionNames } from '../base/arguments.js';
+import { type Duration, toMilliseconds } from '../base/duration.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { LIMIT_OPTIONS, limitOf } from '../base/limit.js';
+import { realNowMs } from '../io/natives.js';
+import type { AdvanceOptions, WhenOptions } from '../testkit/time/cluster-time.js';
+import { assertSocketsCanWork, TimersInStep } from '../testkit/time/fake-timers.js';
+import type { RemoteCondition, RemoteRunOptions, RemoteWaitOptions } from './remote-filters.js';
+import type { Call } from './remote-handles.js';
+
+const WAIT_OPTIONS: OptionNames<RemoteWaitOptions> = { ...LIMIT_OPTIONS, what: true };
+const DEFAULT_LIMIT_MS = 120_000;
+const DEFAULT_TIMEOUT_MS = 5000;
+/** A condition may be about this process, of which the other one hears nothing. */
+const RECHECK_MS = 20;
+/** Events that an error shows. */
+const SHOWN_EVENTS = 25;
+
+/** What time needs of its cluster. */
+export interface RemoteTimeOwner {
+  readonly seed: number;
+  readonly call: Call;
+}
+
+/** A condition of which the function is about no cluster in particular. */
+type Condition =
+  | Exclude<RemoteCondition<never>, (...args: never[]) => unknown>
+  | (() => boolean | Promise<boolean>);
+
+export class RemoteTime {
+  readonly #owner: RemoteTimeOwner;
+
+  constructor(owner: RemoteTimeOwner) {
+    this.#owner = owner;
+  }
+
+  async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
+    assertSocketsCanWork('advance()');
+    const { timers, ...others } = options;
+    if (timers === undefined) await this.#owner.call('advance', { duration, ...others });
+    else await this.#advanceInStep(toMilliseconds(duration, 'advance(duration)'), new TimersInStep(timers));
+  }
+
+  async waitFor(condition: Condition, options: RemoteWaitOptions = {}): Promise<number> {
+    if (typeof condition !== 'function') return await this.#owner.call('waitFor', { condition, ...options });
+    checkOptions('waitFor()', options, WAIT_OPTIONS);
+    const limitMs = limitOf('waitFor()', options) ?? DEFAULT_LIMIT_MS;
+    const tookMs = await this.#stepUntil(condition, limitMs);
+    if (tookMs !== null) return tookMs;
+    throw await this.#timeout(`waited ${limitMs} ms of virtual time for ${options.what ?? 'a condition'}`);
+  }
+
+  async runUntil(condition: Condition, options: RemoteRunOptions = {}): Promise<boolean> {
+    if (typeof condition !== 'function') return await this.#owner.call('runUntil', { condition, ...options });
+    checkOptions('runUntil()', options, WAIT_OPTIONS);
+    const limitMs = limitOf('runUntil()', options) ?? DEFAULT_LIMIT_MS;
+    return (await this.#stepUntil(condition, limitMs)) !== null;
+  }
+
+  async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
+    checkOptions('when()', options, WAIT_OPTIONS);
+    const { what = 'a condition' } = options;
+    const limitMs = limitOf('when()', options) ?? DEFAULT_TIMEOUT_MS;
+    const endMs = realNowMs() + limitMs;
+    await this.refresh();
+    while (!(await condition())) {
+      const leftMs = endMs - realNowMs();
+      if (leftMs <= 0) throw await this.#timeout(`waited ${limitMs} ms of real time for ${what}`);
+      const timeoutMs = Math.min(leftMs, RECHECK_MS);
+      await this.#owner.call('whenNews', { timeoutMs, what }).catch((error: RedisTestClusterError) => {
+        if (error.code !== 'TIMEOUT') throw error;
+      });
+    }
+  }
+
+  /** Asks what the nodes are now. Every other call does so as well. */
+  async refresh(): Promise<void> {
+    await this.#owner.call('state');
+  }
+
+  async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
+    await this.refresh();
+    let tookMs = 0;
+    for (;;) {
+      const held = condition();
+      if (await held) return tookMs;
+      if (tookMs >= limitMs) return null;
+      // Whoever asks the cluster for more than what is told anyway wants to do so at every instant.
+      const until = typeof held === 'boolean' ? 'news' : 'instant';
+      tookMs += await this.#owner.call<number>('step', { until, limit: limitMs - tookMs });
+    }
+  }
+
+  async #advanceInStep(totalMs: number, timers: TimersInStep): Promise<void> {
+    await this.#owner.call('advance', { duration: 0 });
+    let elapsedMs = 0;
+    while (elapsedMs < totalMs) {
+      const toFake = timers.msToNext() ?? totalMs;
+      const limit = Math.max(1, Math.min(toFake, totalMs - elapsedMs));
+      const tookMs = await this.#owner.call<number>('step', { until: 'news', limit });
+      await timers.advance(tookMs);
+      elapsedMs += tookMs;
+    }
+    await this.#owner.call('advance', { duration: 0 });
+  }
+
+  async #timeout(message: string): Promise<RedisTestClusterError> {
+    const events = await this.#owner.call<string>('timeline', { last: SHOWN_EVENTS });
+    return new RedisTestClusterError(
+      'TIMEOUT',
+      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`,
+    );
+  }
+}

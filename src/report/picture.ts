@@ -1,0 +1,322 @@
+/** All that can be seen of a cluster at one moment, as plain values: what the page draws, and what a report keeps. Looking changes nothing. */
+
+import type { ClusterState } from '../cluster/cluster-state.js';
+import { SLOT_COUNT } from '../cluster/constants.js';
+import type { ClusterNode } from '../cluster/membership/cluster-node.js';
+import type { SlotRanges } from '../cluster/slots/slot-bitmap.js';
+import type { Session } from '../commands/session.js';
+import type { Handles } from '../control/rpc/handles.js';
+import type { ClientSession } from '../node/clients/client-session.js';
+import { commandName, shownArguments } from '../testkit/faults/command-call.js';
+import type { LatestCommand } from '../testkit/faults/latest-commands.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
+import { askServers } from './ask-servers.js';
+import { type KeysPicture, keysOf } from './keys-picture.js';
+
+export interface Picture {
+  readonly seed: number;
+  /** The release that the first node behaves as. */
+  readonly version: string;
+  /** Virtual time, Unix milliseconds. */
+  readonly nowMs: number;
+  /** Zero of the timeline. */
+  readonly startMs: number;
+  readonly isFlowing: boolean;
+  /** What keeps the cluster from being ok; null: it is. */
+  readonly problem: string | null;
+  readonly nodes: readonly NodePicture[];
+  readonly clients: readonly ClientPicture[];
+  readonly clientCount: number;
+  /** What clients sent last, the newest first. */
+  readonly commands: readonly CommandPicture[];
+  readonly faults: readonly FaultPicture[];
+  readonly messages: readonly MessagePicture[];
+  readonly messageCount: number;
+  readonly keys: KeysPicture;
+}
+
+export interface NodePicture {
+  /** `host:port` */
+  readonly name: string;
+  readonly id: string;
+  readonly state: 'running' | 'paused' | 'stopped';
+  readonly role: 'master' | 'replica';
+  /** Name of its master. */
+  readonly master: string | null;
+  readonly slots: SlotRanges;
+  readonly configEpoch: number;
+  readonly currentEpoch: number;
+  /** cluster_state:ok by its own view. */
+  readonly isOk: boolean;
+  readonly offset: number;
+  /** Bytes that it is behind its master; null for masters, and where one of them does not run. */
+  readonly lag: number | null;
+  /** Of a replica: its link to the master is up. */
+  readonly isLinked: boolean;
+  readonly keys: number;
+  readonly clients: number;
+  /** Slots on their way: `42 to 127.0.0.1:7001`. */
+  readonly moving: readonly string[];
+  /**
+   * How it sees each node, a letter each in the order of nodes: `.` as most do, `p` possibly failing, `F` failing, `d`
+   * with another role, epoch or slots than most, `?` not at all, `h` in a handshake. Empty when it does not run.
+   */
+  readonly sees: string;
+}
+
+export interface ClientPicture {
+  readonly node: string;
+  readonly id: number;
+  readonly name: string;
+  readonly address: string;
+  /** With its arguments, as in CommandPicture. */
+  readonly lastCommand: string;
+  readonly idleMs: number;
+  readonly isBlocked: boolean;
+}
+
+export interface CommandPicture {
+  /** Virtual time, Unix milliseconds. */
+  readonly atMs: number;
+  readonly node: string;
+  /** Name of the client; without one its address. */
+  readonly client: string;
+  /** Its words, long ones cut, without passwords. */
+  readonly text: string;
+}
+
+export interface FaultPicture {
+  readonly handle: number;
+  readonly description: string;
+  readonly hits: number;
+}
+
+export interface MessagePicture {
+  readonly number: number;
+  readonly type: string;
+  readonly from: string | null;
+  readonly to: string | null;
+  readonly summary: string;
+  readonly sentAtMs: number;
+  readonly dueAtMs: number | null;
+}
+
+const MOST_CLIENTS = 200;
+const MOST_COMMANDS = 50;
+/** Letters of a command, and of each of its words. */
+const LONGEST_COMMAND = 300;
+const LONGEST_WORD = 100;
+const MOST_MESSAGES = 200;
+
+/** @param mostCommands of clients, over all nodes. */
+export async function pictureOf(
+  cluster: Cluster,
+  handles: Handles,
+  mostCommands = MOST_COMMANDS,
+): Promise<Picture> {
+  const picture = pictureAtOnce(cluster, handles, mostCommands);
+  return cluster.hasVirtualTime ? picture : { ...picture, ...(await askServers(cluster, picture.nodes)) };
+}
+
+function pictureAtOnce(cluster: Cluster, handles: Handles, mostCommands: number): Picture {
+  const { nodes } = cluster;
+  const views = viewsOf(nodes);
+  const clients = nodes.flatMap((node) => clientsOf(node));
+  const messages = cluster.inFlight();
+  return {
+    seed: cluster.seed,
+    version: nodes.find(({ isRunning }) => isRunning)?.process.node.version ?? '',
+    nowMs: cluster.now(),
+    startMs: cluster.parts.events.timelineStartMs,
+    isFlowing: cluster.parts.pump.mode !== 'manual',
+    problem: cluster.problem('ok'),
+    nodes: nodes.map((node, index) => nodePicture(node, views[index] ?? '')),
+    clients: clients.slice(0, MOST_CLIENTS).map((session) => clientPicture(cluster, session)),
+    clientCount: clients.length,
+    commands: commandsOf(cluster, mostCommands),
+    faults: cluster.faults.map((fault) => ({
+      handle: handles.show(fault),
+      description: fault.description,
+      hits: fault.hits,
+    })),
+    messages: handles.encodeMessages(
+      messages.slice(0, MOST_MESSAGES),
+    ) as unknown as readonly MessagePicture[],
+    messageCount: messages.length,
+    keys: keysOf(nodes),
+  };
+}
+
+/** How one node sees all others, in words: for a closer look. */
+export interface SeenNode {
+  readonly name: string;
+  readonly id: string;
+  readonly flags: readonly string[];
+  readonly master: string | null;
+  readonly configEpoch: number;
+  readonly slots: SlotRanges;
+  readonly isLinked: boolean;
+}
+
+export function viewOf(cluster: Cluster, node: TestNode): readonly SeenNode[] {
+  const nameOf = (id: string): string => cluster.nodes.find((one) => one.id === id)?.name ?? id.slice(0, 8);
+  return (stateOf(node)?.nodes.list ?? []).map((seen) => ({
+    name: nameOf(seen.id),
+    id: seen.id,
+    flags: flagsOf(seen),
+    master: seen.replicaOf === null ? null : nameOf(seen.replicaOf.id),
+    configEpoch: seen.configEpoch,
+    slots: seen.slots.ranges,
+    isLinked: seen.isMyself || seen.hasLink,
+  }));
+}
+
+function flagsOf(seen: ClusterNode): string[] {
+  const flags = seen.isMyself ? ['myself'] : [];
+  flags.push(seen.isMaster ? 'master' : 'replica');
+  if (seen.isPossiblyFailing) flags.push('pfail');
+  if (seen.isFailing) flags.push('fail');
+  if (seen.inHandshake) flags.push('handshake');
+  return flags;
+}
+
+function stateOf(node: TestNode): ClusterState | null {
+  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
+}
+
+function nodePicture(node: TestNode, sees: string): NodePicture {
+  const state = stateOf(node);
+  const running = node.isRunning ? node.process.node : null;
+  const master = node.master?.isRunning === true ? node.master.process.node : null;
+  const offset = running?.replication.offset() ?? 0;
+  return {
+    name: node.name,
+    id: node.id,
+    state: node.state,
+    role: node.role,
+    master: node.master?.name ?? null,
+    slots: node.slots,
+    configEpoch: state?.myself.configEpoch ?? 0,
+    currentEpoch: state?.currentEpoch ?? 0,
+    isOk: state?.ok ?? false,
+    offset,
+    lag: running === null || master === null ? null : Math.max(0, master.replication.offset() - offset),
+    isLinked: running?.isReplica === true && running.replication.isMasterLinkUp(),
+    keys: running?.keyspace.totalKeys ?? 0,
+    clients: running === null ? 0 : clientsOf(node).length,
+    moving: state === null ? [] : movingOf(state),
+    sees,
+  };
+}
+
+function movingOf({ slots }: ClusterState): string[] {
+  const placeOf = ({ ip, port }: ClusterNode): string => `${ip}:${port}`;
+  return [
+    ...[...slots.migratingTo].map(([slot, to]) => `${slot} to ${placeOf(to)}`),
+    ...[...slots.importingFrom].map(([slot, from]) => `${slot} from ${placeOf(from)}`),
+  ];
+}
+
+/** See NodePicture.sees. */
+function viewsOf(nodes: readonly TestNode[]): readonly string[] {
+  const places = new Map(nodes.map(({ id }, place) => [id, place]));
+  // A row for each node that looks, in it the nodes that it sees at their places.
+  const rows = nodes.map((node) => {
+    const state = stateOf(node);
+    if (state === null) return null;
+    const row = new Array<ClusterNode | null>(nodes.length).fill(null);
+    for (const view of state.nodes.list) {
+      const place = places.get(view.id);
+      if (place !== undefined) row[place] = view;
+    }
+    return row;
+  });
+  const usual = nodes.map((_, place) => usualClaim(rows.map((row) => row?.[place] ?? null)));
+  return rows.map((row) => row?.map((view, place) => letterOf(view, usual[place])).join('') ?? '');
+}
+
+function letterOf(view: ClusterNode | null, usual: string | number | undefined): string {
+  if (view === null) return '?';
+  if (view.isFailing) return 'F';
+  if (view.isPossiblyFailing) return 'p';
+  if (view.inHandshake) return 'h';
+  return claimOf(view) === usual ? '.' : 'd';
+}
+
+/** What nodes have to agree on: of a replica its master, of a master how many slots it has in which epoch. */
+function claimOf(view: ClusterNode): string | number {
+  // A replica tells others the epoch of its master, and keeps its own.
+  if (view.isReplica) return view.replicaOf?.id ?? '';
+  return view.configEpoch * (SLOT_COUNT + 1) + view.slots.count;
+}
+
+/** What most say of a node. Mostly all say the same, and nothing needs to be counted. */
+function usualClaim(views: readonly (ClusterNode | null)[]): string | number | undefined {
+  const claims = views.filter((view) => view !== null).map(claimOf);
+  const [first] = claims;
+  if (claims.every((claim) => claim === first)) return first;
+  const counts = new Map<string | number, number>();
+  for (const claim of claims) counts.set(claim, (counts.get(claim) ?? 0) + 1);
+  const most = Math.max(...counts.values());
+  return [...counts].find(([, count]) => count === most)?.[0];
+}
+
+interface ClientOfNode {
+  readonly node: TestNode;
+  readonly session: ClientSession;
+}
+
+function clientsOf(node: TestNode): ClientOfNode[] {
+  if (!node.isRunning) return [];
+  return [...node.process.node.sessions.values()]
+    .filter(({ isGated, isReplica }) => isGated === true && !isReplica)
+    .map((session) => ({ node, session }));
+}
+
+function clientPicture(cluster: Cluster, { node, session }: ClientOfNode): ClientPicture {
+  const last = cluster.parts.clients.latestOf(node).findLast((command) => command.session === session);
+  return {
+    node: node.name,
+    id: session.id,
+    name: nameOf(session),
+    address: session.address,
+    lastCommand: last === undefined ? '' : textOf(node, last),
+    idleMs: node.process.node.clock.nowMs() - session.lastInteractionMs,
+    isBlocked: session.blocked !== null,
+  };
+}
+
+function nameOf(session: Session): string {
+  return Buffer.from(session.name, 'latin1').toString('utf8');
+}
+
+function commandsOf({ nodes, parts }: Cluster, most: number): CommandPicture[] {
+  return nodes
+    .flatMap((node) => parts.clients.latestOf(node).map((command) => ({ node, command })))
+    .reverse()
+    .sort((one, other) => other.command.atMs - one.command.atMs)
+    .slice(0, most)
+    .map(({ node, command }) => ({
+      atMs: command.atMs,
+      node: node.name,
+      client: nameOf(command.session) || command.session.address,
+      text: textOf(node, command),
+    }));
+}
+
+function textOf(node: TestNode, { argv }: LatestCommand): string {
+  const command = node.isRunning ? node.process.node.commands.resolve(argv) : undefined;
+  const words = [commandName(command, argv), ...shownArguments({ command, argv }).map(shownWord)];
+  return cut(words.join(' '), LONGEST_COMMAND);
+}
+
+/** As one would type it into redis-cli. */
+function shownWord(word: string): string {
+  const short = cut(word, LONGEST_WORD);
+  return /^[^\s"'\\]+$/.test(short) ? short : JSON.stringify(short);
+}
+
+function cut(text: string, most: number): string {
+  return text.length <= most ? text : `${text.slice(0, most)}…`;
+}

@@ -1,0 +1,77 @@
+/** One HTML file for a failure: the cluster at that moment, as the page shows it, with the line that repeats it. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type ApiEvent, apiEvent } from '../control/http/api-event.js';
+import { toPlain } from '../control/http/plain-json.js';
+import { Handles } from '../control/rpc/handles.js';
+import { packageFile } from '../io/package-files.js';
+import type { SimulateOptions } from '../simulation/simulation-options.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
+import { type Picture, pictureOf } from './picture.js';
+import type { ReportDetails } from './reported.js';
+
+/** What the page finds in the file. */
+export interface Recorded {
+  /** What failed, in words. */
+  readonly failure: string;
+  /** How to have it again. */
+  readonly repeat: string;
+  /** Of a run of simulate(): the playground that lies beside the file, with the address of the run. */
+  readonly playground?: string;
+  /** Why there is none. */
+  readonly whyNoPlayground?: string;
+  readonly picture: Picture;
+  readonly events: readonly ApiEvent[];
+}
+
+/** Commands that a report keeps. */
+const MOST_COMMANDS = 500;
+const PLACE = '<!--data-->';
+const PLAYGROUND = 'playground.html';
+let written = 0;
+/** Folders in which this process has put the playground. */
+const withPlayground = new Set<string>();
+
+/** @returns the file; null where this package came without its page. */
+export async function writePage(
+  folder: string,
+  cluster: Cluster,
+  failure: string,
+  { repeat, run }: ReportDetails,
+): Promise<string | null> {
+  const page = packageFile('dist', 'page', 'index.html');
+  if (page === null) return null;
+  const handles = new Handles();
+  const target = resolve(folder);
+  mkdirSync(target, { recursive: true });
+  const recorded: Recorded = {
+    failure,
+    repeat: repeat ?? `await startCluster({ seed: ${cluster.seed} })`,
+    ...(run === undefined ? {} : playgroundFor(target, run)),
+    picture: toPlain('report', handles, await pictureOf(cluster, handles, MOST_COMMANDS)) as Picture,
+    events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
+  };
+  // Users' text stays text: no tag can begin in it.
+  const json = JSON.stringify(recorded).replaceAll('<', '\\u003c');
+  const file = join(target, `failure-${process.pid}-${++written}-seed-${cluster.seed}.html`);
+  writeFileSync(
+    file,
+    page.replace(PLACE, () => `<script type="application/json" id="recorded">${json}</script>`),
+  );
+  return file;
+}
+
+/** One for all reports of a folder: they stay together, wherever a CI keeps them. */
+function playgroundFor(
+  folder: string,
+  run: SimulateOptions | string,
+): Pick<Recorded, 'playground' | 'whyNoPlayground'> {
+  if (typeof run === 'string') return { whyNoPlayground: run };
+  if (!withPlayground.has(folder)) {
+    const page = packageFile('dist', 'playground', 'index.html');
+    if (page === null) return { whyNoPlayground: 'this package came without its playground' };
+    writeFileSync(join(folder, PLAYGROUND), page);
+    withPlayground.add(folder);
+  }
+  return { playground: `${PLAYGROUND}#${new URLSearchParams({ run: JSON.stringify(run) })}` };
+}

@@ -1,0 +1,26 @@
+/**
+ * The source of an atomic migration gives the slot to whoever claims it once it has granted the takeover, whatever the epoch
+ * (clusterSlotFailoverGranted of Valkey). If its own epoch has just become the greater one, its last claim is on its way and takes
+ * the slot back from the target: each has given way to the other, and deleted the keys.
+ */
+import { SlotBitmap } from '../../cluster/slots/slot-bitmap.js';
+import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { type Invariant, stateOf, type Watched } from './invariant.js';
+
+export function crossedClaims(watched: Watched, onCrossed: (slot: number) => void): Invariant {
+  return {
+    onEvent(source: TestNode, event: ClusterLogEntry['event']): void {
+      if (event.kind !== 'slot-migration' || event.operation !== 'export' || event.state !== 'success')
+        return;
+      const { myself, slots } = stateOf(source);
+      // The simulation moves one slot at a time.
+      const slot = Number.parseInt(event.slots, 10);
+      if ((slots.ownerOf(slot)?.configEpoch ?? 0) >= myself.configEpoch) return;
+      const crossed = new SlotBitmap();
+      crossed.addRange(slot, slot);
+      watched.abandonedSlots.add(crossed.snapshot());
+      onCrossed(slot);
+    },
+  };
+}

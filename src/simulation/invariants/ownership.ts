@@ -1,0 +1,161 @@
+/** Who owns a slot: S6 newer claims win, S7 one owner for each slot and epoch, S16 nobody keeps foreign keys. */
+import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { type Invariant, stateOf, type Watched } from './invariant.js';
+
+/** After these a node may own other slots, by another epoch, or have other keys. */
+const CHANGING: ReadonlySet<string> = new Set([
+  'became-replica',
+  'config-epoch-changed',
+  'in-sync',
+  'promoted',
+  'slots-moved',
+  'started',
+]);
+
+export class Ownership implements Invariant {
+  readonly #watched: Watched;
+  /** Replicas that have not got the data of their master yet. */
+  readonly #unsynced = new Set<TestNode>();
+  /** Whom a replica copies its data from. */
+  readonly #sources = new Map<TestNode, TestNode>();
+  /** Whose data a replica has, by id. */
+  readonly #copied = new Map<TestNode, string>();
+  /** Replicas that have heard on the bus that their master lost slots: they keep the keys until it tells them to delete these. */
+  readonly #withFormerSlots = new Set<TestNode>();
+  /** Where in its stream a master had deleted the keys of slots that it lost. */
+  readonly #purges = new Map<TestNode, number>();
+  /** Masters that were promoted with foreign keys: of a master they had before, or of slots of which theirs could not tell them. */
+  readonly #strangers = new Set<TestNode>();
+  /** Epochs that somebody took without votes: another one may have the same, until they meet. */
+  readonly #unsafeEpochs = new Set<number>();
+  /** After a takeover in a minority there may be two majorities. */
+  #wasTakenOver = false;
+  /** Something happened since the last look: roles, slots and epochs do not change without an event. */
+  #isChanged = true;
+
+  constructor(watched: Watched) {
+    this.#watched = watched;
+  }
+
+  onEvent(viewer: TestNode, event: ClusterLogEntry['event']): void {
+    if (event.kind === 'slots-moved' && event.from !== null) this.#isNewerClaim(viewer, event.from, event.to);
+  }
+
+  onEventDone(node: TestNode, event: ClusterLogEntry['event']): void {
+    if (CHANGING.has(event.kind)) this.#isChanged = true;
+    if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
+      this.#unsafeEpochs.add(event.epoch);
+    // A master whose place another node has taken is at port 0.
+    if (event.kind === 'sync-started' && event.port !== 0)
+      this.#sources.set(node, this.#watched.cluster.node(`${event.host}:${event.port}`));
+    if (event.kind === 'became-replica') this.#unsynced.add(node);
+    if (event.kind === 'slots-moved' && node.isRunning) {
+      if (event.from === node.id) this.#purges.set(node, offsetOf(node));
+      else if (event.from === stateOf(node).myself.replicaOf?.id) this.#withFormerSlots.add(node);
+    }
+    const isBehind = node.isRunning && this.#withFormerSlots.has(node) && !this.#wasToldOfLostSlots(node);
+    if (
+      event.kind === 'promoted' &&
+      (this.#unsynced.has(node) || isBehind || this.#hasCopiedAnother(node, event.formerMaster))
+    )
+      this.#strangers.add(node);
+    if (event.kind !== 'in-sync' && event.kind !== 'started') return;
+    this.#unsynced.delete(node);
+    this.#withFormerSlots.delete(node);
+    this.#strangers.delete(node);
+    // The data of a stranger go to those who copy them.
+    const source = this.#sources.get(node);
+    if (event.kind !== 'in-sync' || source === undefined) return;
+    if (source.isRunning) this.#copied.set(node, source.id);
+    if (this.#strangers.has(source)) this.#strangers.add(node);
+  }
+
+  onTakeover(): void {
+    this.#wasTakenOver = true;
+  }
+
+  afterInstant(): void {
+    if (!this.#isChanged) return;
+    this.#isChanged = false;
+    // Who lost its nodes.conf keeps the keys that it had, also of slots that another one claims who has them too (verifyClusterConfigWithData).
+    for (const newcomer of this.#watched.formerIds.values()) this.#strangers.add(newcomer);
+    const owners = this.#watched.cluster.nodes.filter(
+      (node) => node.isRunning && stateOf(node).myself.slots.count > 0,
+    );
+    for (const [index, one] of owners.entries()) {
+      for (const other of owners.slice(index + 1)) this.#ownsAlone(one, other);
+      if (!this.#strangers.has(one)) this.#hasNoForeignKeys(one);
+    }
+  }
+
+  /** Its master lost its nodes.conf, and the replica went on with the data of the node that is there now, which may own other slots. */
+  #hasCopiedAnother(replica: TestNode, formerMaster: string): boolean {
+    return this.#watched.formerIds.has(formerMaster) && this.#copied.get(replica) !== formerMaster;
+  }
+
+  /** The master has deleted the keys of the slots that it lost, and that has reached the replica. */
+  #wasToldOfLostSlots(replica: TestNode): boolean {
+    const master = this.#sources.get(replica);
+    const purgedAt = master === undefined ? undefined : this.#purges.get(master);
+    return purgedAt !== undefined && offsetOf(replica) >= purgedAt;
+  }
+
+  /** S6: an older claim takes nothing from an owner that claims it still. */
+  #isNewerClaim(viewer: TestNode, fromId: string, toId: string): void {
+    const { cluster, report } = this.#watched;
+    const { nodes, slots } = stateOf(viewer);
+    const from = nodes.get(fromId);
+    const to = nodes.get(toId);
+    const former = cluster.nodes.find((node) => node.isRunning && node.id === fromId);
+    if (from === undefined || to === undefined || former === undefined) return;
+    // A replica that is told to fail over twice in a short time may win with an old epoch, in Redis too; nobody follows it.
+    if (to.isMyself || to.configEpoch > from.configEpoch) return;
+    const { myself } = stateOf(former);
+    if (!myself.isMaster || myself.configEpoch !== from.configEpoch) return;
+    // Headers that come late on an old connection, from before a slot had moved, make it one that is not claimed.
+    const { slotsInUse, movedSlots } = this.#watched;
+    const taken = slotsInUse.find(
+      (slot) => myself.slots.has(slot) && slots.ownerOf(slot) === to && !movedSlots.has(slot),
+    );
+    if (taken !== undefined)
+      report(
+        'S6',
+        `${viewer.name} gives slot ${taken} to ${to.id} by epoch ${to.configEpoch}, while ${former.name} claims it by ${from.configEpoch}`,
+      );
+  }
+
+  /** S7 */
+  #ownsAlone(one: TestNode, other: TestNode): void {
+    const { myself: mine } = stateOf(one);
+    const { myself: theirs } = stateOf(other);
+    if (mine.configEpoch !== theirs.configEpoch) return;
+    // Who lost its nodes.conf claims the slots of which it has keys, in an epoch that nobody gave it.
+    if (mine.configEpoch === 0) return;
+    if (this.#wasTakenOver || this.#unsafeEpochs.has(mine.configEpoch)) return;
+    const shared = this.#watched.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));
+    if (shared !== undefined)
+      this.#watched.report(
+        'S7',
+        `${one.name} and ${other.name} both claim slot ${shared} in epoch ${mine.configEpoch}`,
+      );
+  }
+
+  /** S16 */
+  #hasNoForeignKeys(master: TestNode): void {
+    const { myself, host, slots } = stateOf(master);
+    if (host.keys.totalKeys() === 0) return;
+    const { slotsInUse, openSlots } = this.#watched;
+    for (const slot of slotsInUse) {
+      // One that is importing has said so: after its start it does for every slot of others with keys.
+      if (openSlots.has(slot) || slots.importingFrom.has(slot)) continue;
+      if (master.process.node.keyspace.hidden.slots.has(slot)) continue;
+      if (slots.ownerOf(slot) !== myself && host.keys.countKeysInSlot(slot) > 0)
+        this.#watched.report('S16', `${master.name} has keys of slot ${slot}, which it does not own`);
+    }
+  }
+}
+
+function offsetOf(node: TestNode): number {
+  return node.process.node.replication.offset();
+}

@@ -1,0 +1,45 @@
+/** The certificate of a cluster that speaks TLS, and what its nodes are told of it. */
+import { RedisTestClusterError } from '../base/error.js';
+import { Config, type ConfigValue } from '../config/config.js';
+import { createCertificate, type Identity } from '../io/certificate.js';
+import { realNowMs } from '../io/natives.js';
+import { type TlsSettings, tlsSettingsOf } from '../io/tls-settings.js';
+import type { ResolvedClusterOptions } from './cluster-options.js';
+
+/** Null without TLS. */
+export function identityFor({ tls, host }: Pick<ResolvedClusterOptions, 'tls' | 'host'>): Identity | null {
+  return tls ? createCertificate([host, 'localhost'], realNowMs()) : null;
+}
+
+/** A client needs no certificate of its own, unless the test says so. */
+export function tlsDirectives(
+  config: ResolvedClusterOptions['config'],
+  port: number,
+): Record<string, ConfigValue> {
+  return {
+    'tls-auth-clients': 'no',
+    ...config,
+    port: 0,
+    'tls-port': port,
+    'tls-cluster': true,
+    'tls-replication': true,
+  };
+}
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT when `config` names files that are not to be had. */
+export function tlsFor(
+  { config, version }: Pick<ResolvedClusterOptions, 'config' | 'version'>,
+  identity: Identity | null,
+): TlsSettings | null {
+  if (identity === null) return null;
+  try {
+    return tlsSettingsOf(new Config(tlsDirectives(config, 0), version).values, identity);
+  } catch (error) {
+    throw configProblem(error);
+  }
+}
+
+export function configProblem(cause: unknown): RedisTestClusterError {
+  const text = cause instanceof Error ? cause.message : String(cause);
+  return new RedisTestClusterError('INVALID_ARGUMENT', `startCluster(): config: ${text}`, { cause });
+}

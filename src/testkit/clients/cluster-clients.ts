@@ -1,0 +1,261 @@
+/** The clients of a cluster: faults on their connections, what they send and wait for, and how much of it. */
+import type { Duplex } from 'node:stream';
+import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { Network } from '../../network/network.js';
+import { checkNode } from '../../topologies/cluster/moves/node-commands.js';
+import { type LostWrite, WriteLedger } from '../data/write-ledger.js';
+import type { EventLog } from '../events/event-log.js';
+import { CALL_OPTIONS, type CallFilter, callPredicate } from '../faults/call-filter.js';
+import { type CallWatcher, NodeDoor } from '../faults/client-door.js';
+import type { ClientFault, ClientFaultSpec } from '../faults/client-fault.js';
+import { ClientFaults } from '../faults/client-faults.js';
+import { type CallingClient, type CommandCall, shownArguments } from '../faults/command-call.js';
+import type { FaultBook } from '../faults/fault-book.js';
+import type { LatestCommand } from '../faults/latest-commands.js';
+import { type MessageNames, messageOf } from '../faults/message.js';
+import { framePredicate, type HitOptions, type MessageFilter } from '../faults/message-filter.js';
+import { noSuchNode } from '../nodes/node-directory.js';
+import type { TestNode } from '../nodes/test-node.js';
+import { type ClientCounters, Counters } from './counters.js';
+import { memoryConnector } from './ioredis-connector.js';
+
+export interface WhenCommandOptions extends Omit<CallFilter, 'command'>, LimitOptions {
+  /** Sent to this node alone. */
+  readonly node?: TestNode;
+  /** How often. Default 1. */
+  readonly times?: number;
+}
+
+export interface WhenBlockedOptions extends LimitOptions {
+  /** At this node alone. */
+  readonly node?: TestNode;
+}
+
+/** What the event log gets on request. */
+export interface RecordOptions {
+  /**
+   * What clients send: everything, or what a filter lets through.
+   * @example
+   * using _recording = cluster.record({ commands: { command: 'SET' } });
+   */
+  readonly commands?: true | CallFilter;
+  /**
+   * What goes between nodes: all of the bus, or what a filter lets through.
+   * @example
+   * using _recording = cluster.record({ messages: { type: 'FAILOVER_AUTH_REQUEST' } });
+   */
+  readonly messages?: true | MessageFilter;
+}
+
+const RECORD_OPTIONS: OptionNames<RecordOptions> = { commands: true, messages: true };
+const WHEN_COMMAND_OPTIONS: Readonly<Record<string, true>> = {
+  ...LIMIT_OPTIONS,
+  node: true,
+  times: true,
+  ...CALL_OPTIONS,
+};
+const BLOCKED_OPTIONS: OptionNames<WhenBlockedOptions> = { ...LIMIT_OPTIONS, node: true };
+
+/** A client that waits in a blocking command. */
+export interface BlockedClient {
+  readonly node: TestNode;
+  readonly client: CallingClient;
+  /** In capitals: `BLPOP`. */
+  readonly command: string;
+  readonly keys: readonly string[];
+}
+
+/** What the clients' part needs of its cluster. */
+export interface ClientsOwner {
+  readonly pump: RealTimePump;
+  readonly network: Network;
+  readonly log: EventLog;
+  readonly book: FaultBook;
+  readonly names: MessageNames;
+  readonly nodes: readonly TestNode[];
+  /** By its id, `host:port` or port. */
+  node(which: string | number): TestNode;
+  assertRunning(call?: string): void;
+  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+}
+
+export class ClusterClients {
+  readonly #owner: ClientsOwner;
+  /** Faults on clients, of some nodes or all. */
+  readonly faults: ClientFaults;
+  readonly #watchers = new Set<CallWatcher>();
+  readonly #doors = new Map<TestNode, NodeDoor>();
+  readonly #ledger: WriteLedger;
+  readonly counters = new Counters(() => [...this.#doors.values()].map(({ counters }) => counters));
+
+  constructor(owner: ClientsOwner) {
+    this.#owner = owner;
+    this.faults = new ClientFaults(owner.network, owner.book);
+    this.#ledger = new WriteLedger(() => owner.nodes);
+    owner.log.onEvent((entry) => this.#ledger.onEvent(entry));
+  }
+
+  inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
+    this.#owner.assertRunning();
+    return this.faults.inject(null, fault, filter);
+  }
+
+  connect(node?: TestNode): Duplex {
+    const to =
+      node ??
+      this.#owner.nodes.find(({ isRunning, role }) => isRunning && role === 'master') ??
+      noSuchNode('this cluster has no running master');
+    return to.createConnection();
+  }
+
+  get Connector(): never {
+    return memoryConnector((port) => this.#owner.node(port)) as never;
+  }
+
+  async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
+    const call = 'whenCommand()';
+    if (command === undefined) invalid(call, "takes the name of a command, such as 'GET'");
+    checkOptions(call, options, WHEN_COMMAND_OPTIONS);
+    const { node, times = 1, timeout: _, limit: _limit, timeoutMs: _timeoutMs, ...filter } = options;
+    if (!(Number.isInteger(times) && times >= 1))
+      invalid(call, `times must be a whole number from 1 on, got ${show(times)}`);
+    if (node !== undefined) checkNode(call, 'node', node, this.#owner.nodes);
+    const isMeant = callPredicate(call, { ...filter, command });
+    const calls: CommandCall[] = [];
+    const watch: CallWatcher = (incoming) => {
+      if (node !== undefined && incoming.call.node !== node) return;
+      if (isMeant(incoming)) calls.push(incoming.call);
+    };
+    this.#watchers.add(watch);
+    try {
+      await this.#owner.waitInRealTime(
+        () => calls.length >= times,
+        () => `${times} ${command}, saw ${calls.length}`,
+        limitOf(call, options),
+      );
+      return calls;
+    } finally {
+      this.#watchers.delete(watch);
+    }
+  }
+
+  async whenBlocked(key?: string, options: WhenBlockedOptions = {}): Promise<readonly BlockedClient[]> {
+    const call = 'whenBlocked()';
+    checkOptions(call, options, BLOCKED_OPTIONS);
+    if (key !== undefined && typeof key !== 'string')
+      invalid(call, `key must be a text, undefined for any, with the options behind it; got ${show(key)}`);
+    if (options.node !== undefined) checkNode(call, 'node', options.node, this.#owner.nodes);
+    const found = (): BlockedClient[] =>
+      this.blockedClients.filter(
+        ({ node, keys }) =>
+          (options.node === undefined || node === options.node) && (key === undefined || keys.includes(key)),
+      );
+    await this.#owner.waitInRealTime(
+      () => found().length > 0,
+      () => `a client that waits for ${key ?? 'any key'}`,
+      limitOf(call, options),
+    );
+    return found();
+  }
+
+  get blockedClients(): readonly BlockedClient[] {
+    return this.#owner.nodes
+      .filter(({ isRunning }) => isRunning)
+      .flatMap((node) =>
+        node.process.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
+          node,
+          client: { id: session.id, name: session.name, address: session.address },
+          command: command.fullName.toUpperCase(),
+          keys: wait.keys.map((key) => Buffer.from(key, 'latin1').toString('utf8')),
+        })),
+      );
+  }
+
+  record(options: RecordOptions): Disposable {
+    this.#owner.assertRunning();
+    checkOptions('record()', options, RECORD_OPTIONS);
+    if (options.commands === undefined && options.messages === undefined)
+      invalid('record()', 'needs commands or messages, as in { commands: true }');
+    const ends: (() => void)[] = [];
+    if (options.commands !== undefined)
+      ends.push(this.#recordCommands(options.commands === true ? {} : options.commands));
+    if (options.messages !== undefined)
+      ends.push(this.#recordMessages(options.messages === true ? {} : options.messages));
+    return {
+      [Symbol.dispose]: () => {
+        for (const end of ends) end();
+      },
+    };
+  }
+
+  lostWrites(): readonly LostWrite[] {
+    this.#owner.assertRunning('lostWrites()');
+    return this.#ledger.lost;
+  }
+
+  countersOf(node: TestNode): Counters {
+    return new Counters(() => this.#countersOf(node));
+  }
+
+  /** Counts and gates the clients of a node that came to the cluster. */
+  watch(node: TestNode): void {
+    const nowMs = (): number => this.#owner.pump.clock.nowMs();
+    const door = new NodeDoor(node, this.faults, this.#watchers, nowMs, (session, command, argv) =>
+      this.#ledger.onWrite(node, session, command, argv, nowMs()),
+    );
+    this.#doors.set(node, door);
+    node.process.gate = door;
+  }
+
+  /** Forgets counters and lost writes. */
+  reset(): void {
+    this.#ledger.clear();
+    for (const { counters, latest } of this.#doors.values()) {
+      counters.reset();
+      latest.clear();
+    }
+  }
+
+  /** What clients sent to a node last, oldest first. */
+  latestOf(node: TestNode): readonly LatestCommand[] {
+    return this.#doors.get(node)?.latest.list ?? [];
+  }
+
+  #countersOf(node: TestNode): readonly ClientCounters[] {
+    const door = this.#doors.get(node);
+    return door === undefined ? [] : [door.counters];
+  }
+
+  #recordCommands(filter: CallFilter): () => void {
+    const isMeant = callPredicate('record()', filter);
+    const watch: CallWatcher = (incoming) => {
+      if (!isMeant(incoming)) return;
+      const { atMs, node, command, client } = incoming.call;
+      const args = shownArguments(incoming);
+      const who = client.name === '' ? client.address : client.name;
+      this.#owner.log.record({
+        atMs,
+        node: node.name,
+        event: { kind: 'command', command, args, client: who },
+      });
+    };
+    this.#watchers.add(watch);
+    return () => this.#watchers.delete(watch);
+  }
+
+  #recordMessages(filter: MessageFilter): () => void {
+    const isMeant = framePredicate('record()', filter, this.#owner.nodes, this.#owner.names);
+    return this.#owner.network.addTap((frame, fate) => {
+      if (!isMeant(frame)) return false;
+      const { type, to, summary } = messageOf(frame, this.#owner.names);
+      this.#owner.log.record({
+        atMs: this.#owner.pump.clock.nowMs(),
+        node: this.#owner.names.nodeOfHost(frame.from)?.name ?? frame.from,
+        event: { kind: 'message', type, to: to?.name ?? frame.to, fate, summary },
+      });
+      return true;
+    });
+  }
+}

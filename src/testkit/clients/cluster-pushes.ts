@@ -1,0 +1,173 @@
+/** What a cluster tells its clients without being asked, and connections that it ends while nothing goes over them. */
+import { checkOptions, invalid, show } from '../../base/arguments.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { ClientSession } from '../../node/clients/client-session.js';
+import { bytesToByteString, toByteString } from '../../resp/byte-string.js';
+import {
+  BooleanReply,
+  DoubleReply,
+  MapReply,
+  PushReply,
+  type Reply,
+  SimpleString,
+} from '../../resp/reply.js';
+import { type CallPredicate, type ClientFilter, callPredicate } from '../faults/call-filter.js';
+import type { ClientFault, HandlerReply } from '../faults/client-fault.js';
+import type { ClientFaults } from '../faults/client-faults.js';
+import type { CommandCall } from '../faults/command-call.js';
+import type { TestNode } from '../nodes/test-node.js';
+import { itemsOfNotice, type MaintenanceNotice } from './maintenance-notices.js';
+
+/** An item of a push: text and bytes are bulk strings, `{ status: 'OK' }` is a simple one. */
+export type PushItem =
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | Uint8Array
+  | {
+      /** A simple string, such as `'OK'`. */
+      readonly status: string;
+    }
+  | ReadonlyMap<PushItem, PushItem>
+  | readonly PushItem[];
+
+/** What is pushed: any message, item by item, or a maintenance notice by its name. */
+export type PushMessage<Node extends { readonly host: string; readonly port: number } = TestNode> =
+  | readonly [kind: string, ...items: PushItem[]]
+  | MaintenanceNotice<Node>;
+
+/** Which connections; left out: all. */
+export interface ConnectionFilter {
+  /** As for inject(). */
+  readonly client?: ClientFilter;
+}
+
+/** What the pushes need of their cluster. */
+export interface PushesOwner {
+  readonly pump: RealTimePump;
+  readonly nodes: readonly TestNode[];
+  readonly clients: ClientFaults;
+  assertRunning(call?: string): void;
+}
+
+interface Connection {
+  readonly node: TestNode;
+  readonly session: ClientSession;
+}
+
+export class ClusterPushes {
+  readonly #owner: PushesOwner;
+  /** Those that sent CLIENT MAINT_NOTIFICATIONS ON. */
+  readonly #notified = new WeakSet<ClientSession>();
+  #lastSequence = 0;
+
+  constructor(owner: PushesOwner) {
+    this.#owner = owner;
+  }
+
+  push(nodes: readonly TestNode[], message: PushMessage, filter: ConnectionFilter = {}): number {
+    const call = 'push()';
+    this.#owner.assertRunning();
+    const chosen = this.#connections(call, nodes, filter);
+    const isNotice = !Array.isArray(message);
+    const push = new PushReply(this.#itemsOf(message));
+    const listening = chosen.filter(({ session }) => session.protocol === 3);
+    if (chosen.length > 0 && listening.length === 0)
+      invalid(call, `no client that is meant speaks RESP3, and RESP2 has no pushes: connect with HELLO 3`);
+    const reached = isNotice ? listening.filter(({ session }) => this.#notified.has(session)) : listening;
+    if (listening.length > 0 && reached.length === 0)
+      invalid(
+        call,
+        'no client that is meant has asked for maintenance notices by CLIENT MAINT_NOTIFICATIONS ON: call offerMaintenanceNotices() before they connect, or push the items as a list',
+      );
+    this.#each(reached, (session) => session.send(push));
+    return reached.length;
+  }
+
+  resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter = {}): number {
+    const call = 'resetConnections()';
+    this.#owner.assertRunning();
+    const chosen = this.#connections(call, nodes, filter);
+    this.#each(chosen, (session) => session.endWith('reset'));
+    return chosen.length;
+  }
+
+  offerMaintenanceNotices(): ClientFault {
+    this.#owner.assertRunning();
+    return this.#owner.clients.inject(
+      null,
+      { handler: (call) => this.#answerOf(call) },
+      { command: 'CLIENT' },
+    );
+  }
+
+  /** To CLIENT MAINT_NOTIFICATIONS ON [moving-endpoint-type TYPE], or OFF; all else goes its way. */
+  #answerOf({ node, client, command, args }: CommandCall): HandlerReply | undefined {
+    const [subcommand, state] = [...command.split(' ').slice(1), ...args].map((word) => word.toUpperCase());
+    if (subcommand !== 'MAINT_NOTIFICATIONS' || (state !== 'ON' && state !== 'OFF')) return undefined;
+    const session = node.process.node.sessions.get(client.id);
+    if (session === undefined) return undefined;
+    if (state === 'ON') this.#notified.add(session);
+    else this.#notified.delete(session);
+    return { status: 'OK' };
+  }
+
+  #itemsOf(message: PushMessage): Reply[] {
+    if (Array.isArray(message)) {
+      if (typeof message[0] !== 'string')
+        invalid('push()', `the first item says what it is, as in ['invalidate', ['key']]`);
+      return message.map(replyOf);
+    }
+    if (typeof message !== 'object' || message === null)
+      invalid('push()', `takes a list of items or { notice: 'MOVING' }, got ${show(message)}`);
+    return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
+  }
+
+  #connections(call: string, nodes: readonly TestNode[], filter: ConnectionFilter): Connection[] {
+    checkOptions(call, filter, ['client']);
+    const isMeant = callPredicate(call, filter);
+    return nodes
+      .filter(({ isRunning }) => isRunning)
+      .flatMap((node) =>
+        [...node.process.node.sessions.values()]
+          .filter((session) => session.isGated && !session.isReplica && isMeant(idle(session)))
+          .map((session) => ({ node, session })),
+      );
+  }
+
+  /** A paused node does it when it goes on. */
+  #each(connections: readonly Connection[], run: (session: ClientSession) => void): void {
+    this.#owner.pump.input(() => {
+      for (const { node, session } of connections) node.process.deliver(() => run(session), session);
+    });
+  }
+}
+
+/** For a filter that asks about the client alone. */
+function idle(session: ClientSession): Parameters<CallPredicate>[0] {
+  return {
+    session,
+    argv: [],
+    command: undefined,
+    get call(): never {
+      throw new Error('an idle connection has no command');
+    },
+  };
+}
+
+function replyOf(item: PushItem): Reply {
+  if (item === null || typeof item === 'bigint') return item;
+  if (typeof item === 'string') return toByteString(item);
+  if (typeof item === 'number') return Number.isSafeInteger(item) ? item : new DoubleReply(item);
+  if (typeof item === 'boolean') return new BooleanReply(item);
+  if (ArrayBuffer.isView(item)) return bytesToByteString(item);
+  if (Array.isArray(item)) return item.map(replyOf);
+  if (item instanceof Map) return new MapReply([...item].flat(1).map(replyOf));
+  if (typeof item === 'object' && 'status' in item) return new SimpleString(toByteString(item.status));
+  return invalid(
+    'push()',
+    `items are texts, numbers, booleans, null, bytes, lists, Maps or { status }, got ${show(item)}`,
+  );
+}

@@ -1,0 +1,75 @@
+/** What happened in a cluster: its event log, to query and to print. */
+import { checkOptions } from '../../base/arguments.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import type { MessageNames } from '../faults/message.js';
+import type { TestNode } from '../nodes/test-node.js';
+import {
+  type ClusterLogEntry,
+  EVENT_FILTER_OPTIONS,
+  type EventFilter,
+  type EventLog,
+  filterEvents,
+} from './event-log.js';
+import { formatTimeline } from './timeline.js';
+
+/** Events that an error shows. */
+const SHOWN_EVENTS = 25;
+
+export interface EventsOwner {
+  readonly seed: number;
+  readonly log: EventLog;
+  readonly nodes: readonly TestNode[];
+  nowMs(): number;
+}
+
+export class ClusterEvents {
+  readonly #owner: EventsOwner;
+  /** Zero of the timeline. */
+  #timelineStartMs: number;
+  /** Names of nodes for whoever prints messages and events. */
+  readonly names: MessageNames;
+
+  constructor(owner: EventsOwner) {
+    this.#owner = owner;
+    this.#timelineStartMs = owner.nowMs();
+    const { nodes } = owner;
+    this.names = {
+      nodeOfHost: (host) => nodes.find(({ process }) => process.name === host) ?? null,
+      nameOfId: (id) => nodes.find((node) => node.id === id)?.name ?? id.slice(0, 8),
+    };
+  }
+
+  get events(): readonly ClusterLogEntry[] {
+    return this.#owner.log.entries;
+  }
+
+  /** The cluster is ready: its timeline counts from now. */
+  beginTimeline(): void {
+    this.#timelineStartMs = this.#owner.nowMs();
+  }
+
+  /** For the page and for reports. */
+  get timelineStartMs(): number {
+    return this.#timelineStartMs;
+  }
+
+  /** @param call that the errors name. */
+  eventsWith(filter: EventFilter, call = 'eventsWith()'): readonly ClusterLogEntry[] {
+    return filterEvents(this.events, filter, this.#owner.nodes, call);
+  }
+
+  timeline(options: EventFilter = {}): string {
+    checkOptions('timeline()', options, EVENT_FILTER_OPTIONS);
+    const since = options.since ?? this.#timelineStartMs;
+    return formatTimeline(this.eventsWith({ ...options, since }, 'timeline()'), since, this.names.nameOfId);
+  }
+
+  /** A failure with the last events of the cluster and its seed. */
+  failure(code: 'TIMEOUT', message: string): RedisTestClusterError {
+    const events = this.timeline({ last: SHOWN_EVENTS });
+    return new RedisTestClusterError(
+      code,
+      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`,
+    );
+  }
+}

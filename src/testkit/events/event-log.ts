@@ -1,0 +1,245 @@
+/** What happened in a cluster, in order, with virtual times: the last few thousand events. */
+import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { answersAtOnce } from '../../base/at-once.js';
+import { toUnixMs } from '../../base/duration.js';
+import type { NodeEvent } from '../../node/ports.js';
+import { shortenedArguments } from '../clients/shortened.js';
+import { type NamedNode, nameOfNode } from '../nodes/node-names.js';
+import type { KitEvent } from './kit-events.js';
+
+/** An event as its node reported it, or as the test kit did to it. Node ids in it are the 40-digit ids. */
+export interface ClusterLogEntry {
+  /** Virtual time, Unix milliseconds. */
+  readonly atMs: number;
+  /** `host:port` of the node that reported it; `cluster` for what concerns more than one. */
+  readonly node: string;
+  readonly event: NodeEvent | KitEvent;
+}
+
+export type EventKind = ClusterLogEntry['event']['kind'];
+
+/** Which events of the log; what is left out says nothing. */
+export interface EventFilter {
+  /**
+   * What happened: one kind, or several.
+   * @example
+   * cluster.eventsWith({ kind: ['fail', 'promoted'] });
+   */
+  readonly kind?: EventKind | readonly EventKind[];
+  /**
+   * Who reported it: a node, its `host:port`, its port or its id; `'cluster'` for what concerns more than one.
+   * @example
+   * cluster.eventsWith({ node: cluster.masters[0] });
+   */
+  readonly node?:
+    | {
+        /** `host:port` */
+        readonly name: string;
+      }
+    | string
+    | number;
+  /**
+   * Not before this virtual time, Unix milliseconds.
+   * @example
+   * cluster.timeline({ since: cluster.now() - 5000 });
+   */
+  readonly since?: number;
+  /** Not after this virtual time, Unix milliseconds. */
+  readonly until?: number;
+  /**
+   * Only the last so many of these.
+   * @example
+   * cluster.timeline({ last: 10 });
+   */
+  readonly last?: number;
+  /**
+   * Has the last word.
+   * @example
+   * cluster.eventsWith({ match: ({ event }) => event.kind === 'vote-granted' && event.epoch > 7 });
+   */
+  readonly match?: (entry: ClusterLogEntry) => boolean;
+}
+
+/** What a filter may say. */
+export const EVENT_FILTER_OPTIONS: OptionNames<EventFilter> = {
+  kind: true,
+  node: true,
+  since: true,
+  until: true,
+  last: true,
+  match: true,
+};
+
+const KINDS: Readonly<Record<EventKind, true>> = {
+  started: true,
+  loaded: true,
+  stopped: true,
+  'internal-error': true,
+  'state-changed': true,
+  'node-added': true,
+  'node-removed': true,
+  'handshake-completed': true,
+  pfail: true,
+  'pfail-cleared': true,
+  'failure-reported': true,
+  fail: true,
+  'fail-cleared': true,
+  'election-scheduled': true,
+  'election-started': true,
+  'vote-granted': true,
+  'vote-denied': true,
+  'vote-received': true,
+  'election-expired': true,
+  'election-won': true,
+  promoted: true,
+  'became-replica': true,
+  'role-seen': true,
+  'slots-moved': true,
+  'config-epoch-changed': true,
+  'manual-failover': true,
+  'slot-migration': true,
+  'replica-migration': true,
+  reset: true,
+  'sync-started': true,
+  'full-resync': true,
+  'partial-resync': true,
+  'in-sync': true,
+  'link-down': true,
+  'replica-online': true,
+  'replica-gone': true,
+  fault: true,
+  process: true,
+  'clock-jumped': true,
+  message: true,
+  command: true,
+};
+
+const DEFAULT_CAPACITY = 10_000;
+/** Letters that all recorded commands may have together; beyond that the oldest events go. */
+const DEFAULT_MOST_LETTERS = 32_000_000;
+
+export class EventLog {
+  readonly #capacity: number;
+  readonly #mostLetters: number;
+  #entries: ClusterLogEntry[] = [];
+  /** Of the arguments in the entries. */
+  #letters = 0;
+  readonly #listeners = new Set<(entry: ClusterLogEntry) => void>();
+  /** Events recorded since the start, also those that were dropped. */
+  total = 0;
+
+  constructor(capacity: number = DEFAULT_CAPACITY, mostLetters: number = DEFAULT_MOST_LETTERS) {
+    this.#capacity = capacity;
+    this.#mostLetters = mostLetters;
+  }
+
+  record(entry: ClusterLogEntry): void {
+    this.total++;
+    const kept = shortened(entry);
+    this.#entries.push(kept);
+    this.#letters += lettersOf(kept);
+    if (this.#entries.length >= 2 * this.#capacity) this.#keepLast(this.#capacity);
+    while (this.#letters > this.#mostLetters) this.#keepLast(Math.floor(this.#entries.length / 2));
+    for (const listener of this.#listeners) listener(kept);
+  }
+
+  /** The recorded events, oldest first. */
+  get entries(): readonly ClusterLogEntry[] {
+    return this.#entries;
+  }
+
+  /** Is told of every event at its moment. @returns a function that ends it. */
+  onEvent(listener: (entry: ClusterLogEntry) => void): () => void {
+    this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+    };
+  }
+
+  clear(): void {
+    this.#entries = [];
+    this.#letters = 0;
+  }
+
+  #keepLast(count: number): void {
+    this.#entries = count === 0 ? [] : this.#entries.slice(-count);
+    this.#letters = this.#entries.reduce((sum, entry) => sum + lettersOf(entry), 0);
+  }
+}
+
+/** Of values that clients wrote, the beginning. */
+function shortened(entry: ClusterLogEntry): ClusterLogEntry {
+  const { event } = entry;
+  if (event.kind !== 'command') return entry;
+  const args = shortenedArguments(event.args);
+  return args === event.args ? entry : { ...entry, event: { ...event, args } };
+}
+
+function lettersOf({ event }: ClusterLogEntry): number {
+  return event.kind === 'command' ? event.args.reduce((sum, { length }) => sum + length, 0) : 0;
+}
+
+/**
+ * The entries that a filter lets through.
+ * @param nodes those of the cluster; nodes that left are known by what they reported.
+ * @throws RedisTestClusterError INVALID_ARGUMENT for a filter that could let nothing through.
+ */
+export function filterEvents(
+  entries: readonly ClusterLogEntry[],
+  filter: EventFilter,
+  nodes: readonly NamedNode[] = [],
+  call = 'eventsWith()',
+): ClusterLogEntry[] {
+  checkOptions(call, filter, EVENT_FILTER_OPTIONS);
+  const { last, match } = filter;
+  const kinds = kindsOf(call, filter.kind);
+  const node = filter.node === undefined ? null : reporterOf(call, filter.node, entries, nodes);
+  const since = filter.since === undefined ? null : toUnixMs(call, 'since', filter.since);
+  const until = filter.until === undefined ? null : toUnixMs(call, 'until', filter.until);
+  if (since !== null && until !== null && until < since)
+    invalid(call, `until (${until}) must not be before since (${since})`);
+  if (last !== undefined && !(Number.isInteger(last) && last >= 0))
+    invalid(call, `last must be a whole number from 0 on, got ${show(last)}`);
+  const matches = match === undefined ? null : answersAtOnce(call, 'match', match, 'an event');
+  const found = entries.filter(
+    (entry) =>
+      (kinds === null || kinds.has(entry.event.kind)) &&
+      (node === null || entry.node === node) &&
+      (since === null || entry.atMs >= since) &&
+      (until === null || entry.atMs <= until) &&
+      (matches === null || matches(entry)),
+  );
+  return last === undefined ? found : found.slice(Math.max(0, found.length - last));
+}
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a kind of event. */
+export function checkEventKind(call: string, kind: unknown): asserts kind is EventKind {
+  if (typeof kind === 'string' && Object.hasOwn(KINDS, kind)) return;
+  const meant = typeof kind === 'string' ? didYouMean(kind, Object.keys(KINDS)) : '';
+  invalid(call, `there is no event of the kind ${show(kind)}, only ${Object.keys(KINDS).join(', ')}${meant}`);
+}
+
+function kindsOf(call: string, given: EventFilter['kind']): ReadonlySet<EventKind> | null {
+  if (given === undefined) return null;
+  const kinds = Array.isArray(given) ? (given as readonly EventKind[]) : [given as EventKind];
+  if (kinds.length === 0) invalid(call, 'kind needs at least one kind of event');
+  for (const kind of kinds) checkEventKind(call, kind);
+  return new Set(kinds);
+}
+
+function reporterOf(
+  call: string,
+  given: NonNullable<EventFilter['node']>,
+  entries: readonly ClusterLogEntry[],
+  nodes: readonly NamedNode[],
+): string {
+  const name = typeof given === 'object' ? given?.name : given;
+  if (name === 'cluster') return name;
+  const known = nameOfNode(nodes, name);
+  if (known !== null) return known;
+  if (typeof name === 'string' && entries.some(({ node }) => node === name)) return name;
+  return invalid(
+    call,
+    `node must be a node of this cluster, its host:port, its port or its id, got ${show(given)}; there are ${nodes.map((node) => node.name).join(', ')}`,
+  );
+}

@@ -1,0 +1,100 @@
+/** Faults between the nodes of a cluster. */
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { Network } from '../../network/network.js';
+import { Random } from '../../time/random.js';
+import type { EventLog } from '../events/event-log.js';
+import type { TestNode } from '../nodes/test-node.js';
+import type { Fault } from './fault.js';
+import { FaultBook } from './fault-book.js';
+import {
+  type Delay,
+  type Hold,
+  type InFlightMessage,
+  LinkFaults,
+  type Partition,
+  type PartitionOptions,
+} from './link-faults.js';
+import type { Message, MessageNames } from './message.js';
+import type { HitOptions, MessageFilter } from './message-filter.js';
+
+/** Sets the faults' own randomness apart from that of the nodes. */
+const FAULT_SEED = 0x5eed_fa17;
+
+/** What faults between nodes need of their cluster. */
+export interface FaultsOwner {
+  readonly seed: number;
+  readonly pump: RealTimePump;
+  readonly network: Network;
+  readonly log: EventLog;
+  readonly nodes: readonly TestNode[];
+  readonly names: MessageNames;
+  assertRunning(call?: string): void;
+  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+}
+
+export class ClusterFaults {
+  /** All faults that are in force, those on clients too. */
+  readonly book: FaultBook;
+  readonly links: LinkFaults;
+  readonly #owner: FaultsOwner;
+
+  constructor(owner: FaultsOwner) {
+    const { seed, pump, network, log, nodes, names } = owner;
+    this.#owner = owner;
+    this.book = new FaultBook({
+      pump,
+      random: new Random(seed ^ FAULT_SEED),
+      assertRunning: () => owner.assertRunning(),
+      recordFault: (step, what) =>
+        log.record({ atMs: pump.clock.nowMs(), node: 'cluster', event: { kind: 'fault', step, what } }),
+      when: (condition, what, timeoutMs) => owner.waitInRealTime(condition, what, timeoutMs),
+    });
+    this.links = new LinkFaults({ network, book: this.book, names, nodes });
+  }
+
+  get faults(): readonly Fault[] {
+    return this.book.active;
+  }
+
+  heal(): void {
+    this.#owner.assertRunning();
+    this.book.disposeAll();
+  }
+
+  partition(
+    group: readonly TestNode[],
+    othersOrOptions?: readonly TestNode[] | PartitionOptions,
+    options?: PartitionOptions,
+  ): Partition {
+    this.#owner.assertRunning('partition()');
+    const isList = othersOrOptions === undefined || Array.isArray(othersOrOptions);
+    const others = isList ? (othersOrOptions as readonly TestNode[] | undefined) : undefined;
+    const chosen = isList ? options : (othersOrOptions as PartitionOptions);
+    return this.links.partition('partition()', group, others, chosen ?? {});
+  }
+
+  isolate(node: TestNode, options: PartitionOptions = {}): Partition {
+    this.#owner.assertRunning('isolate()');
+    return this.links.partition('isolate()', [node], undefined, options);
+  }
+
+  delayMessages(by: Delay, filter: MessageFilter & HitOptions = {}): Fault<Message> {
+    this.#owner.assertRunning('delayMessages()');
+    return this.links.delay('delayMessages()', by, filter);
+  }
+
+  dropMessages(filter: MessageFilter & HitOptions = {}): Fault<Message> {
+    this.#owner.assertRunning('dropMessages()');
+    return this.links.drop('dropMessages()', filter);
+  }
+
+  holdMessages(filter: MessageFilter & HitOptions = {}): Hold {
+    this.#owner.assertRunning('holdMessages()');
+    return this.links.hold('holdMessages()', filter);
+  }
+
+  inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
+    this.#owner.assertRunning('inFlight()');
+    return this.links.inFlight('inFlight()', filter);
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * `clock: 'skipping'`: time that stands still while clients work, and goes on by itself when those who asked for something wait
+ * for time alone: in a blocking command with a timeout, for a reply that is held back, for the end of CLIENT PAUSE.
+ */
+import { holdProcessFor, startRealTimer } from '../../io/natives.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { Network } from '../../network/network.js';
+import type { TestNode } from '../nodes/test-node.js';
+import type { TimeControl } from './time-control.js';
+
+/** Real time without a word from any client after which nobody is at work. */
+const QUIET_MS = 5;
+
+export interface SkippingOwner {
+  readonly pump: RealTimePump;
+  readonly network: Network;
+  readonly nodes: readonly TestNode[];
+  readonly control: TimeControl;
+}
+
+export class SkippingTime {
+  readonly #owner: SkippingOwner;
+  #isOn = true;
+  #isBusy = false;
+
+  constructor(owner: SkippingOwner) {
+    this.#owner = owner;
+  }
+
+  stop(): void {
+    this.#isOn = false;
+  }
+
+  start(): void {
+    this.#isOn = true;
+    this.look();
+  }
+
+  /** Something came in, or time went on. */
+  look(): void {
+    if (!this.#isOn || this.#isBusy || this.#nextMomentMs === null) return;
+    this.#isBusy = true;
+    const end = (): void => {
+      this.#isBusy = false;
+    };
+    this.#run().then(end, end);
+  }
+
+  async #run(): Promise<void> {
+    const { pump, control } = this.#owner;
+    for (;;) {
+      const { traffic } = pump;
+      await holdProcessFor(new Promise<void>((resolve) => void startRealTimer(QUIET_MS, resolve)));
+      await control.settle();
+      const momentMs = this.#nextMomentMs;
+      if (momentMs === null || !this.#isOn) return;
+      if (pump.traffic !== traffic) continue;
+      await control.approach(momentMs, () => this.#isOn && pump.traffic === traffic);
+    }
+  }
+
+  /** Unix ms: the next time that a client waits for; null: none does. */
+  get #nextMomentMs(): number | null {
+    const { nodes, network, pump } = this.#owner;
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const dueAtMs of network.heldUntil.values()) nextMs = Math.min(nextMs, dueAtMs);
+    for (const lane of network.waitingLanes) {
+      const [first] = lane.waiting;
+      if (first?.frame.traffic === 'clients' && first.dueAtMs !== null)
+        nextMs = Math.min(nextMs, first.dueAtMs);
+    }
+    for (const { state, process } of nodes) {
+      if (state !== 'running') continue;
+      for (const { blocked } of process.node.sessions.values()) {
+        if (blocked === null) continue;
+        if (blocked.timeoutAtMs > 0) nextMs = Math.min(nextMs, blocked.timeoutAtMs);
+        else if (blocked.kind === 'pause') nextMs = Math.min(nextMs, pump.clock.nextEventMs);
+      }
+    }
+    return nextMs === Number.POSITIVE_INFINITY ? null : nextMs;
+  }
+}

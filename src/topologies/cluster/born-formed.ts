@@ -1,0 +1,80 @@
+/**
+ * A cluster that is formed when it begins to live: what handshakes, heartbeats and the first synchronization bring about in some
+ * ten seconds is there at once. Replicas really synchronize; only nobody waits. Whatever does not come about so is left to the
+ * life that follows.
+ */
+
+import type { ClusterState } from '../../cluster/cluster-state.js';
+import {
+  beginToServe,
+  followMyMaster,
+  hearIntroductions,
+  introductionOf,
+} from '../../cluster/membership/acquaintance.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import { joinMembers, type Member } from '../../network/late-links.js';
+import type { NodeProcess } from '../../network/node-process.js';
+import { passIdly } from '../../node/lifecycle/idle.js';
+
+/** Virtual time that connecting to a master may take: the network opens a connection in a millisecond. */
+const CONNECT_LIMIT_MS = 10;
+
+/** Starts them. @param startTimeMs when the cluster is handed out: until then its nodes were at rest. */
+export function startTogether(
+  pump: RealTimePump,
+  processes: readonly NodeProcess[],
+  startTimeMs: number,
+): void {
+  let members: readonly Member[] = [];
+  pump.input(() => {
+    for (const process of processes) process.start();
+    members = processes.map((process) => ({ process, state: stateOf(process) }));
+    joinMembers(members);
+    for (const { process, state } of members) {
+      process.deliver(() => {
+        beginToServe(state);
+        followMyMaster(state);
+      });
+    }
+  });
+
+  const masters = processes.filter((process) => !process.node.isReplica);
+  const replicas = processes.filter((process) => process.node.isReplica);
+  const limitMs = pump.clock.nowMs() + CONNECT_LIMIT_MS;
+  const attached = (): number =>
+    masters.reduce((count, { node }) => count + node.replication.replicas.length, 0);
+  while (attached() < replicas.length && pump.runNextInstant(limitMs)) {
+    // The handshakes go on.
+  }
+  pump.input(() => {
+    for (const process of masters) {
+      process.deliver(() => {
+        process.node.replication.serveWaitingReplicas();
+        process.node.persistence.child.check();
+      });
+    }
+  });
+  pump.input(() => {
+    for (const process of replicas) process.deliver(() => process.node.replication.cron());
+  });
+
+  // With the first ping in its master's stream a replica has an offset, and is listed.
+  restUntil(pump, processes, startTimeMs);
+  pump.input(() => {
+    const introductions = new Map(members.map(({ state }) => [state.myself.id, introductionOf(state)]));
+    for (const { process, state } of members) process.deliver(() => hearIntroductions(state, introductions));
+  });
+}
+
+/** Leaves the time until then out, unless something is going to happen in it. */
+export function restUntil(pump: RealTimePump, processes: readonly NodeProcess[], timeMs: number): void {
+  const restMs = timeMs - pump.clock.nowMs();
+  if (restMs <= 0 || pump.clock.nextEventMs <= timeMs) return;
+  const nodes = processes.map(({ node }) => node);
+  pump.leaveOut(restMs, () => passIdly(nodes, restMs));
+}
+
+function stateOf({ node }: NodeProcess): ClusterState {
+  if (node.cluster === null) throw new Error('a node of a cluster has no cluster');
+  return node.cluster.state;
+}

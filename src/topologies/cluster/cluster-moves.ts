@@ -1,0 +1,193 @@
+/** Moves of a cluster's topology, as an operator makes them: slots that migrate, failovers. */
+import { slotForKey } from '../../../fixtures/keys.js';
+import { nextLoopTurn } from '../../io/natives.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { ClientFaults } from '../../testkit/faults/client-faults.js';
+import type { LinkFaults } from '../../testkit/faults/link-faults.js';
+import { checkOptions, invalid, show } from '../../testkit/faults/message-filter.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { AtomicMove, type AtomicMovePoint } from './moves/atomic-move.js';
+import { Failover, type FailoverResult } from './moves/failover.js';
+import { type FailoverOptions, planFailover } from './moves/failover-plan.js';
+import { checkMaster, MIGRATE_TIMEOUT_MS } from './moves/node-commands.js';
+import { SlotMove, type SlotMoveOwner, type SlotMovePoint } from './moves/slot-move.js';
+
+/** Which slot moves where: `slot`, or the slot of a `key`. */
+export interface MigrateSlotOptions {
+  /** Its number, 0 to 16383. */
+  readonly slot?: number;
+  /**
+   * In place of `slot`: the one that this key is in.
+   * @example
+   * await cluster.migrateSlot({ key: 'cart', to: cluster.masters[1] });
+   */
+  readonly key?: string | Uint8Array;
+  /** A running master. */
+  readonly to: TestNode;
+  /**
+   * Where it stops; left out, it goes on to the end.
+   * @example
+   * const move = await cluster.migrateSlot({ slot: 42, to: target, pauseAt: 'migrating' });
+   * await move.continue();
+   */
+  readonly pauseAt?: SlotMovePoint;
+  /** Keys that one MIGRATE takes. Default 10, as redis-cli. */
+  readonly batch?: number;
+}
+
+/** An atomic migration: see AtomicMove. */
+export interface AtomicMigrateOptions extends Pick<MigrateSlotOptions, 'slot' | 'key' | 'to'> {
+  /** All keys at once, as Valkey 9 and Redis 8.4 can: clients meet neither ASK nor TRYAGAIN. */
+  readonly how: 'atomic';
+  /** The state in which it is held, as the release names it: `'failover-paused'` of Valkey, `'handoff'` of Redis. Left out, it goes on to the end. */
+  readonly pauseAt?: AtomicMovePoint;
+}
+
+const DEFAULT_BATCH = 10;
+
+/** What moves need of their cluster. */
+export interface MovesOwner {
+  readonly pump: RealTimePump;
+  readonly nodes: readonly TestNode[];
+  readonly links: LinkFaults;
+  readonly clients: ClientFaults;
+  readonly time: MovesTime;
+  assertRunning(call?: string): void;
+  assertUsable(call: string): void;
+  nodeForSlot(slot: number): TestNode;
+  /** Resolves when the move before this one has come to its end for all nodes. */
+  untilCalm(): Promise<void>;
+}
+
+/** The time that moves take. */
+export interface MovesTime {
+  now(): number;
+  settle(): Promise<void>;
+  advance(durationMs: number): Promise<void>;
+  runUntil(condition: () => boolean, options: { readonly limit: number }): Promise<boolean>;
+  waitFor(
+    condition: () => boolean,
+    options: { readonly what: string; readonly timeout: number },
+  ): Promise<number>;
+  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+}
+
+export class ClusterMoves {
+  readonly #owner: MovesOwner;
+  /** For all that moves slots. */
+  readonly slotMoveOwner: SlotMoveOwner;
+
+  constructor(owner: MovesOwner) {
+    this.#owner = owner;
+    const { pump, nodes, time } = owner;
+    this.slotMoveOwner = {
+      pump,
+      nodes,
+      assertRunning: () => owner.assertRunning(),
+      deliverDue: () => time.advance(0),
+      whileTimePasses: (work) => this.#whileTimePasses(work),
+    };
+  }
+
+  async migrateSlotAtomically(options: AtomicMigrateOptions): Promise<AtomicMove> {
+    const call = 'migrateSlot()';
+    this.#owner.assertUsable(call);
+    checkOptions(call, options, ['how', 'slot', 'key', 'to', 'pauseAt']);
+    if (options.how !== 'atomic') invalid(call, `how must be 'atomic' or left out, got ${show(options.how)}`);
+    const move = new AtomicMove(this.slotMoveOwner, this.#owner.time, this.#endsOf(call, options));
+    try {
+      await move.begin(options.pauseAt);
+    } catch (error) {
+      await move.abort().catch(() => undefined);
+      throw error;
+    }
+    return move;
+  }
+
+  async migrateSlot(options: MigrateSlotOptions): Promise<SlotMove> {
+    const call = 'migrateSlot()';
+    this.#owner.assertUsable(call);
+    await this.#owner.untilCalm();
+    checkOptions(call, options, ['slot', 'key', 'to', 'pauseAt', 'batch']);
+    const { pauseAt, batch = DEFAULT_BATCH } = options;
+    const { slot: moving, source, target } = this.#endsOf(call, options);
+    if (!(Number.isInteger(batch) && batch >= 1))
+      invalid(call, `batch must be a whole number from 1 on, got ${show(batch)}`);
+    checkPoint(call, pauseAt);
+    const move = new SlotMove(this.slotMoveOwner, moving, source, target, batch);
+    await move.begin();
+    try {
+      if (pauseAt === undefined) await move.continue();
+      else await move.continueTo(pauseAt);
+    } catch (error) {
+      // Nobody has the handle.
+      if (move.state !== 'node-dst' && move.state !== 'node-src') await move.abort().catch(() => undefined);
+      throw error;
+    }
+    return move;
+  }
+
+  async failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
+    this.#owner.assertUsable('failover()');
+    await this.#owner.untilCalm();
+    const { pump, nodes, links, clients, time } = this.#owner;
+    const plan = planFailover(target, options, nodes);
+    return await new Failover(
+      {
+        pump,
+        nodes,
+        links,
+        clients,
+        now: () => time.now(),
+        waitUntil: (condition, what, limitMs) => time.waitFor(condition, { what, timeout: limitMs }),
+        waitInRealTime: (condition, what, timeoutMs) => time.waitInRealTime(condition, what, timeoutMs),
+      },
+      plan,
+    ).run();
+  }
+
+  #endsOf(
+    call: string,
+    { slot, key, to }: Pick<MigrateSlotOptions, 'slot' | 'key' | 'to'>,
+  ): Pick<SlotMove, 'slot' | 'source' | 'target'> {
+    if ((slot === undefined) === (key === undefined)) invalid(call, 'takes either a slot or a key');
+    const moving = slot ?? slotForKey(key as string);
+    const source = this.#owner.nodeForSlot(moving);
+    const target = checkMaster(call, 'to', to, this.#owner.nodes);
+    if (source === target) invalid(call, `${target.name} has slot ${moving} already`);
+    if (source.state !== 'running')
+      invalid(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
+    return { slot: moving, source, target };
+  }
+
+  /** Links may be slow: with time that stands still, MIGRATE would wait for ever. */
+  async #whileTimePasses(work: Promise<void>): Promise<void> {
+    let isDone = false;
+    const end = (): void => {
+      isDone = true;
+    };
+    // Mostly it is done at once.
+    await Promise.race([work.then(end, end), nextLoopTurn()]);
+    if (!isDone) await this.#owner.time.settle();
+    if (!isDone && this.#owner.pump.mode === 'manual')
+      await this.#owner.time.runUntil(() => isDone, { limit: 2 * MIGRATE_TIMEOUT_MS });
+    await work;
+  }
+}
+
+function checkPoint(call: string, point: SlotMovePoint | undefined): void {
+  if (point === undefined) return;
+  if (typeof point === 'string') {
+    if (['importing', 'migrating', 'node-dst', 'node-src'].includes(point)) return;
+    invalid(
+      call,
+      `pauseAt must be 'importing', 'migrating', { keys }, 'node-dst' or 'node-src', got ${show(point)}`,
+    );
+  }
+  checkOptions(`${call} pauseAt`, point, ['keys']);
+  const { keys } = point;
+  const isCount = Number.isInteger(keys) && (keys as number) >= 1;
+  const isList = Array.isArray(keys) && keys.length > 0 && keys.every((key) => typeof key === 'string');
+  if (!isCount && !isList)
+    invalid(call, `pauseAt.keys must be a whole number from 1 on or a list of keys, got ${show(keys)}`);
+}

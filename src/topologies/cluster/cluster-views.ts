@@ -1,0 +1,248 @@
+/** Who is where and who believes what: addresses that change or are odd, views that stay stale, slots that two nodes claim. */
+
+import type { ProcessWithPorts } from '../../backends/built-in/process-with-ports.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import type { MessageType } from '../../cluster/bus/message.js';
+import { type ClusterState, Todo } from '../../cluster/cluster-state.js';
+import { SLOT_COUNT } from '../../cluster/constants.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { MemoryStorage } from '../../network/memory-storage.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { Fault } from '../../testkit/faults/fault.js';
+import type { FaultBook } from '../../testkit/faults/fault-book.js';
+import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';
+import type { CommandArgument } from '../../testkit/nodes/command-client.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { checkMaster, checkNode, runOn } from './moves/node-commands.js';
+import { isNews, withoutNews } from './moves/stale-view.js';
+import { readinessProblem } from './readiness.js';
+
+/** How a node is to be known; '' or 0 takes an announcement back. */
+export interface Announcement {
+  /** cluster-announce-ip. The other nodes reach it there too: with an address that does not lead to it they lose it. */
+  readonly ip?: string;
+  /** cluster-announce-port (cluster-announce-tls-port with TLS): for clients only. */
+  readonly port?: number;
+  /** cluster-announce-bus-port. */
+  readonly busPort?: number;
+  /**
+   * cluster-announce-hostname.
+   * @example
+   * await cluster.announce(cluster.nodes, { hostname: 'localhost', preferredEndpointType: 'hostname' });
+   */
+  readonly hostname?: string;
+  /**
+   * cluster-preferred-endpoint-type: how this node names all nodes to its clients. `unknown-endpoint` = not at all (NULL in
+   * CLUSTER SLOTS, `MOVED 42 :7000`); `hostname` = `?` for those without one.
+   */
+  readonly preferredEndpointType?: 'ip' | 'hostname' | 'unknown-endpoint';
+}
+
+export interface DisputeOptions {
+  /**
+   * Config epochs of the two claimants; equal ones are possible too. Default: as they are.
+   * @example
+   * using dispute = await cluster.disputeSlot(42, [a, b], { epochs: [8, 9] });
+   */
+  readonly epochs?: readonly [number, number];
+}
+
+/** News that did not reach a node with a stale view. */
+export interface MissedNews {
+  /** Virtual time, Unix milliseconds. */
+  readonly atMs: number;
+  readonly from: TestNode | null;
+  readonly type: MessageType;
+}
+
+const ENDPOINT_TYPES = ['ip', 'hostname', 'unknown-endpoint'];
+
+/** What addresses and views need of their cluster. */
+export interface ViewsOwner {
+  readonly pump: RealTimePump;
+  readonly nodes: readonly TestNode[];
+  readonly book: FaultBook;
+  /** Its clients speak TLS. */
+  readonly isSecure: boolean;
+  assertRunning(call?: string): void;
+  assertUsable(call: string): void;
+  /** Resolves when the move before this one has come to its end for all nodes. */
+  untilCalm(): Promise<void>;
+  /** A process elsewhere, on the same disk. */
+  addProcess(disk: MemoryStorage, version: RedisVersion): Promise<ProcessWithPorts>;
+  /** Lets what was sent at this moment arrive. */
+  deliverDue(): Promise<void>;
+  waitFor(condition: 'ok' | (() => boolean), options?: { readonly what: string }): Promise<number>;
+}
+
+export class ClusterViews {
+  readonly #owner: ViewsOwner;
+  /** By node: one view may be kept for several reasons at once. */
+  readonly #staleViews = new Map<TestNode, Set<Fault<MissedNews>>>();
+
+  constructor(owner: ViewsOwner) {
+    this.#owner = owner;
+  }
+
+  async announce(nodes: OneOrMore<TestNode>, how: Announcement): Promise<void> {
+    const call = 'announce()';
+    this.#owner.assertUsable(call);
+    await this.#owner.untilCalm();
+    checkOptions(call, how, ['ip', 'port', 'busPort', 'hostname', 'preferredEndpointType']);
+    const { ip, port, busPort, hostname, preferredEndpointType: type } = how;
+    if (type !== undefined && !ENDPOINT_TYPES.includes(type))
+      invalid(
+        call,
+        `preferredEndpointType must be 'ip', 'hostname' or 'unknown-endpoint', got ${show(type)}`,
+      );
+    const settings: CommandArgument[] = [];
+    const set = (directive: string, value: string | number | undefined): void => {
+      if (value !== undefined) settings.push(directive, value);
+    };
+    set('cluster-announce-ip', ip);
+    set(this.#owner.isSecure ? 'cluster-announce-tls-port' : 'cluster-announce-port', port);
+    set('cluster-announce-bus-port', busPort);
+    set('cluster-announce-hostname', hostname);
+    set('cluster-preferred-endpoint-type', type);
+    if (settings.length === 0)
+      invalid(call, 'needs one of ip, port, busPort, hostname, preferredEndpointType');
+    const chosen = listOf(nodes).map((node) => checkNode(call, 'nodes', node, this.#owner.nodes));
+    for (const node of chosen) await runOn(node, this.#owner.pump, 'CONFIG', 'SET', ...settings);
+    for (const node of chosen) await this.#untilKnown(node, ip);
+  }
+
+  async changeAddress(node: TestNode): Promise<void> {
+    const call = 'changeAddress()';
+    this.#owner.assertUsable(call);
+    await this.#owner.untilCalm();
+    checkNode(call, 'its argument', node, this.#owner.nodes);
+    const wasOk = readinessProblem(this.#owner.nodes) === null;
+    const { process, ports } = await this.#owner.addProcess(node.disk, node.version);
+    this.#owner.assertRunning();
+    if (node.isRunning) node.process.saveData();
+    await node.kill();
+    node.moveTo(process, ports);
+    this.#owner.pump.input(() => process.start());
+    await this.#untilKnown(node);
+    await this.#bringReplicasAlong(node);
+    if (wasOk) await this.#owner.waitFor('ok');
+  }
+
+  /** Who learns by gossip where its master is now goes on looking for it at the old place. */
+  async #bringReplicasAlong(master: TestNode): Promise<void> {
+    for (const replica of master.replicas) {
+      if (
+        replica.state !== 'running' ||
+        replica.process.node.replication.masterAddress()?.port === master.port
+      )
+        continue;
+      await runOn(replica, this.#owner.pump, 'CLUSTER', 'REPLICATE', master.id);
+    }
+  }
+
+  staleView(node: TestNode): Fault<MissedNews> {
+    this.#owner.assertUsable('staleView()');
+    checkNode('staleView()', 'its argument', node, this.#owner.nodes);
+    const faults = this.#staleViews.get(node) ?? new Set();
+    this.#staleViews.set(node, faults);
+    const fault: Fault<MissedNews> = new Fault(this.#owner.book, `${node.name} keeps its view`, () => {
+      faults.delete(fault);
+      if (faults.size === 0) node.process.busFilter = null;
+    });
+    faults.add(fault);
+    node.process.busFilter = (message) => {
+      const state = stateOf(node);
+      if (state === null) return null;
+      if (isNews(message, state)) {
+        const from = this.#owner.nodes.find(({ id }) => id === message.sender) ?? null;
+        for (const one of faults)
+          one.count({ atMs: this.#owner.pump.clock.nowMs(), from, type: message.type });
+      }
+      return withoutNews(message, state);
+    };
+    return fault;
+  }
+
+  async disputeSlot(
+    slot: number,
+    claimants: readonly [TestNode, TestNode],
+    options: DisputeOptions = {},
+  ): Promise<Fault<MissedNews>> {
+    const call = 'disputeSlot()';
+    this.#owner.assertUsable(call);
+    checkOptions(call, options, ['epochs']);
+    if (!(Number.isInteger(slot) && slot >= 0 && slot < SLOT_COUNT))
+      throw new RedisTestClusterError(
+        'INVALID_SLOT',
+        `a hash slot is an integer from 0 to 16383, got ${show(slot)}`,
+      );
+    if (!Array.isArray(claimants) || claimants.length !== 2 || claimants[0] === claimants[1])
+      invalid(call, `takes a list of two different masters, got ${show(claimants)}`);
+    const nodes = claimants.map((node) => checkMaster(call, 'claimants', node, this.#owner.nodes));
+    const { epochs } = options;
+    if (
+      epochs !== undefined &&
+      !(epochs.length === 2 && epochs.every((epoch) => Number.isInteger(epoch) && epoch >= 1))
+    )
+      invalid(call, `epochs takes two whole numbers from 1 on, got ${show(epochs)}`);
+    if (epochs !== undefined) this.#owner.assertRunning('disputeSlot() with epochs');
+    const stale = nodes.map((node) => this.staleView(node));
+    try {
+      for (const [index, node] of nodes.entries()) await this.#claim(node, slot, epochs?.[index]);
+      await this.#owner.deliverDue();
+    } catch (error) {
+      for (const view of stale) view.dispose();
+      throw error;
+    }
+    const names = nodes.map(({ name }) => name).join(' and ');
+    return new Fault(this.#owner.book, `${names} claim slot ${slot}`, () => {
+      for (const view of stale) view.dispose();
+    });
+  }
+
+  async #claim(node: TestNode, slot: number, epoch: number | undefined): Promise<void> {
+    if (epoch !== undefined) this.#setEpoch(node, epoch);
+    const state = stateOf(node);
+    if (state?.slots.ownerOf(slot) === state?.myself) return;
+    await runOn(node, this.#owner.pump, 'CLUSTER', 'SETSLOT', slot, 'NODE', node.id);
+  }
+
+  #setEpoch({ process }: TestNode, epoch: number): void {
+    this.#owner.pump.input(() =>
+      process.deliver(() => {
+        const state = process.node.cluster?.state;
+        if (state === undefined) return;
+        state.myself.configEpoch = epoch;
+        state.currentEpoch = Math.max(state.currentEpoch, epoch);
+        state.doBeforeSleep(Todo.SAVE_CONFIG);
+      }),
+    );
+  }
+
+  /** @param ip that it announces; '' or left out: any. */
+  async #untilKnown(node: TestNode, ip = ''): Promise<void> {
+    await this.#owner.waitFor(
+      () => {
+        const own = stateOf(node)?.myself;
+        if (own === undefined) return true;
+        return this.#owner.nodes.every((viewer) => {
+          if (viewer === node || viewer.state !== 'running') return true;
+          const seen = stateOf(viewer)?.nodes.get(own.id);
+          return (
+            seen === undefined ||
+            (seen.port === own.port &&
+              seen.tlsPort === own.tlsPort &&
+              seen.busPort === own.busPort &&
+              seen.hostname === own.hostname &&
+              (ip === '' || seen.ip === ip))
+          );
+        });
+      },
+      { what: `all nodes to know where ${node.name} is` },
+    );
+  }
+}
+
+function stateOf(node: TestNode): ClusterState | null {
+  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
+}

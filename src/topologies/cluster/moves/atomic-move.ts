@@ -1,0 +1,178 @@
+/** A hash slot that changes hands at once, with all its keys: the atomic slot migration of Valkey 9 and of Redis 8.4 and later. */
+
+import { RedisTestClusterError } from '../../../base/error.js';
+import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
+import { invalid, show } from '../../../testkit/faults/message-filter.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { runOn } from './node-commands.js';
+import type { SlotMoveOwner } from './slot-move.js';
+
+/** A state of the migration, as the release names it: CLUSTER GETSLOTMIGRATIONS of Valkey or CLUSTER MIGRATION STATUS of Redis. */
+export type AtomicMovePoint = string;
+
+/** States of either end in which a migration can be held, in the order in which it comes through them. */
+const POINTS: Readonly<Record<SlotMigrations['family'], readonly AtomicMovePoint[]>> = {
+  valkey: [
+    ...['connecting', 'waiting-for-ack', 'waiting-to-snapshot', 'snapshotting', 'receiving-snapshot'],
+    ...['replicating', 'waiting-for-paused', 'failover-paused', 'failover-requested', 'failover-granted'],
+  ],
+  redis: [
+    ...['connecting', 'handshake-reply', 'syncslots-reply', 'send-bulk-and-stream', 'accumulate-buffer'],
+    ...['send-stream', 'wait-stream-eof', 'handoff', 'stream-eof', 'takeover'],
+  ],
+};
+
+/** What an atomic move needs of time. */
+export interface AtomicMoveTime {
+  waitFor(
+    condition: () => boolean,
+    options: { readonly what: string; readonly timeout: number },
+  ): Promise<number>;
+}
+
+/** Virtual time in which a migration comes to its end, or to where it is held. */
+const LIMIT_MS = 60_000;
+
+/**
+ * An atomic migration that a test holds in one of its states, or that is over. One that is still on its way when its block
+ * ends (`await using`) is cancelled.
+ *
+ * @example
+ * await using move = await cluster.migrateSlot({ how: 'atomic', key: 'cart', to: target, pauseAt: 'failover-paused' });
+ * const pending = redis.set('cart', 1); // waits: nothing is written while the slot changes hands
+ * await move.continue();
+ */
+export class AtomicMove implements AsyncDisposable {
+  readonly slot: number;
+  readonly source: TestNode;
+  readonly target: TestNode;
+  readonly #owner: SlotMoveOwner;
+  readonly #time: AtomicMoveTime;
+
+  constructor(
+    owner: SlotMoveOwner,
+    time: AtomicMoveTime,
+    { slot, source, target }: Pick<AtomicMove, 'slot' | 'source' | 'target'>,
+  ) {
+    this.slot = slot;
+    this.source = source;
+    this.target = target;
+    this.#owner = owner;
+    this.#time = time;
+  }
+
+  /** Where it is held; otherwise as the node tells it that leads the migration: the source with Valkey, the target with Redis. */
+  get state(): string {
+    return this.#heldState ?? this.#latest.state;
+  }
+
+  /** True when the slot has moved, or never will by this move. */
+  get isFinished(): boolean {
+    return this.#latest.isFinished;
+  }
+
+  /** The first step. For the parts of the test kit. */
+  async begin(point: AtomicMovePoint | undefined): Promise<void> {
+    const { family } = this.#migrations;
+    for (const end of [this.source, this.target]) {
+      if (end.process.node.slotMigrations?.family === family) continue;
+      invalid(
+        'migrateSlot()',
+        `how: 'atomic' takes two nodes of one family, and ${end.name} is ${end.version}`,
+      );
+    }
+    if (point !== undefined && !POINTS[family].includes(point))
+      invalid('migrateSlot()', `pauseAt must be one of ${POINTS[family].join(', ')}, got ${show(point)}`);
+    const { pump } = this.#owner;
+    if (point !== undefined) for (const holds of this.#holds) holds.hold(point);
+    const slot = String(this.slot);
+    if (family === 'valkey')
+      await runOn(
+        this.source,
+        pump,
+        ...['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', this.target.id],
+      );
+    else await runOn(this.target, pump, 'CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
+    if (point === undefined) await this.#untilEnd();
+    else await this.#wait(() => this.#heldState !== null || this.isFinished, `slot ${slot} to be ${point}`);
+  }
+
+  /**
+   * Lets it go on to the end.
+   * @throws RedisTestClusterError COMMAND_FAILED when the slot did not move, with the reason that the node gives.
+   */
+  async continue(): Promise<void> {
+    this.#owner.assertRunning();
+    this.#owner.pump.input(() => this.#release());
+    await this.#untilEnd();
+  }
+
+  /** Cancels it: the slot stays where it was, with all its keys. Does nothing when it is over. */
+  async abort(): Promise<void> {
+    this.#owner.assertRunning();
+    const { pump } = this.#owner;
+    if (!this.isFinished) {
+      if (this.#migrations.family === 'valkey')
+        await runOn(this.source, pump, 'CLUSTER', 'CANCELSLOTMIGRATIONS');
+      else await runOn(this.target, pump, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
+    }
+    pump.input(() => this.#release());
+    await this.#owner.deliverDue();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.source.isRunning && this.target.isRunning) await this.abort();
+  }
+
+  get #heldState(): string | null {
+    return this.#holds.find(({ heldState }) => heldState !== null)?.heldState ?? null;
+  }
+
+  #release(): void {
+    for (const holds of this.#holds) holds.release();
+  }
+
+  async #untilEnd(): Promise<void> {
+    await this.#wait(() => this.isFinished, `slot ${this.slot} to move to ${this.target.name}`);
+    const { hasMoved, reason, state } = this.#latest;
+    if (hasMoved) {
+      await this.#wait(() => this.#isKnown, `${this.source.name} to know who has slot ${this.slot}`);
+      return;
+    }
+    throw new RedisTestClusterError(
+      'COMMAND_FAILED',
+      `slot ${this.slot} did not move to ${this.target.name}: ${state}${reason === '' ? '' : `, ${reason}`}`,
+    );
+  }
+
+  /** Both ends agree: clients are sent on. */
+  get #isKnown(): boolean {
+    return [this.source, this.target].every(({ process }) => {
+      const { cluster } = process.node;
+      return cluster?.state.slots.ownerOf(this.slot)?.id === this.target.id;
+    });
+  }
+
+  #wait(condition: () => boolean, what: string): Promise<number> {
+    return this.#time.waitFor(condition, { what, timeout: LIMIT_MS });
+  }
+
+  get #latest(): ReturnType<SlotMigrations['latestOf']> {
+    const leader = this.#migrations.family === 'valkey' ? this.source : this.target;
+    return (leader.process.node.slotMigrations as SlotMigrations).latestOf(this.slot);
+  }
+
+  get #migrations(): SlotMigrations {
+    const { slotMigrations } = this.source.process.node;
+    if (slotMigrations === null)
+      return invalid(
+        'migrateSlot()',
+        `how: 'atomic' needs Valkey 9 or Redis 8.4; ${this.source.name} is ${this.source.version}`,
+      );
+    return slotMigrations;
+  }
+
+  get #holds(): SlotMigrations['holds'][] {
+    return [this.source, this.target].flatMap(({ process }) => process.node.slotMigrations?.holds ?? []);
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * What a move has to wait for before it begins: the end of the one before it. Redis tells its news by heartbeats, elects
+ * nobody twice within some node timeouts, and forgets a manual failover after five seconds.
+ */
+import type { ClusterState } from '../../../cluster/cluster-state.js';
+import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../cluster/constants.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { disagreement, syncProblem } from '../readiness.js';
+
+export interface CalmOwner {
+  readonly nodes: readonly TestNode[];
+  /** Nodes are cut off, or what goes between them is held: it may stay as it is for ever. */
+  readonly links: { readonly isCutting: boolean };
+  runUntil(condition: () => boolean, limitMs: number): Promise<boolean>;
+}
+
+/** Virtual time after which a move begins all the same, and says by itself what is in its way. */
+const PATIENCE_MS = 60_000;
+
+/** Resolves when the running nodes agree on who is what, and replicas have what their masters sent. At once where they do. */
+export async function untilCalm({ nodes, links, runUntil }: CalmOwner): Promise<void> {
+  if (isCalm(nodes) || links.isCutting || nodes.some(({ process }) => process.busFilter !== null)) return;
+  await runUntil(() => isCalm(nodes), PATIENCE_MS);
+}
+
+function isCalm(nodes: readonly TestNode[]): boolean {
+  const running = nodes.filter(({ state }) => state === 'running');
+  return (
+    running.every((node) => !isUnderWay(stateOf(node))) &&
+    disagreement(running) === null &&
+    knowEpochs(running) &&
+    syncProblem(nodes) === null &&
+    (!isCovered(running) || running.every((node) => stateOf(node)?.ok !== false))
+  );
+}
+
+/**
+ * A master that gets a slot takes a new epoch only when it knows of one that is not below its own: older news of who had the
+ * slot, still on their way, would take it away again, and nobody had it.
+ */
+function knowEpochs(running: readonly TestNode[]): boolean {
+  const masters = running.filter(({ role }) => role === 'master').map((node) => stateOf(node)?.myself);
+  return running.every((viewer) =>
+    masters.every(
+      (own) => own == null || stateOf(viewer)?.nodes.get(own.id)?.configEpoch === own.configEpoch,
+    ),
+  );
+}
+
+/** Then every node is going to say that all is well, masters some seconds after their start. */
+function isCovered(running: readonly TestNode[]): boolean {
+  let served = 0;
+  for (const node of running) for (const [first, last] of node.slots) served += last - first + 1;
+  return served >= SLOT_COUNT;
+}
+
+function isUnderWay(state: ClusterState | null): boolean {
+  return (
+    state !== null && (state.manualFailover.endMs !== 0 || state.nodes.list.some((node) => node.inHandshake))
+  );
+}
+
+/**
+ * When the replica can win an election: it counts the votes of its last one again for four node timeouts
+ * (clusterHandleSlaveFailover of cluster.c), and nobody votes about one master twice within two.
+ * @returns Unix ms.
+ */
+export function electableAtMs(replica: TestNode, master: TestNode, nodes: readonly TestNode[]): number {
+  const own = stateOf(replica);
+  if (own === null) return 0;
+  const timeoutMs = own.host.config['cluster-node-timeout'];
+  const retryMs = 2 * Math.max(2 * timeoutMs, ELECTION_TIMEOUT_MIN_MS);
+  let atMs = own.election.timeMs === 0 ? 0 : own.election.timeMs + retryMs + 1;
+  for (const voter of nodes) {
+    const votedMs = stateOf(voter)?.nodes.get(master.id)?.votedTimeMs ?? 0;
+    if (votedMs !== 0 && voter.role === 'master') atMs = Math.max(atMs, votedMs + 2 * timeoutMs);
+  }
+  return atMs;
+}
+
+/** The master takes part in a graceful failover of a replica that it knows, and that has its stream. */
+export function followsWell(replica: TestNode, master: TestNode): boolean {
+  const seen = stateOf(master)?.nodes.get(replica.id);
+  return (
+    seen?.replicaOf?.id === master.id &&
+    seen.hasLink &&
+    stateOf(replica)?.nodes.get(master.id)?.hasLink === true &&
+    replica.process.node.replication.isMasterLinkUp()
+  );
+}
+
+function stateOf(node: TestNode): ClusterState | null {
+  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
+}

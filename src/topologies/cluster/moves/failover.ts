@@ -1,0 +1,221 @@
+/** Carries out a failover: brings it about, waits until it is seen, and leaves the old master as it was asked for. */
+import type { RealTimePump } from '../../../io/real-time-pump.js';
+import type { ClientFault } from '../../../testkit/faults/client-fault.js';
+import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
+import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
+import { accessTo } from '../../../testkit/nodes/node-access.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { electableAtMs, followsWell } from './calm.js';
+import type { FailoverPlan } from './failover-plan.js';
+import { runOn } from './node-commands.js';
+
+export interface FailoverResult {
+  /** The master of the shard now. */
+  readonly promoted: TestNode;
+  /** Its master before. */
+  readonly demoted: TestNode;
+  /** Virtual time from its beginning until it was seen. */
+  readonly ms: number;
+  /** The cut around the old master, with `oldMaster: 'partitioned'`: heal() it. */
+  readonly partition: Partition | null;
+}
+
+/** What a failover needs of its cluster. */
+export interface FailoverOwner {
+  readonly pump: RealTimePump;
+  readonly nodes: readonly TestNode[];
+  readonly links: LinkFaults;
+  readonly clients: ClientFaults;
+  now(): number;
+  waitUntil(condition: () => boolean, what: string, limitMs: number): Promise<number>;
+  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+}
+
+/** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
+const TIMEOUTS_TO_WAIT = 8;
+const LEAST_LIMIT_MS = 60_000;
+
+export class Failover {
+  readonly #owner: FailoverOwner;
+  readonly #plan: FailoverPlan;
+  readonly #candidates: readonly TestNode[];
+  #partition: Partition | null = null;
+  #promoted: TestNode | null = null;
+  #isAsking = false;
+
+  constructor(owner: FailoverOwner, plan: FailoverPlan) {
+    this.#owner = owner;
+    this.#plan = plan;
+    const { candidate, master } = plan;
+    this.#candidates = candidate === null ? master.replicas : [candidate];
+  }
+
+  async run(): Promise<FailoverResult> {
+    const { after, master, mode, oldMaster } = this.#plan;
+    await this.#untilElectable();
+    const waiting = after === null ? null : await this.#waitForCommands(after);
+    const startedAtMs = this.#owner.now();
+    const restore = await this.#keepOthersOut();
+    try {
+      await this.#begin();
+      // At a master that is forced out its commands wait for the new order; at any other they go on as they would.
+      if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
+      await this.#untilPromoted();
+      waiting?.dispose();
+      if (mode === 'graceful' && oldMaster === 'dead') await master.kill();
+      if (mode === 'crash' && oldMaster === 'replica') await master.restart();
+      await this.#untilSeen();
+    } finally {
+      waiting?.dispose();
+      await restore();
+    }
+    return {
+      promoted: this.#promoted as TestNode,
+      demoted: master,
+      ms: this.#owner.now() - startedAtMs,
+      partition: this.#partition,
+    };
+  }
+
+  /** @returns what holds the commands behind the last one that the master still runs. */
+  async #waitForCommands(after: NonNullable<FailoverPlan['after']>): Promise<ClientFault> {
+    const { master } = this.#plan;
+    const { commands, command, limitMs } = after;
+    const before = master.counters.commands(command);
+    const seen = (): number => master.counters.commands(command) - before;
+    const hold = this.#owner.clients.inject(
+      [master],
+      { hold: 'command' },
+      { after: commands, ...(command === undefined ? {} : { command }) },
+    );
+    try {
+      await this.#owner.waitInRealTime(
+        () => seen() >= commands && accessTo(master.process).hasAnswered,
+        () => `${commands} command(s) at ${master.name} before its failover, saw ${seen()}`,
+        limitMs,
+      );
+      return hold;
+    } catch (error) {
+      hold.dispose();
+      throw error;
+    }
+  }
+
+  /**
+   * A replica that was chosen to win an election by itself wins it when no other one stands, and when it does not leave for
+   * an orphaned master before. @returns what undoes that.
+   */
+  async #keepOthersOut(): Promise<() => Promise<void>> {
+    const { mode, candidate, master } = this.#plan;
+    if (mode !== 'crash' || candidate === null) return () => Promise.resolve();
+    const others = master.replicas.filter((node) => node !== candidate);
+    const changes = [
+      ...others.map((node) => ({ node, directive: 'cluster-replica-no-failover', meanwhile: true }) as const),
+      { node: candidate, directive: 'cluster-allow-replica-migration', meanwhile: false } as const,
+    ].filter(
+      ({ node, directive, meanwhile }) =>
+        node.state === 'running' && node.process.node.config.values[directive] !== meanwhile,
+    );
+    const set = async (value: (meanwhile: boolean) => boolean): Promise<void> => {
+      for (const { node, directive, meanwhile } of changes) {
+        if (node.state !== 'running') continue;
+        await runOn(node, this.#owner.pump, 'CONFIG', 'SET', directive, value(meanwhile) ? 'yes' : 'no');
+      }
+    };
+    await set((meanwhile) => meanwhile);
+    return () => set((meanwhile) => !meanwhile);
+  }
+
+  async #begin(): Promise<void> {
+    const { mode, oldMaster, master, candidate } = this.#plan;
+    if (oldMaster === 'partitioned')
+      this.#partition = this.#owner.links.partition('failover()', [master], undefined, {});
+    else if (mode === 'crash' || (oldMaster === 'dead' && mode !== 'graceful')) await master.kill();
+    if (mode === 'crash' || candidate === null) return;
+    await this.#ask(candidate);
+  }
+
+  async #ask(candidate: TestNode): Promise<void> {
+    const { mode } = this.#plan;
+    const word = mode === 'graceful' ? [] : [mode.toUpperCase()];
+    await runOn(candidate, this.#owner.pump, 'CLUSTER', 'FAILOVER', ...word);
+  }
+
+  /** An election too soon after the last one would be lost. Where links are cut, a graceful one may wait for its replica in vain. */
+  async #untilElectable(): Promise<void> {
+    const { mode, master } = this.#plan;
+    const { nodes, links } = this.#owner;
+    if (mode === 'takeover') return;
+    const atMs = Math.max(0, ...this.#candidates.map((node) => electableAtMs(node, master, nodes)));
+    const isReady = (): boolean =>
+      this.#owner.now() >= atMs &&
+      (mode !== 'graceful' || links.isCutting || this.#candidates.every((node) => followsWell(node, master)));
+    if (isReady()) return;
+    await this.#owner.waitUntil(isReady, `${master.name} to be ready for a failover`, this.#limitMs);
+  }
+
+  /** Redis gives up after 5 seconds, and nobody tries again by himself. */
+  #askAgain(): void {
+    const { mode, candidate } = this.#plan;
+    if (candidate?.state !== 'running' || (mode !== 'graceful' && mode !== 'force')) return;
+    const state = candidate.process.node.cluster?.state;
+    if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
+      return;
+    this.#isAsking = true;
+    const done = (): void => {
+      this.#isAsking = false;
+    };
+    this.#ask(candidate).then(done, done);
+  }
+
+  async #untilPromoted(): Promise<void> {
+    const { master, mode } = this.#plan;
+    await this.#owner.waitUntil(
+      () => {
+        this.#promoted =
+          this.#candidates.find((node) => node.state === 'running' && node.role === 'master') ?? null;
+        if (this.#promoted === null) this.#askAgain();
+        return this.#promoted !== null;
+      },
+      `the ${mode} failover of ${master.name}`,
+      this.#limitMs,
+    );
+  }
+
+  /** Who is cut off cannot see it; that is everybody who has not heard of it within the node timeout. */
+  async #untilSeen(): Promise<void> {
+    const { master, oldMaster } = this.#plan;
+    const patienceEndsAtMs = this.#owner.now() + this.#nodeTimeoutMs;
+    const demotedWell = (): boolean => oldMaster !== 'replica' || master.role === 'replica';
+    await this.#owner.waitUntil(
+      () => demotedWell() && (this.#isSeenByAll() || this.#owner.now() >= patienceEndsAtMs),
+      `all nodes to see the failover of ${master.name}`,
+      this.#limitMs,
+    );
+  }
+
+  #isSeenByAll(): boolean {
+    const promoted = this.#promoted as TestNode;
+    const own = promoted.process.node.cluster?.state.myself;
+    return this.#owner.nodes.every((viewer) => {
+      if (viewer.state !== 'running' || (this.#partition?.isActive === true && viewer === this.#plan.master))
+        return true;
+      const seen = viewer.process.node.cluster?.state.nodes.get(promoted.id);
+      return (
+        own !== undefined &&
+        seen?.isMaster === true &&
+        seen.configEpoch === own.configEpoch &&
+        seen.slots.snapshot().equals(own.slots.snapshot())
+      );
+    });
+  }
+
+  get #limitMs(): number {
+    return Math.max(LEAST_LIMIT_MS, TIMEOUTS_TO_WAIT * this.#nodeTimeoutMs);
+  }
+
+  get #nodeTimeoutMs(): number {
+    const [candidate] = this.#candidates;
+    return candidate?.isRunning === true ? candidate.process.node.config.values['cluster-node-timeout'] : 0;
+  }
+}

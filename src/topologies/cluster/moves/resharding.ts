@@ -1,0 +1,215 @@
+/** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
+import { SLOT_COUNT } from '../../../cluster/constants.js';
+import { nextLoopTurn } from '../../../io/natives.js';
+import { accessTo } from '../../../testkit/nodes/node-access.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { keysOfSlot, migrateKeys, pipelineOn } from './node-commands.js';
+import type { SlotMoveOwner } from './slot-move.js';
+
+/** One slot on its way. */
+export interface PlannedMove {
+  readonly slot: number;
+  readonly from: TestNode;
+  readonly to: TestNode;
+}
+
+/** Slots with keys that move together; clients get a turn after each group. */
+const GROUP_SIZE = 16;
+/** Empty ones: they are over before a client could ask for one. */
+const EMPTY_GROUP_SIZE = 4096;
+/** Keys that one MIGRATE takes, as in redis-cli. */
+const BATCH = 10;
+
+/**
+ * Moves slots in groups: each command of a slot's move is sent for all slots of a group at once, so that a node saves its
+ * nodes.conf and tells its news once for a group. Clients go on meanwhile, and virtual time does not.
+ */
+export async function moveSlots(owner: SlotMoveOwner, moves: readonly PlannedMove[]): Promise<void> {
+  for (let first = 0; first < moves.length; ) {
+    const { from, to, slot } = moves[first] as PlannedMove;
+    const candidates: number[] = [];
+    for (const next of moves.slice(first, first + EMPTY_GROUP_SIZE)) {
+      if (next.from !== from || next.to !== to) break;
+      candidates.push(next.slot);
+    }
+    // Asked anew for each group: clients go on writing.
+    const filled = await accessTo(from.process).filledSlots(candidates);
+    const isEmpty = !filled.has(slot);
+    const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
+    const slots = candidates.slice(0, Math.min(end < 0 ? candidates.length : end, mostOf(isEmpty)));
+    owner.assertRunning();
+    await (isEmpty ? moveEmptyGroup : moveGroup)(owner, from, to, slots);
+    first += slots.length;
+    await nextLoopTurn();
+  }
+  await owner.deliverDue();
+}
+
+function mostOf(isEmpty: boolean): number {
+  return isEmpty ? EMPTY_GROUP_SIZE : GROUP_SIZE;
+}
+
+async function moveGroup(
+  owner: SlotMoveOwner,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
+  const { pump, whileTimePasses } = owner;
+  await setSlots(owner, to, slots, 'IMPORTING', from);
+  await setSlots(owner, from, slots, 'MIGRATING', to);
+  for (const slot of slots) {
+    for (let keys = keysOfSlot(from, slot, BATCH); keys.length > 0; keys = keysOfSlot(from, slot, BATCH))
+      await whileTimePasses(migrateKeys(pump, from, to, keys));
+  }
+  await setSlots(owner, to, slots, 'NODE', to);
+  await tellOthers(owner, from, to, slots);
+}
+
+/**
+ * Nobody can meet ASK in the middle of it, so the new owner takes them as whole ranges. Only the last one is opened: with it
+ * the new owner gets its epoch and tells everybody of all.
+ */
+async function moveEmptyGroup(
+  owner: SlotMoveOwner,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
+  const last = slots.slice(-1);
+  const ranges = rangesOf(slots.slice(0, -1)).flat();
+  await setSlots(owner, to, last, 'IMPORTING', from);
+  if (ranges.length > 0) {
+    await pipelineOn(to, owner.pump, [
+      ['CLUSTER', 'DELSLOTSRANGE', ...ranges],
+      ['CLUSTER', 'ADDSLOTSRANGE', ...ranges],
+    ]);
+  }
+  await setSlots(owner, to, last, 'NODE', to);
+  await owner.deliverDue();
+  await tellOthers(owner, from, to, slots);
+}
+
+/** Of ascending slots. */
+function rangesOf(slots: readonly number[]): readonly (readonly [first: number, last: number])[] {
+  const ranges: [number, number][] = [];
+  for (const slot of slots) {
+    const range = ranges.at(-1);
+    if (range?.[1] === slot - 1) range[1] = slot;
+    else ranges.push([slot, slot]);
+  }
+  return ranges;
+}
+
+/** First who had them, then all other masters, unless they know it already. */
+async function tellOthers(
+  owner: SlotMoveOwner,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
+  for (const node of [from, ...owner.nodes.filter((other) => other !== from && other !== to)]) {
+    // Who has just lost its last slot is a replica by now.
+    if (node.state !== 'running' || node.role !== 'master') continue;
+    const known = node.process.node.cluster?.state.slots;
+    const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id);
+    if (news.length > 0) await setSlots(owner, node, news, 'NODE', to);
+  }
+}
+
+async function setSlots(
+  { pump }: SlotMoveOwner,
+  node: TestNode,
+  slots: readonly number[],
+  action: string,
+  other: TestNode,
+): Promise<void> {
+  await pipelineOn(
+    node,
+    pump,
+    slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, action, other.id]),
+  );
+}
+
+/** The slots that a reshard takes: from each source in proportion to what it has, the lowest first; see clusterManagerComputeReshardTable. */
+export function planReshard(sources: readonly TestNode[], to: TestNode, count: number): PlannedMove[] {
+  const sorted = sources
+    .map((node) => ({ node, slots: slotsOf(node) }))
+    .sort((one, other) => other.slots.length - one.slots.length);
+  const total = sorted.reduce((sum, { slots }) => sum + slots.length, 0);
+  const moves: PlannedMove[] = [];
+  for (const [index, { node, slots }] of sorted.entries()) {
+    const share = (count / total) * slots.length;
+    const taken = index === 0 ? Math.ceil(share) : Math.floor(share);
+    for (const slot of slots.slice(0, taken)) {
+      if (moves.length < count) moves.push({ slot, from: node, to });
+    }
+  }
+  // Shares are rounded: the biggest source gives what is missing.
+  const chosen = new Set(moves.map(({ slot }) => slot));
+  for (const { node, slots } of sorted) {
+    for (const slot of slots) {
+      if (moves.length < count && !chosen.has(slot)) moves.push({ slot, from: node, to });
+    }
+  }
+  return moves;
+}
+
+interface Balance {
+  readonly node: TestNode;
+  /** What it has too much; negative = what it lacks. */
+  excess: number;
+  readonly slots: number[];
+}
+
+/** The moves after which every master has its share; none when all are within the threshold. */
+export function planRebalance(
+  masters: readonly TestNode[],
+  weightOf: (node: TestNode) => number,
+  thresholdPercent: number,
+): PlannedMove[] {
+  const totalWeight = masters.reduce((sum, node) => sum + weightOf(node), 0);
+  const totalSlots = masters.reduce((sum, node) => sum + slotsOf(node).length, 0);
+  let isOff = false;
+  let spare = totalSlots;
+  const balances: Balance[] = masters.map((node) => {
+    const slots = slotsOf(node);
+    const share = (totalSlots * weightOf(node)) / totalWeight;
+    if (isOverThreshold(slots.length, share, thresholdPercent)) isOff = true;
+    spare -= Math.floor(share);
+    return { node, slots, excess: slots.length - Math.floor(share) };
+  });
+  if (!isOff) return [];
+  // What rounding left over stays with those who have too much.
+  for (const balance of balances.toSorted((one, other) => other.excess - one.excess)) {
+    if (spare === 0) break;
+    if (weightOf(balance.node) === 0) continue;
+    balance.excess--;
+    spare--;
+  }
+  const moves: PlannedMove[] = [];
+  for (const lacking of balances) {
+    for (const giving of balances) {
+      while (lacking.excess < 0 && giving.excess > 0) {
+        moves.push({ slot: giving.slots.shift() as number, from: giving.node, to: lacking.node });
+        lacking.excess++;
+        giving.excess--;
+      }
+    }
+  }
+  return moves;
+}
+
+function isOverThreshold(has: number, share: number, thresholdPercent: number): boolean {
+  if (has === 0 || share === 0) return has !== Math.floor(share);
+  return Math.abs(100 - (100 * share) / has) > thresholdPercent;
+}
+
+/** All of them, ascending. */
+export function slotsOf(node: TestNode): number[] {
+  const slots: number[] = [];
+  for (const [first, last] of node.slots) {
+    for (let slot = first; slot <= last && slot < SLOT_COUNT; slot++) slots.push(slot);
+  }
+  return slots;
+}

@@ -1,0 +1,149 @@
+/** When a cluster counts as formed and healthy. */
+
+import type { ClusterState } from '../../cluster/cluster-state.js';
+import { SLOT_COUNT } from '../../cluster/constants.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import type { SlotSet } from '../../cluster/slots/slot-bitmap.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+
+/** What keeps the running nodes from having one view, in words; null when nothing does. */
+export function convergenceProblem(nodes: readonly TestNode[]): string | null {
+  const running = nodes.filter(({ state }) => state === 'running');
+  const problem = disagreement(running);
+  if (problem !== null) return problem;
+  const epochs = new Set(running.map((node) => node.process.node.cluster?.state.currentEpoch));
+  if (epochs.size > 1) return `the nodes are at different epochs: ${[...epochs].join(', ')}`;
+  for (const viewer of running) {
+    for (const subject of running) {
+      const seen = viewer.process.node.cluster?.state.nodes.get(subject.id);
+      if (seen?.isPossiblyFailing === true || seen?.isFailing === true)
+        return `${viewer.name} takes ${subject.name} for failing`;
+    }
+  }
+  return null;
+}
+
+/** Which replica is not in sync with its running master, in words; null when all are. */
+export function syncProblem(nodes: readonly TestNode[]): string | null {
+  for (const node of nodes) {
+    if (node.state !== 'running' || node.role !== 'replica') continue;
+    const { master } = node;
+    if (master?.isRunning !== true) continue;
+    if (!node.process.node.replication.isMasterLinkUp() || !isOnline(master, node))
+      return `${node.name} is not in sync with ${master.name}`;
+  }
+  return null;
+}
+
+/** What keeps the cluster from being ok, in words; null when nothing does: every running node says ok, every slot is served by a running master, all agree on who serves what, every running replica is in sync and known as such. A paused node answers nobody, so it counts as one that does not run. */
+export function readinessProblem(nodes: readonly TestNode[]): string | null {
+  const running = nodes.filter(({ state }) => state === 'running');
+  let served = 0;
+  for (const node of running) {
+    const { cluster, replication } = node.process.node;
+    if (cluster === null) continue;
+    const { state } = cluster;
+    if (!state.ok) return `${node.name} says cluster_state:fail`;
+    const { myself } = state;
+    if (myself.isMaster) {
+      served += myself.slots.count;
+      continue;
+    }
+    if (!replication.isMasterLinkUp()) return `${node.name} is not in sync with its master`;
+    const master = node.master;
+    if (master?.isRunning === true && !isOnline(master, node))
+      return `${master.name} does not count ${node.name} as online`;
+    if (master?.isRunning === true && !listsReplica(master, myself))
+      return `${master.name} does not list ${node.name} in CLUSTER SLOTS yet`;
+  }
+  if (served < SLOT_COUNT) return `${SLOT_COUNT - served} slots have no running master`;
+  return disagreement(running);
+}
+
+/** Every running node lists every running replica in CLUSTER SLOTS. In a big cluster that comes late: gossip spares nodes most of the direct pings, and offsets travel with pings only. */
+export function everyReplicaIsListed(nodes: readonly TestNode[]): boolean {
+  const running = nodes.filter(({ state }) => state === 'running');
+  const replicas = running
+    .map((node) => node.process.node.cluster?.state.myself)
+    .filter((own) => own?.isReplica === true) as ClusterNode[];
+  return running.every((viewer) => replicas.every((replica) => listsReplica(viewer, replica)));
+}
+
+/** What a node takes itself for. */
+interface Self {
+  readonly node: ClusterNode;
+  readonly isMaster: boolean;
+  readonly masterId: string | undefined;
+  readonly slots: SlotSet;
+}
+
+/** With which selves a view agreed, and at which of its versions: it is compared again when either is another. */
+interface Agreement {
+  readonly selves: readonly (Self | null)[];
+  readonly version: number;
+}
+
+const agreements = new WeakMap<ClusterState, Agreement>();
+
+/** After a cut both sides may be ok, each by its own view: a node is taken for what it takes itself for, or all is not well. */
+export function disagreement(running: readonly TestNode[]): string | null {
+  const states = running.map((node) => node.process.node.cluster?.state);
+  let selves = states.map((state) => (state === undefined ? null : selfOf(state.myself)));
+  for (const [place, state] of states.entries()) {
+    if (state === undefined) continue;
+    const version = state.nodes.changes + state.slots.changes;
+    const before = agreements.get(state);
+    if (before !== undefined && before.selves !== selves && areSame(before.selves, selves))
+      selves = before.selves as (Self | null)[];
+    if (before?.selves === selves && before.version === version) continue;
+    for (const [index, self] of selves.entries()) {
+      if (self === null || self.node === state.myself) continue;
+      const seen = state.nodes.counterpart(self.node);
+      if (seen === undefined) return `${running[place]?.name} does not know ${running[index]?.name}`;
+      if (!agree(seen, self))
+        return `${running[place]?.name} does not know the role or the slots of ${running[index]?.name} yet`;
+    }
+    agreements.set(state, { selves, version });
+  }
+  return null;
+}
+
+function selfOf(node: ClusterNode): Self {
+  return {
+    node,
+    isMaster: node.isMaster,
+    masterId: node.replicaOf?.id,
+    slots: node.slots.snapshot(),
+  };
+}
+
+function areSame(before: readonly (Self | null)[], now: readonly (Self | null)[]): boolean {
+  return (
+    before.length === now.length &&
+    before.every((self, index) => {
+      const other = now[index];
+      return (
+        self?.node === other?.node &&
+        self?.isMaster === other?.isMaster &&
+        self?.masterId === other?.masterId &&
+        self?.slots === other?.slots
+      );
+    })
+  );
+}
+
+function agree(seen: ClusterNode, self: Self): boolean {
+  if (seen.isMaster !== self.isMaster || seen.replicaOf?.id !== self.masterId) return false;
+  return seen.slots.snapshot().equals(self.slots);
+}
+
+/** Redis lists a replica in CLUSTER SLOTS once it has heard of a replication offset other than 0 from it. */
+function listsReplica(viewer: TestNode, replica: ClusterNode): boolean {
+  const seen = viewer.process.node.cluster?.state.nodes.counterpart(replica);
+  return seen !== undefined && (seen === replica || seen.replicationOffset !== 0);
+}
+
+/** The master streams to the replica, and both are at the same offset. */
+function isOnline(master: TestNode, replica: TestNode): boolean {
+  return master.process.node.replication.offset() === replica.process.node.replication.offset();
+}

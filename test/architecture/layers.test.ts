@@ -1,0 +1,36 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { forbiddenImports } from './layers.js';
+
+const root = resolve(import.meta.dirname, '../..');
+
+it('every source file imports only the layers below it', () => {
+  const files = ['src', 'fixtures']
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true }).map((file) => `${folder}/${file}`),
+    )
+    .map((file) => file.replaceAll('\\', '/'))
+    .filter((file) => /\.tsx?$/.test(file));
+  expect(files).toContain('src/node/node.ts');
+  expect(files.flatMap((file) => forbiddenImports(file, readFileSync(join(root, file), 'utf8')))).toEqual([]);
+});
+
+it.each([
+  ['src/cluster/a.ts', `import type { Any } from '../node/any.js';`],
+  ['src/cluster/bus/a.ts', `export * from '../../node/any.js';`],
+  ['src/cluster/a.ts', `import '../node/any.js';`],
+  ['src/cluster/a.ts', `await import('../node/any.js');`],
+  ['src/time/a.ts', `export * from '../../fixtures/any.js';`],
+  ['fixtures/a.ts', `export * from '../src/time/any.js';`],
+  ['src/testkit/a.ts', `export * from '../index.js';`],
+  ['src/hooks/a.ts', `export * from '../testkit/any.js';`],
+  ['src/start/a.ts', `export * from '../../scripts/any.js';`],
+  ['src/unknown/a.ts', ''],
+])('%s may not contain: %s', (path, code) => {
+  expect(forbiddenImports(path, code)).toHaveLength(1);
+});
+
+it('does not take a command group for the layer of the same name', () => {
+  expect(forbiddenImports('src/commands/string/a.ts', `export * from '../scripting/any.js';`)).toEqual([]);
+});

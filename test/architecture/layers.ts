@@ -1,0 +1,63 @@
+/** The layers of src/README.md, each with the layers that it may import, types included. */
+import { posix } from 'node:path';
+
+const leaves = ['releases', 'time', 'resp', 'structures'];
+const basics = ['base', 'fixtures', ...leaves];
+const storage = [...basics, 'keyspace', 'rdb'];
+const subsystems = [...storage, 'config', 'cluster', 'replication', 'persistence'];
+const nodeParts = [...subsystems, 'lua', 'commands', 'scripting'];
+
+const core = {
+  releases: [],
+  time: [],
+  resp: ['releases'],
+  structures: [],
+  lua: basics,
+  config: basics,
+  keyspace: basics,
+  rdb: [...basics, 'keyspace'],
+  cluster: storage,
+  replication: storage,
+  persistence: [...storage, 'config'],
+  commands: subsystems,
+  scripting: [...subsystems, 'lua'],
+  node: nodeParts,
+  network: [...nodeParts, 'node'],
+};
+/** The synchronous folders, which have no IO, real time or randomness. */
+export const CORE = Object.keys(core);
+
+const belowKit = ['base', 'fixtures', ...CORE, 'io', 'protocol'];
+/** Each of these may import those before it. */
+const kit = ['backends', 'testkit', 'topologies', 'report', 'control', 'start', 'simulation', 'explore'];
+const library = [...belowKit, ...kit, 'remote'];
+
+const ALLOWED: Record<string, readonly string[]> = {
+  base: [],
+  fixtures: ['base'],
+  ...core,
+  io: ['base', 'fixtures', ...CORE],
+  protocol: ['base', 'fixtures', 'releases', 'resp'],
+  ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
+  remote: ['base', 'fixtures', 'releases', 'io', 'protocol'],
+  index: library,
+  hooks: ['base', 'index'],
+  'command-line': library,
+  cli: [...library, 'command-line'],
+  page: library,
+};
+
+function layerOf(path: string): string {
+  return path.replace(/^src\//, '').replace(/[/.].*/, '');
+}
+
+/** The imports of a file that point to a layer it may not use. `path` is relative to the repository. */
+export function forbiddenImports(path: string, code: string): string[] {
+  const layer = layerOf(path);
+  const allowed = ALLOWED[layer];
+  if (allowed === undefined) return [`${path} is in no known layer`];
+  return [...code.matchAll(/\b(?:from |import |import\(\s*|require\(\s*)'(\.[^']*)'/g)]
+    .map(([, source = '']) => posix.join(posix.dirname(path), source))
+    .filter((target) => ![layer, ...allowed].includes(layerOf(target)))
+    .map((target) => `${path} imports ${target}`);
+}
