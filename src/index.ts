@@ -13,13 +13,13 @@ export {
   type SlotOwner,
   slotForKey,
 } from '../fixtures/index.js';
-export type { AttachPermission } from './backends/attached/permissions.js';
 export type { Duration } from './base/duration.js';
 export type { LimitOptions } from './base/limit.js';
 export type { Control, ControlOptions } from './control/http/open-control.js';
 export { type SharedCluster, type ShareOptions, shareCluster } from './control/rpc/control-server.js';
 export type { NodeEvent } from './node/ports.js';
 export { ADDRESS_VARIABLE } from './protocol/address.js';
+export type { AttachPermission } from './protocol/capabilities.js';
 export { REDIS_VERSIONS, type RedisVersion } from './releases/releases.js';
 export {
   type ClusterLease,
@@ -69,11 +69,11 @@ export type {
   RecordOptions,
   WhenBlockedOptions,
   WhenCommandOptions,
-} from './testkit/clients/cluster-clients.js';
-export type { ConnectionFilter, PushItem, PushMessage } from './testkit/clients/cluster-pushes.js';
+} from './testkit/clients/clients.js';
 export type { Counters } from './testkit/clients/counters.js';
 export type { MaintenanceNotice, NoticeSlots } from './testkit/clients/maintenance-notices.js';
-export type { ClusterSnapshot } from './testkit/data/cluster-data.js';
+export type { ConnectionFilter, PushItem, PushMessage } from './testkit/clients/pushes.js';
+export type { ClusterSnapshot } from './testkit/data/data.js';
 export type { LossReason, LostWrite } from './testkit/data/write-ledger.js';
 export type { ClusterLogEntry, EventFilter, EventKind } from './testkit/events/event-log.js';
 export type { KitEvent } from './testkit/events/kit-events.js';
@@ -98,19 +98,19 @@ export type {
 } from './testkit/faults/link-faults.js';
 export type { Message, MessageType } from './testkit/faults/message.js';
 export type { HitOptions, LinkScope, MessageFilter } from './testkit/faults/message-filter.js';
-export type { AddressMap, ClientAddresses } from './testkit/nodes/cluster-addresses.js';
+export type { AddressMap, ClientAddresses } from './testkit/nodes/addresses.js';
 export type { BufferReply, CommandArgument, CommandReply } from './testkit/nodes/command-client.js';
 export type { ClusterSummary, NodeSummary } from './testkit/nodes/shown.js';
 export type { RefuseOptions, RestartOptions, TestNode } from './testkit/nodes/test-node.js';
+export type { NamedMoment } from './testkit/time/conditions.js';
+export type { FakeTimers } from './testkit/time/fake-timers.js';
 export type {
   AdvanceOptions,
   StepOptions,
   WaitCondition,
   WaitOptions,
   WhenOptions,
-} from './testkit/time/cluster-time.js';
-export type { NamedMoment } from './testkit/time/conditions.js';
-export type { FakeTimers } from './testkit/time/fake-timers.js';
+} from './testkit/time/time.js';
 export type { Random } from './time/random.js';
 export { Cluster, type Cluster as TestCluster } from './topologies/cluster/cluster.js';
 export type {

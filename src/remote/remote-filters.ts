@@ -5,8 +5,8 @@ import type { EventFilter } from '../testkit/events/event-log.js';
 import type { CallFilter } from '../testkit/faults/call-filter.js';
 import type { RedirectSpec, WireFaultSpec } from '../testkit/faults/client-fault.js';
 import type { MessageFilter, OneOrMore } from '../testkit/faults/message-filter.js';
-import type { StepOptions, WaitOptions } from '../testkit/time/cluster-time.js';
 import type { NamedMoment } from '../testkit/time/conditions.js';
+import type { StepOptions, WaitOptions } from '../testkit/time/time.js';
 import type {
   AddNodeOptions,
   RebalanceOptions,

@@ -4,7 +4,7 @@ import type { Duration } from '../base/duration.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { asBuffer } from '../resp/byte-string.js';
-import type { ConnectionFilter, PushMessage } from '../testkit/clients/cluster-pushes.js';
+import type { ConnectionFilter, PushMessage } from '../testkit/clients/pushes.js';
 import type { Delay } from '../testkit/faults/link-faults.js';
 import type { Message } from '../testkit/faults/message.js';
 import type { HitOptions } from '../testkit/faults/message-filter.js';

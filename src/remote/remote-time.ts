@@ -4,8 +4,8 @@ import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { LIMIT_OPTIONS, limitOf } from '../base/limit.js';
 import { realNowMs } from '../io/natives.js';
-import type { AdvanceOptions, WhenOptions } from '../testkit/time/cluster-time.js';
 import { assertSocketsCanWork, TimersInStep } from '../testkit/time/fake-timers.js';
+import type { AdvanceOptions, WhenOptions } from '../testkit/time/time.js';
 import type { RemoteCondition, RemoteRunOptions, RemoteWaitOptions } from './remote-filters.js';
 import type { Call } from './remote-handles.js';
 

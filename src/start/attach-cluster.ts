@@ -9,13 +9,13 @@ import {
 } from '../backends/attached/first-contact.js';
 import { assertAllowed, refusalOf } from '../backends/attached/permissions.js';
 import { RunningServer } from '../backends/attached/running-server.js';
-import { NodePorts } from '../backends/built-in/node-ports.js';
 import type { ProcessWithPorts } from '../backends/built-in/process-with-ports.js';
 import type { Place } from '../backends/process/place.js';
 import { ServerProcess } from '../backends/process/server-process.js';
 import { ServerTime } from '../backends/process/server-time.js';
 import { whileAwake } from '../backends/process/while-awake.js';
 import { realNowMs } from '../io/natives.js';
+import { NodePorts } from '../io/node-ports.js';
 import { TcpConnector } from '../io/outside-connector.js';
 import { RealTimePump } from '../io/real-time-pump.js';
 import { MemoryStorage } from '../network/memory-storage.js';
@@ -31,7 +31,7 @@ import {
   type ResolvedAttachOptions,
   resolveAttachOptions,
 } from './attach-options.js';
-import { identityFor, tlsFor } from './tls-of-cluster.js';
+import { identityFor, tlsFor } from './tls.js';
 
 /**
  * The handle of any cluster on one that runs already: in Docker, in Kubernetes, in a cloud. Clients that are given its `seeds` go

@@ -1,10 +1,11 @@
 /** What attachCluster() is given, checked. */
 import type { ConnectionOptions } from 'node:tls';
-import { type AttachPermission, permissionsOf } from '../backends/attached/permissions.js';
+import { permissionsOf } from '../backends/attached/permissions.js';
 import { checkOptions, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
+import type { AttachPermission } from '../protocol/capabilities.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
-import type { AddressMap } from '../testkit/nodes/cluster-addresses.js';
+import type { AddressMap } from '../testkit/nodes/addresses.js';
 
 /** Where a cluster is found: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }`, `{ url }`, or several of these. */
 export type ClusterSeed =

@@ -11,7 +11,7 @@ import type { ClockMode } from '../io/real-time-pump.js';
 import { DEFAULT_VERSION, REDIS_VERSIONS, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { LogListener } from '../testkit/events/logging.js';
-import type { ClientAddresses } from '../testkit/nodes/cluster-addresses.js';
+import type { ClientAddresses } from '../testkit/nodes/addresses.js';
 
 /** What a cluster is made of and how it behaves. Every field has a default. */
 export interface ClusterOptions {

@@ -1,6 +1,5 @@
 /** startCluster(): from options to a cluster that is ready. */
 
-import { NodePorts } from '../backends/built-in/node-ports.js';
 import type { ProcessWithPorts } from '../backends/built-in/process-with-ports.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { BornState } from '../cluster/membership/formed-view.js';
@@ -8,6 +7,7 @@ import { ConfigError } from '../config/config-error.js';
 import type { Identity } from '../io/certificate.js';
 import { scriptingHostOf } from '../io/lua-interpreter.js';
 import { currentNowMs, realNowMs } from '../io/natives.js';
+import { NodePorts } from '../io/node-ports.js';
 import { TcpConnector } from '../io/outside-connector.js';
 import { RealTimePump } from '../io/real-time-pump.js';
 import type { TlsSettings } from '../io/tls-settings.js';
@@ -33,7 +33,7 @@ import {
   type ResolvedClusterOptions,
   resolveClusterOptions,
 } from './cluster-options.js';
-import { configProblem, identityFor, tlsDirectives, tlsFor } from './tls-of-cluster.js';
+import { configProblem, identityFor, tlsDirectives, tlsFor } from './tls.js';
 
 /** A node that was killed comes back empty and is filled by its master, unless the options ask for more. */
 const NOTHING_SAVED = { save: '', 'rdb-del-sync-files': true };

@@ -1,7 +1,6 @@
 /** Starts a cluster whose nodes are processes of a real server. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { NodePorts } from '../backends/built-in/node-ports.js';
 import type { ProcessWithPorts } from '../backends/built-in/process-with-ports.js';
 import { ContainerMachine } from '../backends/container/container-machine.js';
 import type { Engine } from '../backends/process/engine.js';
@@ -20,6 +19,7 @@ import type { ToldAddress } from '../cluster/describe/endpoint.js';
 import type { ConfigValue } from '../config/config.js';
 import type { Identity } from '../io/certificate.js';
 import { realNowMs } from '../io/natives.js';
+import { NodePorts } from '../io/node-ports.js';
 import { RealTimePump } from '../io/real-time-pump.js';
 import type { TlsSettings } from '../io/tls-settings.js';
 import type { MemoryStorage } from '../network/memory-storage.js';
@@ -28,14 +28,14 @@ import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { logListenerOfEnvironment } from '../testkit/events/logging.js';
-import { FORMATION_LIMIT_MS } from '../testkit/lifecycle/cluster-life.js';
+import { FORMATION_LIMIT_MS } from '../testkit/lifecycle/lifecycle.js';
 import { zoneDirective } from '../testkit/nodes/zones.js';
 import { Random } from '../time/random.js';
 import { VirtualClock } from '../time/virtual-clock.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { nodesConfsOf, type PlannedAddress, planCluster } from '../topologies/cluster/formation.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
-import { identityFor, tlsFor } from './tls-of-cluster.js';
+import { identityFor, tlsFor } from './tls.js';
 
 /** Nobody can make the time of real servers pass: failures are noticed soon, unless the test says otherwise. */
 const NODE_TIMEOUT_MS = 2000;

@@ -1,7 +1,7 @@
 /** The life of a handle on a cluster that somebody else runs: the cluster itself begins and ends elsewhere. */
-import { ClusterLife, FORMATION_LIMIT_MS, type LifeOwner } from '../../testkit/lifecycle/cluster-life.js';
+import { FORMATION_LIMIT_MS, Lifecycle, type LifeOwner } from '../../testkit/lifecycle/lifecycle.js';
 
-export class AttachedLife extends ClusterLife {
+export class AttachedLife extends Lifecycle {
   readonly #cluster: LifeOwner;
 
   constructor(owner: LifeOwner) {

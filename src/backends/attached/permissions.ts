@@ -1,21 +1,11 @@
 /** What may be done to a cluster that somebody else runs: by the calls of the handle, and by the commands that they come down to. */
 import { didYouMean, show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import type { AttachPermission } from '../../protocol/capabilities.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { NOT_ALLOWED } from '../../testkit/nodes/command-client.js';
 import { withoutBus } from '../process/refusals.js';
-
-/**
- * - `flush`: deleting data as a whole: `flush()`, `reset()`, `restore()`, FLUSHALL
- * - `expire`: `advance()`, which lets all keys get older
- * - `failover`: `failover()`, CLUSTER FAILOVER
- * - `move`: `migrateSlot()`, `reshard()`, `rebalance()`, CLUSTER SETSLOT, MIGRATE
- * - `members`: `removeNode()`, CLUSTER FORGET, MEET, REPLICATE and RESET
- * - `config`: `announce()`, CONFIG SET, ACL SETUSER
- * - `kill`: `kill()`, SHUTDOWN, DEBUG, CLIENT PAUSE, SAVE
- */
-export type AttachPermission = 'flush' | 'expire' | 'failover' | 'move' | 'members' | 'config' | 'kill';
 
 const CALLS: Readonly<Record<string, AttachPermission | readonly AttachPermission[]>> = {
   'flush()': 'flush',

@@ -1,5 +1,5 @@
 /** The life of a cluster of real servers: reset() deletes what tests left, and starts the servers anew where that is not enough. */
-import { ClusterLife, FORMATION_LIMIT_MS, type LifeOwner } from '../../testkit/lifecycle/cluster-life.js';
+import { FORMATION_LIMIT_MS, Lifecycle, type LifeOwner } from '../../testkit/lifecycle/lifecycle.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ServerDisk } from './server-disk.js';
 import type { ServerProcess } from './server-process.js';
@@ -13,7 +13,7 @@ interface Beginning {
 
 const DATA_FILES = /\.(?:rdb|aof)$|^appendonlydir$/;
 
-export class ServerLife extends ClusterLife {
+export class ServerLife extends Lifecycle {
   readonly #cluster: LifeOwner;
   #beginnings: readonly Beginning[] = [];
 

@@ -1,19 +1,19 @@
 /** What a test holds of one node of its cluster. */
 
 import type { Duplex } from 'node:stream';
-import type { NodePorts } from '../../backends/built-in/node-ports.js';
 import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClusterState } from '../../cluster/cluster-state.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
+import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { NodeProcess, ProcessState } from '../../network/node-process.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import type { ClusterPushes, ConnectionFilter, PushMessage } from '../clients/cluster-pushes.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
+import type { ConnectionFilter, Pushes, PushMessage } from '../clients/pushes.js';
 import type { KitEvent } from '../events/kit-events.js';
 import type { CallFilter } from '../faults/call-filter.js';
 import type { ClientFault, ClientFaultSpec, RefusedConnection } from '../faults/client-fault.js';
@@ -59,7 +59,7 @@ export interface NodeOwner {
   assertRunning(call?: string): void;
   settle(): Promise<void>;
   readonly clients: ClientFaults;
-  readonly pushes: ClusterPushes;
+  readonly pushes: Pushes;
   readonly links: LinkFaults;
   countersOf(node: TestNode): Counters;
   recordEvent(node: TestNode, event: KitEvent): void;

@@ -3,7 +3,7 @@ import type { Cluster } from '../../topologies/cluster/cluster.js';
 import { checkEventKind, type EventKind } from '../events/event-log.js';
 import { checkOptions, invalid, show } from '../faults/message-filter.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { WaitCondition } from './cluster-time.js';
+import type { WaitCondition } from './time.js';
 
 /**
  * A moment that has a name; exactly one of these.

@@ -2,7 +2,7 @@
 
 import type { Network } from '../../network/network.js';
 import { readinessProblem } from '../../topologies/cluster/readiness.js';
-import type { BlockedClient } from '../clients/cluster-clients.js';
+import type { BlockedClient } from '../clients/clients.js';
 import { ClientFault } from '../faults/client-fault.js';
 import type { Fault } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';

@@ -1,7 +1,7 @@
 /** The nodes of a cluster come and go, and slots are shared out anew. */
 
-import type { NodePorts } from '../../backends/built-in/node-ports.js';
 import type { ProcessWithPorts } from '../../backends/built-in/process-with-ports.js';
+import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { isRedisVersion, REDIS_VERSIONS, type RedisVersion } from '../../releases/releases.js';
 import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';

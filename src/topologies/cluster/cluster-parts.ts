@@ -1,27 +1,27 @@
 /** Makes the parts of a cluster and joins them: each gets what it needs, and knows nothing of the others. */
 
-import type { NodePorts } from '../../backends/built-in/node-ports.js';
 import type { ProcessWithPorts } from '../../backends/built-in/process-with-ports.js';
 import type { ServerTime } from '../../backends/process/server-time.js';
 import type { Identity } from '../../io/certificate.js';
+import type { NodePorts } from '../../io/node-ports.js';
 import type { TcpConnector } from '../../io/outside-connector.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { Network } from '../../network/network.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { ClusterClients } from '../../testkit/clients/cluster-clients.js';
-import { ClusterPushes } from '../../testkit/clients/cluster-pushes.js';
-import { ClusterData } from '../../testkit/data/cluster-data.js';
-import { ClusterEvents } from '../../testkit/events/cluster-events.js';
+import { Clients } from '../../testkit/clients/clients.js';
+import { Pushes } from '../../testkit/clients/pushes.js';
+import { Data } from '../../testkit/data/data.js';
 import type { EventLog } from '../../testkit/events/event-log.js';
-import { ClusterFaults } from '../../testkit/faults/cluster-faults.js';
-import { ClusterLife, type LifeOwner } from '../../testkit/lifecycle/cluster-life.js';
-import { ClusterAddresses } from '../../testkit/nodes/cluster-addresses.js';
-import { ClusterNodes } from '../../testkit/nodes/cluster-nodes.js';
+import { Events } from '../../testkit/events/events.js';
+import { Faults } from '../../testkit/faults/faults.js';
+import { Lifecycle, type LifeOwner } from '../../testkit/lifecycle/lifecycle.js';
+import { Addresses } from '../../testkit/nodes/addresses.js';
+import { Nodes } from '../../testkit/nodes/nodes.js';
 import { RunningState } from '../../testkit/nodes/running-state.js';
 import { type NodeOwner, TestNode } from '../../testkit/nodes/test-node.js';
-import { ClusterTime } from '../../testkit/time/cluster-time.js';
 import { IdleTime } from '../../testkit/time/idle-time.js';
+import { Time } from '../../testkit/time/time.js';
 import { TimeControl } from '../../testkit/time/time-control.js';
 import { whatIsUnderWay } from '../../testkit/time/under-way.js';
 import { ClusterMembers } from './cluster-members.js';
@@ -46,7 +46,7 @@ export interface ClusterFoundation {
   /** What differs where the nodes are processes of a real server; absent: they are in this process. */
   readonly servers?: {
     readonly time: ServerTime;
-    createLife(owner: LifeOwner): ClusterLife;
+    createLife(owner: LifeOwner): Lifecycle;
     /** @throws RedisTestClusterError UNSUPPORTED or NOT_ALLOWED, with what to do instead. */
     assertPossible(call: string): void;
   };
@@ -56,18 +56,18 @@ export interface ClusterFoundation {
 
 export interface ClusterParts extends ClusterFoundation {
   readonly running: RunningState;
-  readonly nodes: ClusterNodes;
-  readonly events: ClusterEvents;
-  readonly time: ClusterTime;
-  readonly faults: ClusterFaults;
-  readonly clients: ClusterClients;
-  readonly pushes: ClusterPushes;
-  readonly addresses: ClusterAddresses;
+  readonly nodes: Nodes;
+  readonly events: Events;
+  readonly time: Time;
+  readonly faults: Faults;
+  readonly clients: Clients;
+  readonly pushes: Pushes;
+  readonly addresses: Addresses;
   readonly moves: ClusterMoves;
   readonly members: ClusterMembers;
   readonly views: ClusterViews;
-  readonly data: ClusterData;
-  readonly life: ClusterLife;
+  readonly data: Data;
+  readonly life: Lifecycle;
 }
 
 export function joinParts(foundation: ClusterFoundation): ClusterParts {
@@ -78,13 +78,13 @@ export function joinParts(foundation: ClusterFoundation): ClusterParts {
   const assertUsable = (call: string): void => running.assertUsable(call);
   const nowMs = (): number => pump.clock.nowMs();
 
-  const nodes = new ClusterNodes(list);
-  const events = new ClusterEvents({ seed, log, nodes: list, nowMs });
+  const nodes = new Nodes(list);
+  const events = new Events({ seed, log, nodes: list, nowMs });
   const { names } = events;
   const control = foundation.servers?.time ?? new TimeControl(pump);
   control.idleTime = new IdleTime(list, pump, network, log);
-  const failure: ClusterEvents['failure'] = (code, message) => events.failure(code, message);
-  const time = new ClusterTime({
+  const failure: Events['failure'] = (code, message) => events.failure(code, message);
+  const time = new Time({
     pump,
     control,
     nodes: list,
@@ -92,15 +92,15 @@ export function joinParts(foundation: ClusterFoundation): ClusterParts {
     assertUsable,
     failure,
   });
-  const waitInRealTime: ClusterTime['waitInRealTime'] = (...wait) => time.waitInRealTime(...wait);
-  const waitFor: ClusterTime['waitFor'] = (...wait) => time.waitFor(...wait);
+  const waitInRealTime: Time['waitInRealTime'] = (...wait) => time.waitInRealTime(...wait);
+  const waitFor: Time['waitFor'] = (...wait) => time.waitFor(...wait);
   const between = { pump, network, log, names, nodes: list, assertRunning, waitInRealTime };
-  const faults = new ClusterFaults({ ...between, seed });
+  const faults = new Faults({ ...between, seed });
   const { book, links } = faults;
-  const clients = new ClusterClients({ ...between, book, node: (which) => nodes.node(which) });
+  const clients = new Clients({ ...between, book, node: (which) => nodes.node(which) });
 
-  const pushes = new ClusterPushes({ pump, nodes: list, clients: clients.faults, assertRunning });
-  const addresses = new ClusterAddresses({ pump, nodes: list, assertRunning });
+  const pushes = new Pushes({ pump, nodes: list, clients: clients.faults, assertRunning });
+  const addresses = new Addresses({ pump, nodes: list, assertRunning });
 
   const owner: NodeOwner = {
     pump,
@@ -166,7 +166,7 @@ export function joinParts(foundation: ClusterFoundation): ClusterParts {
     deliverDue: () => time.advance(0),
     waitFor,
   });
-  const data = new ClusterData({
+  const data = new Data({
     pump,
     nodes: list,
     assertUsable,
@@ -194,7 +194,7 @@ export function joinParts(foundation: ClusterFoundation): ClusterParts {
       events.beginTimeline();
     },
   };
-  const life = foundation.servers?.createLife(lifeOwner) ?? new ClusterLife(lifeOwner);
+  const life = foundation.servers?.createLife(lifeOwner) ?? new Lifecycle(lifeOwner);
   if (foundation.servers !== undefined)
     foundation.servers.time.underWay = () =>
       whatIsUnderWay(list, book.active, clients.blockedClients, network);

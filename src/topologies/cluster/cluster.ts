@@ -11,10 +11,10 @@ import type {
   RecordOptions,
   WhenBlockedOptions,
   WhenCommandOptions,
-} from '../../testkit/clients/cluster-clients.js';
-import type { ConnectionFilter, PushMessage } from '../../testkit/clients/cluster-pushes.js';
+} from '../../testkit/clients/clients.js';
 import type { Counters } from '../../testkit/clients/counters.js';
-import type { ClusterSnapshot } from '../../testkit/data/cluster-data.js';
+import type { ConnectionFilter, PushMessage } from '../../testkit/clients/pushes.js';
+import type { ClusterSnapshot } from '../../testkit/data/data.js';
 import type { LostWrite } from '../../testkit/data/write-ledger.js';
 import type { ClusterLogEntry, EventFilter } from '../../testkit/events/event-log.js';
 import type { CallFilter } from '../../testkit/faults/call-filter.js';
@@ -30,17 +30,12 @@ import type {
 } from '../../testkit/faults/link-faults.js';
 import type { Message } from '../../testkit/faults/message.js';
 import type { HitOptions, MessageFilter, OneOrMore } from '../../testkit/faults/message-filter.js';
-import type { AddressMap, ClientAddresses } from '../../testkit/nodes/cluster-addresses.js';
+import type { AddressMap, ClientAddresses } from '../../testkit/nodes/addresses.js';
 import { ShownCluster } from '../../testkit/nodes/shown.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { asked } from '../../testkit/time/asked.js';
-import type {
-  AdvanceOptions,
-  WaitCondition,
-  WaitOptions,
-  WhenOptions,
-} from '../../testkit/time/cluster-time.js';
 import { momentOf, type NamedMoment } from '../../testkit/time/conditions.js';
+import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../../testkit/time/time.js';
 import type {
   AddNodeOptions,
   RebalanceOptions,

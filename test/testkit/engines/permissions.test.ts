@@ -1,10 +1,7 @@
 /** What attachCluster() lets nobody send without permission. */
 import { describe, expect, it } from 'vitest';
-import {
-  type AttachPermission,
-  permissionsOf,
-  refusalOf,
-} from '../../../src/backends/attached/permissions.js';
+import { permissionsOf, refusalOf } from '../../../src/backends/attached/permissions.js';
+import type { AttachPermission } from '../../../src/protocol/capabilities.js';
 
 const COMMANDS: readonly (readonly [string, AttachPermission])[] = [
   ['FLUSHALL ASYNC', 'flush'],

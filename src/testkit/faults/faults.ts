@@ -32,7 +32,7 @@ export interface FaultsOwner {
   waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
-export class ClusterFaults {
+export class Faults {
   /** All faults that are in force, those on clients too. */
   readonly book: FaultBook;
   readonly links: LinkFaults;

@@ -1,13 +1,13 @@
 /** The real ports of one node: found free, bound, closed when its process ends, bound again when it starts. */
-import { RedisTestClusterError } from '../../base/error.js';
-import { BUS_PORT_OFFSET } from '../../cluster/constants.js';
-import { ClientListener } from '../../io/client-listener.js';
-import { holdProcessFor, startRealTimer } from '../../io/natives.js';
-import type { TcpConnector } from '../../io/outside-connector.js';
-import { choosePort, giveBackPort } from '../../io/port-range.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { TlsSettings } from '../../io/tls-settings.js';
-import type { NodeProcess } from '../../network/node-process.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { BUS_PORT_OFFSET } from '../cluster/constants.js';
+import type { NodeProcess } from '../network/node-process.js';
+import { ClientListener } from './client-listener.js';
+import { holdProcessFor, startRealTimer } from './natives.js';
+import type { TcpConnector } from './outside-connector.js';
+import { choosePort, giveBackPort } from './port-range.js';
+import type { RealTimePump } from './real-time-pump.js';
+import type { TlsSettings } from './tls-settings.js';
 
 const ATTEMPTS = 50;
 const HIGHEST_PORT = 65535;

@@ -8,7 +8,7 @@ import { Baseline } from './baseline.js';
 
 export { FORMATION_LIMIT_MS } from '../../topologies/cluster/formation-wait.js';
 
-import type { NodePorts } from '../../backends/built-in/node-ports.js';
+import type { NodePorts } from '../../io/node-ports.js';
 import {
   announceReplicas,
   awaitListing,
@@ -38,7 +38,7 @@ export interface LifeOwner {
   forgetThePast(): void;
 }
 
-export class ClusterLife {
+export class Lifecycle {
   readonly #owner: LifeOwner;
   #stopping: Promise<void> | null = null;
   #baseline: Baseline | null = null;

@@ -22,7 +22,7 @@ export interface EventsOwner {
   nowMs(): number;
 }
 
-export class ClusterEvents {
+export class Events {
   readonly #owner: EventsOwner;
   /** Zero of the timeline. */
   #timelineStartMs: number;

@@ -83,7 +83,7 @@ export interface TimeOwner {
 /** A condition of waitFor(), of which the function is about no cluster in particular. */
 type Condition = Exclude<WaitCondition, (...args: never[]) => unknown> | (() => boolean | Promise<boolean>);
 
-export class ClusterTime {
+export class Time {
   readonly #owner: TimeOwner;
   readonly #control: TimeControl;
   readonly #waits = new RealTimeWaits();

@@ -5,7 +5,7 @@ import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import { NodeDirectory } from './node-directory.js';
 import type { TestNode } from './test-node.js';
 
-export class ClusterNodes extends NodeDirectory<TestNode> {
+export class Nodes extends NodeDirectory<TestNode> {
   constructor(nodes: readonly TestNode[]) {
     super(nodes, {
       epochOfClaim: (node, slot) => {

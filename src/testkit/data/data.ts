@@ -34,7 +34,7 @@ export interface DataOwner {
   deliverDue(): Promise<void>;
 }
 
-export class ClusterData {
+export class Data {
   readonly #owner: DataOwner;
 
   constructor(owner: DataOwner) {

@@ -57,7 +57,7 @@ interface Connection {
   readonly session: ClientSession;
 }
 
-export class ClusterPushes {
+export class Pushes {
   readonly #owner: PushesOwner;
   /** Those that sent CLIENT MAINT_NOTIFICATIONS ON. */
   readonly #notified = new WeakSet<ClientSession>();

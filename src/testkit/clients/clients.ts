@@ -81,7 +81,7 @@ export interface ClientsOwner {
   waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
-export class ClusterClients {
+export class Clients {
   readonly #owner: ClientsOwner;
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;

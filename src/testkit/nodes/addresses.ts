@@ -21,7 +21,7 @@ export interface AddressesOwner {
 const CALL = 'mapAddresses()';
 const FORM = /^(?:\[(.+)\]|(.+)):(\d{1,5})$/;
 
-export class ClusterAddresses {
+export class Addresses {
   readonly #owner: AddressesOwner;
   #addresses: ClientAddresses | null = null;
   /** What reset() goes back to. */
