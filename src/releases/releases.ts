@@ -14,14 +14,18 @@ export interface Release {
 export const RELEASES = {
   '7.0': { family: 'redis', number: '7.0.15', rdbVersion: 10 },
   '7.2': { family: 'redis', number: '7.2.4', rdbVersion: 11 },
+  '7.4': { family: 'redis', number: '7.4.7', rdbVersion: 12 },
   '8.6': { family: 'redis', number: '8.6.3', rdbVersion: 13 },
+  '8.8': { family: 'redis', number: '8.8.0', rdbVersion: 14 },
   'valkey-8.1': { family: 'valkey', number: '8.1.1', rdbVersion: 11 },
+  'valkey-9.0': { family: 'valkey', number: '9.0.3', rdbVersion: 80 },
   'valkey-9.1': { family: 'valkey', number: '9.1.2', rdbVersion: 80 },
 } as const satisfies Readonly<Record<string, Release>>;
 
-/** The release a node behaves as: of Redis by its number, of Valkey with its name before it. */
+/** The release that a node behaves as: a Redis version number, or `valkey-` and a Valkey version number. */
 export type RedisVersion = keyof typeof RELEASES;
 
+/** All releases that a node can behave as. */
 export const REDIS_VERSIONS = Object.keys(RELEASES) as readonly RedisVersion[];
 
 export const DEFAULT_VERSION: RedisVersion = '7.2';

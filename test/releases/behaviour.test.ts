@@ -22,6 +22,7 @@ const ANSWERS: readonly (readonly [
     ['ZADD z 16 m', 'ZCOUNT z 0x10 +inf'],
     {
       '8.6': '-ERR min or max is not a float\r\n',
+      '8.8': '-ERR min or max is not a float\r\n',
       'valkey-9.1': '-ERR min or max is not a float\r\n',
       others: ':1\r\n',
     },
@@ -29,22 +30,29 @@ const ANSWERS: readonly (readonly [
   [
     ['GEOADD g 1 1 a', 'GEOSEARCH g FROMMEMBER b BYRADIUS 1 km'],
     {
+      'valkey-9.0': '-ERR member b does not exist\r\n',
       'valkey-9.1': '-ERR member b does not exist\r\n',
       others: '-ERR could not decode requested zset member\r\n',
     },
   ],
   [
     ['SET k 1', 'OBJECT REFCOUNT k'],
-    { '7.0': ':2147483647\r\n', '7.2': ':2147483647\r\n', others: ':1\r\n' },
+    { '7.0': ':2147483647\r\n', '7.2': ':2147483647\r\n', '7.4': ':2147483647\r\n', others: ':1\r\n' },
   ],
   [
     [`SET key ${'v'.repeat(44)}`, 'OBJECT ENCODING key'],
-    { '8.6': '$3\r\nraw\r\n', 'valkey-8.1': '$3\r\nraw\r\n', others: '$6\r\nembstr\r\n' },
+    {
+      '8.6': '$3\r\nraw\r\n',
+      '8.8': '$3\r\nraw\r\n',
+      'valkey-8.1': '$3\r\nraw\r\n',
+      others: '$6\r\nembstr\r\n',
+    },
   ],
   [
     ['XADD s 1 f v', 'XADD s 2 f v', 'XGROUP CREATE s g 0 ENTRIESREAD 9', 'XINFO GROUPS s'],
     {
       '8.6': ':2\r\n$3\r\nlag\r\n:2\r\n',
+      '8.8': ':2\r\n$3\r\nlag\r\n:2\r\n',
       others: ':9\r\n$3\r\nlag\r\n:-7\r\n',
     },
   ],

@@ -16,14 +16,34 @@ const where = (trait: ReleaseTrait): string[] => REDIS_VERSIONS.filter(trait);
 
 describe('what came with a release', () => {
   it('of the time before Redis and Valkey parted is in both', () => {
-    expect(where(since('7.2'))).toEqual(['7.2', '8.6', 'valkey-8.1', 'valkey-9.1']);
+    expect(where(since('7.2'))).toEqual([
+      '7.2',
+      '7.4',
+      '8.6',
+      '8.8',
+      'valkey-8.1',
+      'valkey-9.0',
+      'valkey-9.1',
+    ]);
     expect(where(until('7.2'))).toEqual(['7.0']);
   });
 
   it('of a later time is in the families that are named, from their number on', () => {
-    expect(where(since({ redis: '7.4', valkey: '9.0' }))).toEqual(['8.6', 'valkey-9.1']);
-    expect(where(since({ valkey: '8.1' }))).toEqual(['valkey-8.1', 'valkey-9.1']);
-    expect(where(until({ redis: '8.4', valkey: '9.1' }))).toEqual(['7.0', '7.2', 'valkey-8.1']);
+    expect(where(since({ redis: '7.4', valkey: '9.0' }))).toEqual([
+      '7.4',
+      '8.6',
+      '8.8',
+      'valkey-9.0',
+      'valkey-9.1',
+    ]);
+    expect(where(since({ valkey: '8.1' }))).toEqual(['valkey-8.1', 'valkey-9.0', 'valkey-9.1']);
+    expect(where(until({ redis: '8.4', valkey: '9.1' }))).toEqual([
+      '7.0',
+      '7.2',
+      '7.4',
+      'valkey-8.1',
+      'valkey-9.0',
+    ]);
   });
 
   it('counts patches: 8.6.3 has what came with 8.6.2, but not what came with 8.6.4', () => {
@@ -46,19 +66,37 @@ describe('what came with a release', () => {
 
 describe('traits', () => {
   it('are of a family, and can be joined', () => {
-    expect(where(inRedis)).toEqual(['7.0', '7.2', '8.6']);
-    expect(where(inValkey)).toEqual(['valkey-8.1', 'valkey-9.1']);
-    expect(where(allOf(inRedis, since('7.2')))).toEqual(['7.2', '8.6']);
+    expect(where(inRedis)).toEqual(['7.0', '7.2', '7.4', '8.6', '8.8']);
+    expect(where(inValkey)).toEqual(['valkey-8.1', 'valkey-9.0', 'valkey-9.1']);
+    expect(where(allOf(inRedis, since('7.2')))).toEqual(['7.2', '7.4', '8.6', '8.8']);
   });
 
   it('choose a value: the first one that holds decides', () => {
     const word = perRelease('usual', [since({ valkey: '9.0' }), 'new'], [inValkey, 'valkey']);
-    expect(REDIS_VERSIONS.map(word)).toEqual(['usual', 'usual', 'usual', 'valkey', 'new']);
+    expect(REDIS_VERSIONS.map(word)).toEqual([
+      'usual',
+      'usual',
+      'usual',
+      'usual',
+      'usual',
+      'valkey',
+      'new',
+      'new',
+    ]);
   });
 });
 
 it('Valkey tells clients that it has the commands of Redis 7.2.4', () => {
-  expect(REDIS_VERSIONS.map(compatibleNumberOf)).toEqual(['7.0.15', '7.2.4', '8.6.3', '7.2.4', '7.2.4']);
+  expect(REDIS_VERSIONS.map(compatibleNumberOf)).toEqual([
+    '7.0.15',
+    '7.2.4',
+    '7.4.7',
+    '8.6.3',
+    '8.8.0',
+    '7.2.4',
+    '7.2.4',
+    '7.2.4',
+  ]);
 });
 
 it('a version is one of those names', () => {

@@ -6,8 +6,11 @@ const IDENTITIES: Readonly<Record<RedisVersion, readonly [server: string, versio
   {
     '7.0': ['redis', '7.0.15', '7.0.15'],
     '7.2': ['redis', '7.2.4', '7.2.4'],
+    '7.4': ['redis', '7.4.7', '7.4.7'],
     '8.6': ['redis', '8.6.3', '8.6.3'],
+    '8.8': ['redis', '8.8.0', '8.8.0'],
     'valkey-8.1': ['valkey', '8.1.1', '7.2.4'],
+    'valkey-9.0': ['valkey', '9.0.3', '7.2.4'],
     'valkey-9.1': ['valkey', '9.1.2', '7.2.4'],
   };
 
@@ -33,8 +36,6 @@ it('a node of another release joins a cluster, as in the middle of an upgrade', 
 });
 
 it('a release that there is not is refused with the ones that there are', async () => {
-  const wrong = startCluster({ version: '7.4' as RedisVersion });
-  await expect(wrong).rejects.toThrow(
-    "version must be '7.0' or '7.2' or '8.6' or 'valkey-8.1' or 'valkey-9.1', got '7.4'",
-  );
+  const wrong = startCluster({ version: '6.2' as RedisVersion });
+  await expect(wrong).rejects.toThrow(/version must be .*7\.0.*valkey-9\.1.*, got '6\.2'/);
 });

@@ -1,6 +1,7 @@
 /** Which servers the nodes of a cluster are: ours, or processes of a real one. */
 import { execFile } from 'node:child_process';
 import { RedisTestClusterError } from '../../base/error.js';
+import { nearestVersion } from '../../releases/read-version.js';
 import type { RedisVersion } from '../../releases/releases.js';
 
 /** A real server: a name on the PATH, a path, a command with its first arguments, or an image for a container (`docker:IMAGE` too). */
@@ -108,9 +109,7 @@ export function releaseOfText(program: string, text: string): RedisVersion {
 /** The nearest that this library knows. @param version `9.1.2` */
 export function releaseOf(family: string, version: string): RedisVersion {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  if (family.toLowerCase() === 'valkey') return major >= 9 ? 'valkey-9.1' : 'valkey-8.1';
-  if (major >= 8) return '8.6';
-  return major === 7 && minor < 2 ? '7.0' : '7.2';
+  return nearestVersion(family.toLowerCase() === 'valkey' ? 'valkey' : 'redis', major, minor);
 }
 
 function missing(program: string, cause: Error): RedisTestClusterError {
