@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { buildTestedSources, testedSources } from './build/tested-sources.js';
+import { skippedReporter } from './test/support/skipped-reporter.js';
 
 /** They fake process.nextTick, by which a process talks to the one that started it. */
 const FAKING_NEXT_TICK = ['test/clients/fake-timers.test.ts', 'test/testkit/time-in-step.test.ts'];
@@ -32,6 +33,8 @@ export default defineConfig({
     testTimeout: 20_000,
     hookTimeout: 30_000,
     restoreMocks: true,
+    tags: [{ name: 'needs' }],
+    reporters: ['default', skippedReporter([])],
     server: { deps: { external: [/\/\.build\//] } },
     // Real servers, clients and browsers share CI's two processors with each other; what fails twice is broken.
     retry: process.env['CI'] === 'true' ? 2 : 0,

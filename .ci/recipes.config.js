@@ -40,6 +40,7 @@ export default defineConfig({
     pool: 'forks',
     isolate: false,
     maxWorkers: 8,
+    tags: [{ name: 'needs' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     server: { deps: { external: [/\/\.build\//] } },

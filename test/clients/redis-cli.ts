@@ -1,8 +1,7 @@
 /** Runs redis-cli as a process of its own, while the cluster answers it from this one. */
 import { spawn } from 'node:child_process';
-import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { describe, it } from 'vitest';
+import { describe } from 'vitest';
+import { needs, redisCli } from '../support/needs.js';
 
 export interface CliResult {
   readonly exitCode: number | null;
@@ -10,44 +9,16 @@ export interface CliResult {
   readonly stderr: string;
 }
 
-/** Path of redis-cli: the variable REDIS_CLI, or the first one on the PATH; undefined if there is none. */
-function findRedisCli(): string | undefined {
-  const named = process.env['REDIS_CLI'];
-  if (named !== undefined && named !== '') return named;
-  for (const directory of (process.env['PATH'] ?? '').split(delimiter)) {
-    const path = join(directory, 'redis-cli');
-    try {
-      accessSync(path, constants.X_OK);
-      return path;
-    } catch {
-      // Not in this directory.
-    }
-  }
-  return undefined;
-}
-
-/** A suite that needs redis-cli. Without one it is skipped with a notice, but in CI (`CI=true`) it fails. */
+/** A suite that needs redis-cli. */
 export function describeWithRedisCli(name: string, suite: () => void): void {
-  const found = findRedisCli() !== undefined;
-  if (!found && process.env['CI'] === 'true') {
-    describe(name, () => {
-      it('has a redis-cli to run', () => {
-        throw new Error('redis-cli is not installed: its suites must run in CI');
-      });
-    });
-    return;
-  }
-  if (!found) process.stderr.write(`Skipped "${name}": no redis-cli on the PATH (or set REDIS_CLI).\n`);
-  describe.runIf(found)(name, suite);
+  describe(name, needs(redisCli()), suite);
 }
 
 /** Runs redis-cli to its end, with `input` as its standard input. */
 export function runRedisCli(args: readonly (string | number)[], input = ''): Promise<CliResult> {
-  const path = findRedisCli();
-  if (path === undefined) throw new Error('redis-cli is neither on the PATH nor named by REDIS_CLI');
   // A terminal that knows colours gets them, and then no line is what it seems.
   const env = { ...process.env, TERM: 'dumb' };
-  const child = spawn(path, args.map(String), { env });
+  const child = spawn(redisCli().path, args.map(String), { env });
   return new Promise((resolve, reject) => {
     let stdout = '';
     let stderr = '';

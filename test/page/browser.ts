@@ -1,8 +1,9 @@
-/** Debian's Chromium for tests of pages; where none is, they skip with a notice. */
-import { execFileSync, spawnSync } from 'node:child_process';
+/** Chromium for the tests of the web UI. */
+import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
+import { browser as installedBrowser, needs } from '../support/needs.js';
 
 const root = resolve(import.meta.dirname, '../..');
 const ARGUMENTS = [
@@ -14,19 +15,15 @@ const ARGUMENTS = [
   '--disable-sync',
 ];
 
-const path = ['chromium', 'chromium-browser', 'google-chrome']
-  .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim())
-  .find((found) => found !== '');
-if (path === undefined) process.stderr.write('No chromium on this machine: tests of the page are skipped.\n');
-
 let browser: Browser | null = null;
 
 /** @param builds scripts that make the pages. */
 export function describeWithBrowser(name: string, builds: readonly string[], tests: () => void): void {
-  describe.skipIf(path === undefined)(name, () => {
+  const installed = installedBrowser();
+  describe(name, needs(installed), () => {
     beforeAll(async () => {
       for (const build of builds) execFileSync(process.execPath, build.split(' '), { cwd: root });
-      browser = await chromium.launch({ executablePath: path as string, args: ARGUMENTS });
+      browser = await chromium.launch({ executablePath: installed.path, args: ARGUMENTS });
     });
     afterAll(async () => {
       await browser?.close();

@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemoryStorage } from '../../src/network/memory-storage.js';
 import { createDumpPayload } from '../../src/rdb/dump-payload.js';
 import { sha1Hex } from '../../src/scripting/script-digest.js';
+import { needs } from '../support/needs.js';
 import { everyServer } from '../support/newer-servers.js';
 import { type Argument, type RealConnection, startRealRedis } from '../support/real-redis.js';
 import { startStandaloneNode } from './standalone-node.js';
@@ -146,7 +147,11 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
   },
 };
 
-describe.each(everyServer())('beside %s', (_, path) => {
+for (const server of everyServer()) {
+  describe(`beside ${server.name}`, needs(server), () => compareWith(server.path));
+}
+
+function compareWith(path: string): void {
   it.each(Object.entries(STORIES))('%s', async (_title, story) => {
     const folder = mkdtempSync(join(tmpdir(), 'stories-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -168,4 +173,4 @@ describe.each(everyServer())('beside %s', (_, path) => {
     };
     expect(await told(ours)).toEqual(await told(real));
   });
-});
+}

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import type { RedisVersion } from '../../src/releases/releases.js';
 import { ServerProcess } from '../io/server/server-process.js';
 import type { Machine } from '../node/world.js';
@@ -44,7 +44,10 @@ const FORMS = [
 
 describeParity('files on the disk', () => {
   const executable = findRedisServer() ?? '';
-  const version = releaseFrom(executable);
+  let version: RedisVersion;
+  beforeAll(() => {
+    version = releaseFrom(executable);
+  });
 
   it.each(FORMS)('of a real server: $name is loaded by ours', async ({ config, save }) => {
     await using real = await ServerProcess.create(['enable-debug-command yes', ...config], [executable]);
@@ -91,7 +94,10 @@ const USED = ['SET key value', ...Array.from({ length: 37 }, () => 'GET key')];
 
 describeParity('how often a key was used', () => {
   const executable = findRedisServer() ?? '';
-  const version = releaseFrom(executable);
+  let version: RedisVersion;
+  beforeAll(() => {
+    version = releaseFrom(executable);
+  });
 
   it('is told by a file of a real server', async () => {
     await using real = await ServerProcess.create(LFU_LINES, [executable]);

@@ -2,7 +2,8 @@
 import { Cluster as Ioredis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keysForSlot, startCluster } from '../../src/index.js';
-import { describeParity, findRedisServer, type Reply, startRealRedis } from '../support/real-redis.js';
+import { needs, server } from '../support/needs.js';
+import { describeParity, type Reply, startRealRedis } from '../support/real-redis.js';
 
 type Command = (...argv: (string | number)[]) => Promise<Reply>;
 
@@ -18,9 +19,12 @@ function jobOf(reply: Reply): Record<string, Reply> {
 }
 
 describeParity('atomic slot migration with a real neighbour', () => {
-  describe.runIf(/valkey-server-9/.test(findRedisServer() ?? ''))('of Valkey 9', () => {
+  const valkey = server('valkey-server-9.1');
+
+  describe('of Valkey 9', needs(valkey), () => {
     it('goes both ways without a lost write', { timeout: 120_000 }, async () => {
       const real = await startRealRedis({
+        path: valkey.path,
         args: ['--cluster-enabled', 'yes', '--cluster-node-timeout', '2000'],
       });
       onTestFinished(() => real.stop());

@@ -8,6 +8,7 @@ import { SlotBitmap, type SlotSet } from '../../src/cluster/slot-bitmap.js';
 import { keyForSlot, type RedisVersion, startCluster } from '../../src/index.js';
 import { inValkey } from '../../src/releases/since.js';
 import { HandDrivenPeer } from '../io/hand-driven-peer.js';
+import { needs } from '../support/needs.js';
 import { everyServer } from '../support/newer-servers.js';
 import { RealConnection, startRealRedis } from '../support/real-redis.js';
 
@@ -77,7 +78,11 @@ async function channelsAfterMove(subject: Subject): Promise<unknown> {
   return await client.command('PUBSUB', 'SHARDCHANNELS');
 }
 
-describe.each(everyServer())('beside %s', (_, path) => {
+for (const server of everyServer()) {
+  describe(`beside ${server.name}`, needs(server), () => compareWith(server.path));
+}
+
+function compareWith(path: string): void {
   async function both<T>(
     story: (subject: Subject) => Promise<T>,
   ): Promise<{ seen: T; version: RedisVersion }> {
@@ -105,4 +110,4 @@ describe.each(everyServer())('beside %s', (_, path) => {
     const { seen, version } = await both(channelsAfterMove);
     expect(seen).toEqual(version.startsWith('7.') ? [keyForSlot(7)] : []);
   });
-});
+}

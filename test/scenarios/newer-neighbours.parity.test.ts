@@ -1,7 +1,7 @@
 // Nodes of ours in one cluster with a real Valkey 9.1 or Redis 8.6: replication and failover in both directions. Takes real seconds.
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keyForSlot, type RedisVersion, startCluster } from '../../src/index.js';
-import { findNewerServer } from '../support/newer-servers.js';
+import { needs, server as serverOf } from '../support/needs.js';
 import { type Argument, type RealRedis, type Reply, startRealRedis } from '../support/real-redis.js';
 
 const NODE_TIMEOUT_MS = 1500;
@@ -58,15 +58,15 @@ describe.each<[name: string, version: RedisVersion]>([
   ['valkey-server-9.1', 'valkey-9.1'],
   ['redis-server-8.6', '8.6'],
 ])('a cluster with a real %s', (name, version) => {
-  const path = findNewerServer(name);
+  const neighbour = serverOf(name);
 
-  it.runIf(path !== undefined)('replicates and fails over both ways', { timeout: 60_000 }, async () => {
+  it('replicates and fails over both ways', { ...needs(neighbour), timeout: 60_000 }, async () => {
     const directives = { 'cluster-enabled': 'yes', 'cluster-node-timeout': NODE_TIMEOUT_MS, ...CONFIG };
     const args = Object.entries(directives).flatMap(([directive, value]) => [
       `--${directive}`,
       String(value),
     ]);
-    const real = await Promise.all([1, 2].map(() => startRealRedis({ path: path!, args })));
+    const real = await Promise.all([1, 2].map(() => startRealRedis({ path: neighbour.path, args })));
     onTestFinished(async () => void (await Promise.all(real.map((server) => server.stop()))));
     const options = { masters: 3, replicas: 0, formed: false, nodeTimeout: NODE_TIMEOUT_MS } as const;
     const cluster = await startCluster({ ...options, version, config: CONFIG });

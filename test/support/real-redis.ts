@@ -3,12 +3,12 @@
  * gives replies parsed (RESP2) or byte for byte (RESP2 and RESP3).
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { accessSync, constants, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import RedisParser from 'redis-parser';
-import { describe, it, vi } from 'vitest';
+import { describe, vi } from 'vitest';
 import {
   REDIS_VERSIONS,
   type RedisVersion,
@@ -16,6 +16,7 @@ import {
   releaseOf,
 } from '../../src/releases/releases.js';
 import { countComparison, keepCounts } from './compared-calls.js';
+import { needs, redisServer } from './needs.js';
 import { replyEnd } from './reply-end.js';
 
 const START_TIMEOUT_MS = 10_000;
@@ -207,35 +208,12 @@ export interface RealRedis {
 
 /** Path of redis-server: the variable REDIS_SERVER, or the first one on the PATH; undefined if there is none. */
 export function findRedisServer(): string | undefined {
-  const named = process.env['REDIS_SERVER'];
-  if (named !== undefined && named !== '') return named;
-  for (const directory of (process.env['PATH'] ?? '').split(delimiter)) {
-    const path = join(directory, 'redis-server');
-    try {
-      accessSync(path, constants.X_OK);
-      return path;
-    } catch {
-      // Not in this directory.
-    }
-  }
-  return undefined;
+  return redisServer().path || undefined;
 }
 
-/**
- * A suite that compares with a real redis-server. Without one it is skipped with a notice, but in CI (`CI=true`) it fails.
- */
+/** A suite that needs a real redis-server to compare with. */
 export function describeParity(name: string, suite: () => void): void {
-  const found = findRedisServer() !== undefined;
-  if (!found && process.env['CI'] === 'true') {
-    describe(name, () => {
-      it('has a redis-server to compare with', () => {
-        throw new Error('redis-server is not installed: parity suites must run in CI');
-      });
-    });
-    return;
-  }
-  if (!found) console.warn(`Skipped "${name}": no redis-server on the PATH (or set REDIS_SERVER).`);
-  describe.runIf(found)(name, () => {
+  describe(name, needs(redisServer()), () => {
     keepCounts();
     suite();
   });

@@ -40,7 +40,13 @@ async function run(): Promise<number> {
   console.log(release);
   const { status } = spawnSync('npx', ['vitest', 'run', 'parity', '--reporter=dot', '--retry=1'], {
     stdio: 'inherit',
-    env: { CI: 'true', PARITY_ROUNDS: ROUNDS, PARITY_ALL: '1', ...process.env, PARITY_COUNTS: directory },
+    env: {
+      REDIS_TEST_CLUSTER_REQUIRE: 'redis-server',
+      PARITY_ROUNDS: ROUNDS,
+      PARITY_ALL: '1',
+      ...process.env,
+      PARITY_COUNTS: directory,
+    },
   });
   const { counts, alike } = readCounts();
   const missing = show(names, counts);

@@ -8,6 +8,7 @@ import {
   type ClusterSeed,
   keyForSlot,
 } from '../../../src/index.js';
+import { needs, program } from '../../support/needs.js';
 import { failure, isListening } from '../testkit.js';
 import { startSixServers } from './six-servers.js';
 
@@ -29,7 +30,7 @@ function ioredis(cluster: Cluster, redisOptions: object = {}): IoRedis {
   return redis;
 }
 
-describe('attachCluster()', { timeout: 60_000 }, () => {
+describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000 }, () => {
   it('gives the handle of any cluster, and leaves the cluster as it is', async () => {
     const servers = await startSixServers();
     const [first = 0] = servers.ports;

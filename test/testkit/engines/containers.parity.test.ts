@@ -7,6 +7,7 @@ import { Cluster as IoRedis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, startCluster, type TestNode } from '../../../src/index.js';
 import type { StartedContainer } from '../../../src/testkit/engines/container-machine.js';
+import { needs, program } from '../../support/needs.js';
 import { failure } from '../testkit.js';
 
 const key = keyForSlot(0);
@@ -113,6 +114,7 @@ it('an image needs the package testcontainers', async () => {
 });
 
 it('an image is started as one container, whose ports are mapped one to one', {
+  ...needs(program('redis-server')),
   timeout: 60_000,
 }, async () => {
   standIn();

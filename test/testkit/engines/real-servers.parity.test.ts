@@ -1,5 +1,5 @@
 /** The handle on processes of a real redis-server. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,6 +18,7 @@ import type { Picture } from '../../../src/testkit/api/picture.js';
 import type { ServerDisk } from '../../../src/testkit/engines/server-disk.js';
 import { ServerGuard } from '../../../src/testkit/engines/server-guard.js';
 import { firstLine, startProgram } from '../../command-line/program.js';
+import { needs, program } from '../../support/needs.js';
 import { failure, isListening } from '../testkit.js';
 
 const key = keyForSlot(0);
@@ -35,7 +36,7 @@ function ioredis(cluster: Cluster): IoRedis {
   return redis;
 }
 
-describe('a cluster of redis-server', { timeout: 60_000 }, () => {
+describe('a cluster of redis-server', { ...needs(program('redis-server')), timeout: 60_000 }, () => {
   it('serves, fails over, moves slots and is reset, by the handle of any cluster', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
@@ -152,18 +153,25 @@ describe('the option engine', () => {
   });
 });
 
-it('a guard whose process is gone ends the servers and deletes their directory', async () => {
-  const guard = new ServerGuard();
-  const server = spawn('sleep', ['1000']);
-  const ended = new Promise((resolve) => server.once('exit', (_code, signal) => resolve(signal)));
-  guard.watch(server);
-  await guard.end();
-  expect(await ended).toBe('SIGKILL');
-  expect(existsSync(guard.directory)).toBe(false);
-  expect(() => execFileSync('kill', ['-0', String(server.pid)], { stdio: 'ignore' })).toThrow();
-});
+it(
+  'a guard whose process is gone ends the servers and deletes their directory',
+  needs(program('sleep'), program('rm')),
+  async () => {
+    const guard = new ServerGuard();
+    const server = spawn('sleep', ['1000']);
+    const ended = new Promise((resolve) => server.once('exit', (_code, signal) => resolve(signal)));
+    guard.watch(server);
+    await guard.end();
+    expect(await ended).toBe('SIGKILL');
+    expect(existsSync(guard.directory)).toBe(false);
+    expect(() => process.kill(server.pid!, 0)).toThrow('ESRCH');
+  },
+);
 
-it('a run that is killed leaves no process, no port and no directory', { timeout: 60_000 }, async () => {
+it('a run that is killed leaves no process, no port and no directory', {
+  ...needs(program('redis-server'), program('ps')),
+  timeout: 60_000,
+}, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'killed-run-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const run = startProgram(['start', '1', '1', '--json'], {

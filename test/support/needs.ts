@@ -1,0 +1,111 @@
+/**
+ * What a test needs besides Node.js and git. `needs()` returns options for `it` or `describe`:
+ *
+ *     const openssl = program('openssl');
+ *     it('verifies the chain', needs(openssl), () => execFileSync(openssl.path, ['verify', file]));
+ *     describe('beside Valkey', { ...needs(server('valkey-server-9.1')), timeout: 60_000 }, () => {});
+ *
+ * If something is missing, the tests are skipped and counted in the last line of the run (skipped-reporter.ts).
+ * Vitest runs the body of a skipped `describe` too, so start programs in tests and hooks only.
+ */
+import { spawnSync } from 'node:child_process';
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { delimiter, join } from 'node:path';
+
+export interface Need {
+  readonly name: string;
+  readonly isMet: boolean;
+  /** How to meet it, for the last line of the run. */
+  readonly remedy: string;
+}
+
+export interface Program extends Need {
+  /** Empty if the program is missing. */
+  readonly path: string;
+}
+
+declare module 'vitest' {
+  interface TaskMeta {
+    missing?: Need[];
+  }
+}
+
+/** Needs that fail when missing: `all`, or names. `all,-redis-server-8.8` makes an exception. */
+const REQUIRE = 'REDIS_TEST_CLUSTER_REQUIRE';
+
+export function needs(...all: Need[]): { tags: string[]; skip?: true; meta?: { missing: Need[] } } {
+  const missing = all.filter(({ isMet }) => !isMet);
+  const required = missing.find(isRequired);
+  if (required !== undefined) {
+    throw new Error(`${required.name} is missing, and ${REQUIRE} requires it: ${required.remedy}.`);
+  }
+  // With the tag, CI runs just these tests again once it has installed the programs.
+  return { tags: ['needs'], ...(missing.length > 0 && { skip: true, meta: { missing } }) };
+}
+
+function isRequired({ name }: Need): boolean {
+  const names = (process.env[REQUIRE] ?? '').split(',');
+  return names.includes(name) || (names.includes('all') && !names.includes(`-${name}`));
+}
+
+/** A program on the PATH, under the first of these names that is found. */
+export function program(name: string, ...otherNames: string[]): Program {
+  return found(name, [name, ...otherNames].flatMap(onPath)[0]);
+}
+
+/** The server of the parity tests: REDIS_SERVER, or redis-server on the PATH. */
+export function redisServer(): Program {
+  return found('redis-server', process.env['REDIS_SERVER'] || onPath('redis-server')[0]);
+}
+
+/** REDIS_CLI, or redis-cli on the PATH. */
+export function redisCli(): Program {
+  return found('redis-cli', process.env['REDIS_CLI'] || onPath('redis-cli')[0]);
+}
+
+/** A release that .ci/newer-servers has downloaded, such as `valkey-server-9.1` or `redis-server-7.2`. */
+export function server(release: string): Program {
+  const cache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
+  const folder = join(process.env['NEWER_SERVERS'] || join(cache, 'redis-test-cluster/servers'), 'bin');
+  const files = existsSync(folder) ? readdirSync(folder) : [];
+  const file = files.find((name) => `${name}.`.startsWith(`${release}.`));
+  return found(release, file && join(folder, file), 'run .ci/newer-servers');
+}
+
+export function browser(): Program {
+  return program('chromium', 'chromium-browser', 'google-chrome');
+}
+
+/** The first Python 3 on the PATH that can import these modules. */
+export function python(...modules: string[]): Program {
+  const script = `import ${['sys', ...modules].join(', ')}`;
+  const path = onPath('python3').find((each) => spawnSync(each, ['-c', script]).status === 0);
+  return found(['python3', ...modules].join('+'), path);
+}
+
+/** The registry that npm is configured to install from. */
+export function registry(): Need {
+  const command = 'npm view get-port version --prefer-online --fetch-retries=0 --fetch-timeout=20000';
+  const { status } = spawnSync(command, { shell: true });
+  return { name: 'registry', isMet: status === 0, remedy: 'connect to the npm registry' };
+}
+
+function found(name: string, path: string | undefined, remedy = 'install what is missing'): Program {
+  return { name, path: path ?? '', isMet: path !== undefined, remedy };
+}
+
+function onPath(name: string): string[] {
+  const file = process.platform === 'win32' ? `${name}.exe` : name;
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  return folders.map((folder) => join(folder, file)).filter(isExecutable);
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
