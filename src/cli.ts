@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
 import { RedisTestClusterError } from '../fixtures/error.js';
-import { CommandLineError } from './command-line/command-line-error.js';
+import { CommandLineError, UsageError } from './command-line/command-line-error.js';
 import { USAGE } from './command-line/usage.js';
 import { DEFAULT_VERSION, isRedisVersion, REDIS_VERSIONS } from './releases/releases.js';
 
@@ -28,7 +28,7 @@ async function main([verb, ...args]: readonly string[]): Promise<number> {
       return 0;
     }
     const at = all.indexOf('start');
-    if (at < 0) throw new CommandLineError(`what to do comes first, as in: redis-test-cluster start 3 1`);
+    if (at < 0) throw new UsageError(`what to do comes first, as in: redis-test-cluster start 3 1`);
     const { start } = await import('./command-line/start.js');
     return await start(all.toSpliced(at, 1));
   }
@@ -58,6 +58,6 @@ main(process.argv.slice(2)).then(
       error instanceof CommandLineError ||
       (error as NodeJS.ErrnoException).code?.startsWith('ERR_PARSE_ARGS') === true;
     process.stderr.write(`${isPlain ? (error as Error).message : String((error as Error).stack)}\n`);
-    process.exitCode = 1;
+    process.exitCode = error instanceof UsageError ? 2 : 1;
   },
 );

@@ -1,4 +1,5 @@
 /** When a program that only waits has to end: at a signal, or when nobody is left who started it. */
+import { isRunning, starterPids } from './starters.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const LOOK_EVERY_MS = 500;
@@ -9,15 +10,15 @@ export interface Ending {
 }
 
 export class Endings {
-  readonly #hasParent: boolean;
+  readonly #starters: readonly number[];
   readonly #parent = process.ppid;
   readonly #listeners = new Set<(ending: Ending) => void>();
   readonly #timer: NodeJS.Timeout;
 
-  /** @param hasParent false: it may outlive who started it. */
-  constructor(hasParent: boolean) {
+  /** @param exitsWithStarter false: only a signal stops the program. */
+  constructor(exitsWithStarter: boolean) {
     // Whoever was started by the first process of all has nobody to lose.
-    this.#hasParent = hasParent && this.#parent > 1;
+    this.#starters = exitsWithStarter ? starterPids().filter((pid) => pid > 1) : [];
     for (const signal of SIGNALS) process.on(signal, this.#onSignal);
     // It also keeps the process alive: the sockets of the nodes do not.
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
@@ -36,7 +37,8 @@ export class Endings {
   readonly #onSignal = (signal: NodeJS.Signals): void => this.#tell({ reason: signal });
 
   #look(): void {
-    if (this.#hasParent && process.ppid !== this.#parent) this.#tell({ reason: 'parent' });
+    if (this.#starters.length === 0) return;
+    if (process.ppid !== this.#parent || !this.#starters.every(isRunning)) this.#tell({ reason: 'parent' });
   }
 
   #tell(ending: Ending): void {

@@ -1,7 +1,8 @@
 /** The control addresses of the clusters that this account runs from the command line, in files that nobody else can read. */
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isRunning } from './starters.js';
 
 export interface RunningCluster {
   readonly pid: number;
@@ -26,7 +27,7 @@ export function runningClusters(): readonly RunningCluster[] {
   if (folder === null) return [];
   return readdirSync(folder).flatMap((name) => {
     const running = read(join(folder, name));
-    if (running !== null && isAlive(running.pid)) return [running];
+    if (running !== null && isRunning(running.pid)) return [running];
     // Its process was killed.
     rmSync(join(folder, name), { force: true });
     return [];
@@ -35,7 +36,7 @@ export function runningClusters(): readonly RunningCluster[] {
 
 /** Null when it cannot be made, or is somebody else's: the folder for temporary files is open to all. */
 function folderOfOwn(): string | null {
-  const { uid } = userInfo();
+  const uid = process.geteuid?.() ?? -1;
   const folder = join(tmpdir(), `redis-test-cluster-${uid < 0 ? 'running' : uid}`);
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -55,14 +56,5 @@ function read(file: string): RunningCluster | null {
     return typeof pid === 'number' && typeof address === 'string' ? { pid, address } : null;
   } catch {
     return null;
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }

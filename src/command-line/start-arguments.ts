@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { didYouMean } from '../../fixtures/arguments.js';
 import type { ClusterOptions } from '../testkit/cluster-options.js';
-import { CommandLineError } from './command-line-error.js';
+import { CommandLineError, UsageError } from './command-line-error.js';
 
 export interface StartArguments {
   readonly cluster: ClusterOptions;
@@ -41,7 +41,7 @@ export function parseStartArguments(args: readonly string[]): StartArguments {
   refuseUnknown(given);
   const { values, positionals } = parseArgs({ args: given, allowPositionals: true, options: OPTIONS });
   if (positionals.length > 2)
-    throw new CommandLineError(
+    throw new UsageError(
       `start takes the number of masters and of replicas, as in: redis-test-cluster start 3 1; got ${positionals.join(' ')}`,
     );
   for (const [index, name] of (['masters', 'replicas'] as const).entries())

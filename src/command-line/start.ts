@@ -14,7 +14,8 @@ const IN_BACKGROUND = 'REDIS_TEST_CLUSTER_BACKGROUND';
 export async function start(args: readonly string[]): Promise<number> {
   const given = parseStartArguments(args);
   if (given.background && process.env[IN_BACKGROUND] === undefined) return await startInBackground(args);
-  const endings = new Endings(!given.background);
+  const isForProgram = given.json || given.control !== null || given.exec !== null;
+  const endings = new Endings(isForProgram && !given.background);
   let cluster: Cluster;
   try {
     cluster = await startCluster(given.cluster);
@@ -27,9 +28,10 @@ export async function start(args: readonly string[]): Promise<number> {
     endings.onEnding(() => resolve());
   });
   const wantsControl = given.control !== null || given.exec !== null || given.background;
-  const address = wantsControl ? (await cluster.openControl({ port: given.control ?? 0 })).address : null;
-  const forget = address === null ? () => undefined : announceRunning(address);
+  let forget = (): void => undefined;
   try {
+    const address = wantsControl ? (await cluster.openControl({ port: given.control ?? 0 })).address : null;
+    if (address !== null) forget = announceRunning(address);
     if (given.exec !== null) return await run(given.exec, cluster, address, endings);
     tell(await describe(cluster, address, given));
     await stopped;
@@ -88,7 +90,8 @@ function run(command: string, cluster: Cluster, address: string | null, endings:
     );
     // A terminal sends Ctrl-C to both; the command decides what it does with it.
     endings.onEnding(({ reason }) => {
-      if (reason !== 'SIGINT') child.kill(reason === 'parent' ? 'SIGTERM' : reason);
+      if (reason !== 'SIGINT')
+        child.kill(reason === 'parent' || process.platform === 'win32' ? 'SIGTERM' : reason);
     });
   });
 }
@@ -99,6 +102,7 @@ function startInBackground(args: readonly string[]): Promise<number> {
     const [script = ''] = process.argv.slice(1);
     const child = spawn(process.execPath, [...process.execArgv, script, 'start', ...args], {
       detached: true,
+      windowsHide: true,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env: { ...process.env, [IN_BACKGROUND]: '1' },
     });

@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { didYouMean } from '../../fixtures/arguments.js';
 import { textValue } from '../testkit/api/text-value.js';
 import type { Schema } from '../testkit/control/schemas.js';
-import { CommandLineError } from './command-line-error.js';
+import { CommandLineError, UsageError } from './command-line-error.js';
 import { runningClusters } from './running-clusters.js';
 
 interface Operation {
@@ -26,20 +26,16 @@ interface Options {
 /** @returns the exit code. */
 export async function callVerb(given: string, args: readonly string[]): Promise<number> {
   const meant = given.includes('start') ? '' : didYouMean(given, ['start', 'server', 'help']);
-  if (meant !== '') throw new CommandLineError(`there is no '${given}'${meant}`);
+  if (meant !== '') throw new UsageError(`there is no '${given}'${meant}`);
   const options = optionsOf(args);
-  const address = addressOf(options.named.get('at'));
-  const description = (await ask(address, '/openapi.json')) as Description;
+  const { address, description } = await findCluster(given, options.named.get('at'));
   if (given === 'verbs') {
     process.stdout.write(listOf(description));
     return 0;
   }
   const verb = camelCase(given);
   const operation = description.paths[`/v1/${verb}`]?.post;
-  if (operation === undefined)
-    throw new CommandLineError(
-      `there is no '${given}'; redis-test-cluster verbs lists what a running cluster can be asked, and --help the rest`,
-    );
+  if (operation === undefined) throw unknownSubcommand(given);
   const schema = operation.requestBody?.content['application/json'].schema ?? {};
   if (options.named.has('help')) {
     process.stdout.write(`${usageOf(verb, schema)}\n${operation.summary}\n`);
@@ -48,6 +44,26 @@ export async function callVerb(given: string, args: readonly string[]): Promise<
   const params = paramsOf(verb, schema, options, description);
   print(await ask(address, `/v1/${verb}`, params), options.named.has('json'));
   return 0;
+}
+
+/** A running cluster decides which subcommands exist, since it may be of another release. Without one, this release does. */
+async function findCluster(
+  given: string,
+  at: string | undefined,
+): Promise<{ address: URL; description: Description }> {
+  try {
+    const address = addressOf(at);
+    return { address, description: (await ask(address, '/openapi.json')) as Description };
+  } catch (error) {
+    const { isSubcommand } = await import('./subcommands.js');
+    throw isSubcommand(camelCase(given)) ? error : unknownSubcommand(given);
+  }
+}
+
+function unknownSubcommand(given: string): UsageError {
+  return new UsageError(
+    `there is no '${given}'; redis-test-cluster verbs lists what a running cluster can be asked, and --help the rest`,
+  );
 }
 
 /** Words fill the parameters in their order, those first that are needed; the last one that is a list takes all the others. */
@@ -78,7 +94,7 @@ function paramsOf(verb: string, schema: Schema, { words, named }: Options, descr
     } else params[name] = textValue(property, rest.shift() as string, whole);
   }
   if (rest.length > 0)
-    throw new CommandLineError(`'${rest[0]}' is too much; it is used so: ${usageOf(verb, schema)}`);
+    throw new UsageError(`'${rest[0]}' is too much; it is used so: ${usageOf(verb, schema)}`);
   return params;
 }
 

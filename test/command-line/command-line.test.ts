@@ -109,7 +109,6 @@ describe('redis-test-cluster start', () => {
       ['start', 'three'],
       "the number of masters must be a number, as in: redis-test-cluster start 3 1; got 'three'",
     ],
-    [['start', '3', '1', '2'], 'start takes the number of masters and of replicas'],
     [['start', '--version'], '--version takes the release that the nodes behave as, such as --version 7.0'],
     [['start', '--version', '1.0'], "got '1.0'"],
     [['start', '--port', 'http'], '--port must be a number'],
@@ -117,13 +116,23 @@ describe('redis-test-cluster start', () => {
     [['start', '--master', '3'], "Unknown option '--master'; start has --masters, --replicas"],
     [['start', '--prot', '7000'], 'did you mean --port?'],
     [['start', '3', '--masters', '5'], 'the number of masters is said twice: 3, and --masters 5'],
-    [['strat', '3', '1'], 'did you mean start?'],
-    [['--masters', '3'], 'what to do comes first, as in: redis-test-cluster start 3 1'],
     [['advance', '15s', '--at', 'nowhere'], 'a control address looks like http://127.0.0.1:41234/?token=...'],
   ])('%j: says what to type', async (args, words) => {
     const { code, stderr } = await runProgram(args, ownList());
     expect(stderr).toContain(words);
     expect(code).toBe(1);
+  });
+
+  it.each([
+    [['start', '3', '1', '2'], 'start takes the number of masters and of replicas'],
+    [['strat', '3', '1'], 'did you mean start?'],
+    [['--masters', '3'], 'what to do comes first, as in: redis-test-cluster start 3 1'],
+    [['nonsense'], "there is no 'nonsense'"],
+  ])('%j: wrong usage exits with 2', async (args, words) => {
+    expect(await runProgram(args, ownList())).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(words),
+    });
   });
 
   it('takes the numbers of nodes as options too', async () => {
@@ -162,7 +171,7 @@ describe('verbs', () => {
     expect(await ask('verbs')).toContain('  advance            Moves virtual time forward');
     expect(await ask('failover', '--help')).toContain('redis-test-cluster failover <target> [--mode ...]');
     expect(await runProgram(['fly'], env)).toMatchObject({
-      code: 1,
+      code: 2,
       stderr: expect.stringContaining("there is no 'fly'"),
     });
     expect(await runProgram(['advance', 'soon'], env)).toMatchObject({
