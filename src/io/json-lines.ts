@@ -39,6 +39,13 @@ export class JsonLines {
     this.#socket.end();
   }
 
+  /** Sends a last message and disconnects. Further input is ignored. */
+  refuse(message: object): void {
+    this.#onMessage = () => undefined;
+    this.send(message);
+    this.#socket.destroySoon();
+  }
+
   destroy(): void {
     this.#socket.destroy();
   }

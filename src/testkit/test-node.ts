@@ -231,7 +231,7 @@ export class TestNode extends ShownNode {
     }
   }
 
-  /** @internal Forgets the connection of command(): the next one begins with a fresh session. */
+  /** Closes the connection that command() uses, so that the next command starts a new session. */
   forgetConnection(): void {
     this.#client.close();
   }

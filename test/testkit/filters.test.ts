@@ -49,7 +49,7 @@ describe('a filter that nothing fulfils is refused', () => {
       (c) => c.dropMessages({ type: 'PNOG' as 'PONG' }),
       "got 'PNOG'; did you mean PONG?",
     ],
-    ['a stream on the bus', (c) => c.holdMessages({ type: 'STREAM' }), "add scope: 'replication'"],
+    ['dropping part of a stream', (c) => c.dropMessages({ type: 'STREAM' }), 'delay or hold it'],
     [
       'a node that talks to itself',
       (c) => c.holdMessages({ from: c.nodes[0]!, to: c.nodes[0]! }),

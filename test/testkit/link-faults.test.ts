@@ -158,19 +158,22 @@ describe('a cut', () => {
 });
 
 describe('what is seen of a stream', () => {
-  it('is the commands in it', async () => {
-    const cluster = await startStill();
-    const master = cluster.nodeForSlot(0);
-    const [replica] = master.replicas;
-    const hold = cluster.holdMessages({ scope: 'replication', to: replica! });
-    await master.command('SET', keyForNode(master), 'value');
-    expect(hold.held[0]).toMatchObject({ type: 'STREAM', from: master, to: replica });
-    expect(hold.held.map(({ summary }) => summary).join()).toContain(`SET ${keyForNode(master)} value`);
-    expect(() => hold.held[0]!.drop()).toThrow('only messages of the bus can get lost');
-    hold.held.at(-1)!.deliver();
-    await cluster.advance(0);
-    expect(replica!.process.node.replication.offset()).toBe(master.process.node.replication.offset());
-  });
+  it.each([{ scope: 'replication' }, { type: 'STREAM' }] as const)(
+    'is the commands in it: %j',
+    async (filter) => {
+      const cluster = await startStill();
+      const master = cluster.nodeForSlot(0);
+      const [replica] = master.replicas;
+      const hold = cluster.holdMessages({ ...filter, to: replica! });
+      await master.command('SET', keyForNode(master), 'value');
+      expect(hold.held[0]).toMatchObject({ type: 'STREAM', from: master, to: replica });
+      expect(hold.held.map(({ summary }) => summary).join()).toContain(`SET ${keyForNode(master)} value`);
+      expect(() => hold.held[0]!.drop()).toThrow('only messages of the bus can get lost');
+      hold.held.at(-1)!.deliver();
+      await cluster.advance(0);
+      expect(replica!.process.node.replication.offset()).toBe(master.process.node.replication.offset());
+    },
+  );
 });
 
 describe('options', () => {

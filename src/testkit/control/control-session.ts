@@ -12,6 +12,12 @@ import { METHODS } from './methods.js';
 import { PROTOCOL_VERSION, type Request, type Welcome, type WireError } from './protocol.js';
 import { fromJson, toJson } from './value-codec.js';
 
+const WRONG_SECRET: WireError = {
+  code: 'CONNECTION_LOST',
+  message:
+    'hello: the secret is missing or wrong. Use the whole address that share() returned, and send its secret as params.secret',
+};
+
 /** What sessions share. */
 export interface SessionOwner {
   readonly cluster: Cluster;
@@ -83,7 +89,8 @@ export class ControlSession {
       return;
     }
     if (!this.#welcomed && !(method === 'hello' && params?.['secret'] === this.#owner.secret)) {
-      this.#lines.destroy();
+      if (method === 'hello' && typeof id === 'number') this.#lines.refuse({ id, error: WRONG_SECRET });
+      else this.#lines.destroy();
       return;
     }
     if (typeof id !== 'number') throw new RedisTestClusterError('PROTOCOL_ERROR', 'id must be a number');

@@ -21,6 +21,7 @@ import {
   listOf,
   type MessageFilter,
   type OneOrMore,
+  scopesOfFilter,
   show,
 } from './message-filter.js';
 
@@ -151,7 +152,7 @@ export class LinkFaults {
 
   drop(call: string, filter: MessageFilter & HitOptions): Fault<Message> {
     const { book, network, nodes, names } = this.#owner;
-    if (listOf(filter?.scope ?? 'bus').includes('replication')) {
+    if (scopesOfFilter(filter ?? {}).has('replication')) {
       invalid(
         call,
         'a replication stream is a TCP connection and loses nothing out of its middle: delay or hold it, or partition the nodes',

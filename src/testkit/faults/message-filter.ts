@@ -38,7 +38,7 @@ export interface MessageFilter {
    * cluster.delayMessages('200ms', { between: [a, b] });
    */
   readonly between?: readonly TestNode[];
-  /** `'bus'` (default), the streams between masters and replicas, or both. */
+  /** `'bus'` (default), the streams between masters and replicas, or both. `type: 'STREAM'` implies `'replication'`. */
   readonly scope?: 'bus' | 'replication' | readonly ('bus' | 'replication')[];
   /**
    * By the names of the Redis Cluster specification; one, or several.
@@ -97,7 +97,7 @@ export function framePredicate(
   const from = hostsOf(call, 'from', filter.from, nodes);
   const to = hostsOf(call, 'to', filter.to, nodes);
   const between = hostsOf(call, 'between', filter.between, nodes);
-  const scopes = new Set(listOf(filter.scope ?? 'bus'));
+  const scopes = scopesOfFilter(filter);
   for (const scope of scopes) {
     if (scope !== 'bus' && scope !== 'replication')
       invalid(call, `scope must be 'bus', 'replication' or both in a list, got ${show(scope)}`);
@@ -109,8 +109,6 @@ export function framePredicate(
         call,
         `type must be one of ${MESSAGE_TYPES.join(', ')}; got ${show(type)}${didYouMean(String(type), MESSAGE_TYPES)}`,
       );
-    if (type === 'STREAM' && !scopes.has('replication'))
-      invalid(call, "type STREAM is of the links between masters and replicas: add scope: 'replication'");
   }
   checkWay(call, from, to, between);
   const { match } = filter;
@@ -122,6 +120,13 @@ export function framePredicate(
     (between === null || (between.has(frame.from) && between.has(frame.to))) &&
     (types === null ? frame.step === 'data' : types.has(typeOfFrame(frame))) &&
     (matches === null || matches(messageOf(frame, names)));
+}
+
+/** The links that a filter applies to. Type STREAM exists only on replication links, so it implies them. */
+export function scopesOfFilter(filter: MessageFilter): ReadonlySet<'bus' | 'replication'> {
+  const scopes = new Set(listOf(filter.scope ?? 'bus'));
+  if (listOf(filter.type ?? []).includes('STREAM')) scopes.add('replication');
+  return scopes;
 }
 
 /** No node sends messages to itself. */

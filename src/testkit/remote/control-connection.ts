@@ -79,7 +79,7 @@ export class ControlConnection {
       if (isSilent) throw nobodyThere(`${place}: who listens there says nothing`, error);
       if ((error as RedisTestClusterError).code !== 'CONNECTION_LOST') throw error;
       throw nobodyThere(
-        `${place}: who listens there hung up, as on an address whose secret is another one's; hand on the whole address`,
+        `${place}: the connection was closed, which happens when the secret is missing or wrong; pass on the whole address`,
         error,
       );
     } finally {

@@ -280,9 +280,19 @@ describe('the protocol', () => {
   });
 
   it.each([
-    '{"id":1,"method":"now"}',
     '{"id":1,"method":"hello","params":{"version":1}}',
     '{"id":1,"method":"hello","params":{"version":1,"secret":"guess"}}',
+  ])('says that the secret is missing or wrong, then disconnects: %s', async (line) => {
+    expect(await talk([line, hello], 2)).toEqual([
+      {
+        id: 1,
+        error: { code: 'CONNECTION_LOST', message: expect.stringContaining('secret is missing or wrong') },
+      },
+    ]);
+  });
+
+  it.each([
+    '{"id":1,"method":"now"}',
     `{"id":1,"method":"hello","params":{"version":1,"secret":"${'x'.repeat(20_000)}`,
   ])('hangs up on who does not know the secret: %.70s', async (line) => {
     expect(await talk([line, hello], 1)).toEqual([]);
