@@ -127,10 +127,11 @@ export class DirectoryStorage implements NodeStorage {
   rename(from: string, to: string): void {
     const [source, target] = [this.#absolute(from), this.#absolute(to)];
     inSystemWords(() => {
+      // Windows cannot replace a file that is open.
+      this.#close(target);
       renameSync(source, target);
       syncDirectory(target);
     });
-    this.#close(target);
     const descriptor = this.#open.get(source);
     if (descriptor === undefined) return;
     this.#open.delete(source);
@@ -214,11 +215,15 @@ function writeAll(descriptor: number, content: Uint8Array): void {
     written += writeSync(descriptor, content.subarray(written, written + BYTES_AT_ONCE));
 }
 
-/** The name of a file is durable when its directory is. */
+/** The name of a file is durable when its directory is. Windows and some file systems cannot sync a directory. */
 function syncDirectory(path: string): void {
+  if (process.platform === 'win32') return;
   const descriptor = openSync(dirname(path), 'r');
   try {
     fsyncSync(descriptor);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== 'EINVAL' && code !== 'EBADF') throw error;
   } finally {
     closeSync(descriptor);
   }

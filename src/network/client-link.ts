@@ -27,8 +27,6 @@ export class ClientLink implements ClientConnection {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly tls: boolean;
-  /** It is no client. */
-  readonly isOurs: boolean;
   readonly #process: NodeProcess;
   readonly #transport: ClientTransport;
   /** Null: the client is never answered. */
@@ -57,8 +55,12 @@ export class ClientLink implements ClientConnection {
     this.remoteAddress = transport.remoteAddress;
     this.localAddress = transport.localAddress;
     this.tls = transport.tls === true;
-    this.isOurs = process.isPeer(transport.remoteAddress);
     this.#session = isWelcome ? process.acceptClient(this) : null;
+  }
+
+  /** It comes from another server of the cluster, which may only turn out during its handshake. */
+  get isOurs(): boolean {
+    return this.#process.isPeer(this.remoteAddress);
   }
 
   get certificateNames(): readonly ByteString[] | undefined {

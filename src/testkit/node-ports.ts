@@ -85,7 +85,8 @@ export class NodePorts {
       } catch (error) {
         await client.close();
         if (wanted === null) await giveBackPort(port);
-        if (wanted !== null || attempt === ATTEMPTS || !isTaken(error)) throw portError(host, port, error);
+        if (wanted !== null || attempt === ATTEMPTS || !isUnavailable(error))
+          throw portError(host, port, error);
       }
     }
   }
@@ -186,7 +187,7 @@ async function openBusPort(
     try {
       return await listen(usual);
     } catch (error) {
-      if (!orAny || !isTaken(error)) throw error;
+      if (!orAny || !isUnavailable(error)) throw error;
     }
   }
   return listen(0);
@@ -194,6 +195,11 @@ async function openBusPort(
 
 function isTaken(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+}
+
+/** Windows answers EACCES for ports that Hyper-V has reserved or that another process has bound exclusively. */
+function isUnavailable(error: unknown): boolean {
+  return isTaken(error) || (error as NodeJS.ErrnoException).code === 'EACCES';
 }
 
 function portError(host: string, port: number, cause: unknown): RedisTestClusterError {

@@ -1,6 +1,7 @@
 /** `redis-test-cluster server`: from the arguments of a redis-server to a node that serves. */
 
 import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
 import { Config } from '../../config/config.js';
 import { parseCommandLine } from '../../config/config-file.js';
 import { type RedisVersion, releaseOf, wordsOf } from '../../releases/releases.js';
@@ -61,6 +62,8 @@ export async function runServer(argv: readonly string[], version: RedisVersion):
 }
 
 function endBy(signal: NodeJS.Signals): void {
+  // Windows cannot send these signals.
+  if (process.platform === 'win32') process.exit(128 + constants.signals[signal]);
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
 }
@@ -80,6 +83,7 @@ async function daemonize(
   const script = process.argv.slice(1, process.argv.length - argv.length);
   const child = spawn(process.execPath, [...process.execArgv, ...script, ...argv], {
     detached: true,
+    windowsHide: true,
     stdio: ['pipe', 'ignore', 'ignore', 'ipc'],
     env: { ...process.env, [IN_BACKGROUND]: '1' },
   });

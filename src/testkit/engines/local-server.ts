@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Program } from './engine.js';
 import type { ServerPlan } from './machine.js';
 import type { Place } from './place.js';
+import { unsupported } from './refusals.js';
 import type { ServerGuard } from './server-guard.js';
 import type { RunnerEvents, ServerRunner } from './server-runner.js';
 import { prepareLoading } from './slow-loading.js';
@@ -74,6 +75,8 @@ export class LocalServer implements ServerRunner {
   }
 
   pause(): void {
+    if (process.platform === 'win32')
+      throw unsupported('node.pause()', 'Windows has no SIGSTOP, so use node.blackhole()');
     this.#child?.kill('SIGSTOP');
   }
 

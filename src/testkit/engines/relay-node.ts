@@ -22,6 +22,9 @@ export interface RelayHost extends NodeHost {
   readonly gate: ClientGate | null;
   /** It comes from another server of the cluster. */
   isPeer(address: string): boolean;
+  /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by the port it announces. */
+  notePeer(address: string, listeningPort: number): void;
+  forgetPeer(address: string): void;
   connect(handlers: ServerLinkHandlers): ServerLink;
   /** Runs something that changes what clients see. */
   input(run: () => void): void;
@@ -64,6 +67,10 @@ interface Upstream {
   isInTransaction: boolean;
   /** Replies that are ours: of the login, and of what spoils a transaction. */
   unseen: number;
+}
+
+function announcesPort([name, option]: readonly ByteString[]): boolean {
+  return name?.toLowerCase() === 'replconf' && option?.toLowerCase() === 'listening-port';
 }
 
 export class RelayNode extends Node {
@@ -110,6 +117,7 @@ export class RelayNode extends Node {
 
   override dispatch(session: ClientSession, argv: readonly ByteString[]): void {
     const { gate } = this.#relay;
+    if (announcesPort(argv)) this.#relay.notePeer(session.address, Number(argv[2]));
     if (gate !== null && session.isGated && session.admitted !== argv) {
       session.admitted = argv;
       const fate = gate.onCommand(session, argv);
@@ -128,6 +136,7 @@ export class RelayNode extends Node {
   override onClosed(session: ClientSession): void {
     this.#upstreams.get(session)?.link.close();
     this.#upstreams.delete(session);
+    this.#relay.forgetPeer(session.address);
     super.onClosed(session);
   }
 
@@ -150,8 +159,7 @@ export class RelayNode extends Node {
     }
     const upstream = this.#upstreams.get(session) ?? this.#connect(session);
     const name = (argv[0] ?? '').toLowerCase();
-    if (name === 'replconf' && argv[1]?.toLowerCase() === 'listening-port')
-      upstream.listeningPort = Number(argv[2]);
+    if (announcesPort(argv)) upstream.listeningPort = Number(argv[2]);
     if (REPLICATION.has(name)) {
       upstream.isStream = true;
       this.#relay.replicate(session, upstream.link, encodeRequest(argv), upstream.listeningPort);

@@ -9,19 +9,17 @@ import { join } from 'node:path';
  * included; then kills who is left. In a session of its own, so that Ctrl-C does not end it before its work.
  */
 const GUARD = `
-trap '' INT TERM HUP PIPE
-servers=' '
-while read -r line; do
-  case $line in
-    +*) servers="$servers\${line#+} " ;;
-    -*) servers="\${servers%% \${line#-} *} \${servers#* \${line#-} }" ;;
-  esac
-done
-for server in $servers; do kill -9 "$server" 2> /dev/null; done
-for attempt in 1 2 3 4 5 6 7 8 9 10; do
-  rm -rf "$1" 2> /dev/null && [ ! -e "$1" ] && exit 0
-  sleep 0.1
-done
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+const servers = new Set();
+require('node:readline').createInterface({ input: process.stdin })
+  .on('line', (line) => (line > 0 ? servers.add(+line) : servers.delete(-line)))
+  .on('close', () => {
+    for (const pid of servers) try { process.kill(pid, 'SIGKILL'); } catch {}
+    const remove = (attempts) => require('node:fs').rm(process.argv[1], { recursive: true, force: true }, (error) => {
+      if (error && attempts > 0) setTimeout(remove, 100, attempts - 1);
+    });
+    remove(10);
+  });
 `;
 
 export class ServerGuard {
@@ -32,10 +30,15 @@ export class ServerGuard {
 
   constructor() {
     this.directory = mkdtempSync(join(tmpdir(), 'redis-test-cluster-'));
-    this.#guard = spawn('sh', ['-c', GUARD, 'sh', this.directory], {
+    this.#guard = spawn(process.execPath, ['-e', GUARD, this.directory], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
+      windowsHide: true,
+      // The test runner's loaders and debugger options are not for this process.
+      env: { ...process.env, NODE_OPTIONS: '' },
     });
+    // 'close' follows.
+    this.#guard.on('error', () => undefined);
     this.#guard.unref();
     this.#guard.stdin?.on('error', () => undefined);
     (this.#guard.stdin as unknown as { unref(): void }).unref();

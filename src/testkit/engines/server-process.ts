@@ -68,6 +68,7 @@ type Fate = 'put aside' | 'saved' | 'forgotten';
 export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess {
   /** Whoever asks for more than commands asks the server. */
   readonly access = this;
+  readonly #replicaAddresses = new Set<string>();
   readonly #server: ServerOptions;
   readonly #observing: ProcessObserver;
   #relay: RelayNode | null = null;
@@ -276,7 +277,15 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
 
   override isPeer(address: string): boolean {
     const { peerSource } = this.#server;
-    return peerSource !== null && address.startsWith(`${peerSource}:`);
+    return peerSource === null ? this.#replicaAddresses.has(address) : address.startsWith(`${peerSource}:`);
+  }
+
+  notePeer(address: string, listeningPort: number): void {
+    if (this.#server.nameOfInnerPort(listeningPort) !== 'outside') this.#replicaAddresses.add(address);
+  }
+
+  forgetPeer(address: string): void {
+    this.#replicaAddresses.delete(address);
   }
 
   addressOf(id: string): ToldAddress | null {
