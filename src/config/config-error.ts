@@ -1,5 +1,6 @@
 // A configuration that a node refuses to start with.
 
+import { redactDirective, redactText } from '../base/secrets.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
 import { inValkey } from '../releases/since.js';
 
@@ -12,10 +13,12 @@ export class ConfigError extends Error {
   readonly reason: string;
   /** Where in the file, from 1; null when no single line is at fault or the directives came from no file. */
   readonly line: number | null;
-  /** The line itself. */
+  /** The line itself, up to its first secret. */
   readonly lineText: string | null;
 
-  constructor(reason: string, line: number | null = null, lineText: string | null = null) {
+  constructor(cause: string, line: number | null = null, text: string | null = null) {
+    const reason = redactText(cause);
+    const lineText = text === null ? null : redactDirective(text);
     super(lineText === null ? reason : `${reason} (in '${lineText}')`);
     this.name = 'ConfigError';
     this.reason = reason;

@@ -1,6 +1,8 @@
 /** One HTML file for a failure: the cluster at that moment, as the page shows it, with the line that repeats it. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { redactText } from '../base/secrets.js';
 import { type ApiEvent, apiEvent } from '../control/http/api-event.js';
 import { toPlain } from '../control/http/plain-json.js';
 import { Handles } from '../control/rpc/handles.js';
@@ -45,7 +47,7 @@ export async function writePage(
   const target = resolve(folder);
   mkdirSync(target, { recursive: true });
   const recorded: Recorded = {
-    failure,
+    failure: redactText(failure),
     repeat: repeat ?? `await startCluster({ seed: ${cluster.seed} })`,
     ...(run === undefined ? {} : playgroundFor(target, run)),
     picture: toPlain('report', handles, await pictureOf(cluster, handles, MOST_COMMANDS)) as Picture,

@@ -79,3 +79,8 @@ const NOT_ASCII = /[^\0-\x7f]/;
 function isAscii(text: string): boolean {
   return !NOT_ASCII.test(text);
 }
+
+/** A copy that shares no memory with the original: a slice of a string keeps the whole string alive. */
+export function detached(text: string): string {
+  return Buffer.from(text, 'utf16le').toString('utf16le');
+}

@@ -1,4 +1,6 @@
 /** A node of a cluster that is a real server: started, stopped and asked as one of our own. */
+import { escaped } from '../../base/arguments.js';
+import { redactText } from '../../base/secrets.js';
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
 import { Config, type ConfigValue } from '../../config/config.js';
@@ -454,7 +456,8 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     }
   }
 
-  #onLine(line: string): void {
+  #onLine(logged: string): void {
+    const line = escaped(redactText(logged));
     this.#lines = [...this.#lines.slice(1 - SHOWN_LINES), line];
     // `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
     const [, mark = '*', words = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];

@@ -1,5 +1,5 @@
 /** The commands that took longest, and those with large requests or replies: what SLOWLOG and COMMANDLOG show. Dispatch adds to it (slowlog.c). https://redis.io/docs/latest/commands/slowlog/ */
-import type { ByteString } from '../../resp/byte-string.js';
+import { type ByteString, detached } from '../../resp/byte-string.js';
 import { bulkAt } from '../../resp/long-bytes.js';
 
 export interface SlowLogEntry {
@@ -47,7 +47,7 @@ function shorten(argv: readonly ByteString[]): ByteString[] {
   const kept = isCut ? argv.slice(0, MAX_ARGUMENTS - 1) : argv;
   const shortened = kept.map((arg, position) =>
     arg.length > MAX_ARGUMENT_BYTES
-      ? `${arg.slice(0, MAX_ARGUMENT_BYTES)}... (${bulkAt(argv, position).length - MAX_ARGUMENT_BYTES} more bytes)`
+      ? `${detached(arg.slice(0, MAX_ARGUMENT_BYTES))}... (${bulkAt(argv, position).length - MAX_ARGUMENT_BYTES} more bytes)`
       : arg,
   );
   if (isCut) shortened.push(`... (${argv.length - MAX_ARGUMENTS + 1} more arguments)`);

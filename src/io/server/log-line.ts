@@ -1,4 +1,5 @@
 /** One line of a server's log, as log-format and log-timestamp-format of Valkey want it; Redis has the legacy ones only. */
+import { escaped } from '../../base/arguments.js';
 import type { ConfigValues } from '../../config/config.js';
 import type { LogLevel } from '../../node/ports.js';
 
@@ -14,16 +15,23 @@ export interface LogEntry {
 
 const ROLES = { C: 'RDB/AOF', S: 'replica', M: 'primary' } as const;
 const SIGNS: Readonly<Record<LogLevel, string>> = { debug: '.', verbose: '-', notice: '*', warning: '#' };
+const CRASH_BANNER = /^\n\n=== \w+ BUG REPORT START: [\w &]+ ===$/;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 export function logLine({ pid, role, at, level, message }: LogEntry, format: LogFormat): string {
   const timestamp = timestampOf(at, format['log-timestamp-format']);
-  if (format['log-format'] === 'legacy') return `${pid}:${role} ${timestamp} ${SIGNS[level]} ${message}`;
+  if (format['log-format'] === 'legacy')
+    return `${pid}:${role} ${timestamp} ${SIGNS[level]} ${oneLine(message)}`;
   const word = level === 'verbose' ? 'info' : level;
   if (format['log-format'] === 'json')
     return JSON.stringify({ pid, role: ROLES[role], timestamp, level: word, message });
   const quotable = message.replaceAll('"', "'").replace(/[\r\n]/g, ' ');
   return `pid=${pid} role=${ROLES[role]} timestamp="${timestamp}" level=${word} message="${quotable}"`;
+}
+
+/** Keeps a client's text from forging a line. The message is in bytes, so only ASCII control characters are escaped. */
+function oneLine(message: string): string {
+  return CRASH_BANNER.test(message) ? message : message.replace(/[^\t -~\x80-\uffff]/g, escaped);
 }
 
 /** `22 Nov 2026 14:03:07.004` or `2026-11-22T14:03:07.004+01:00`, in local time; or Unix milliseconds. */

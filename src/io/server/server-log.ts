@@ -2,6 +2,7 @@
 
 import { appendFileSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { redactText } from '../../base/secrets.js';
 import type { LogLevel } from '../../node/ports.js';
 import { type ByteString, fromByteString } from '../../resp/byte-string.js';
 import { systemWords } from '../system-words.js';
@@ -43,7 +44,7 @@ export class ServerLog {
   write(level: LogLevel, text: string): void {
     if (LEVELS.indexOf(level) < LEVELS.indexOf(this.level)) return;
     const role = this.isStarting ? 'C' : this.isReplica ? 'S' : 'M';
-    const line = text.length > MAX_MESSAGE ? text.slice(0, MAX_MESSAGE) : text;
+    const line = redactText(text.slice(0, MAX_MESSAGE));
     this.system?.write(level, line);
     this.writeRaw(
       `${logLine({ pid: process.pid, role, at: new Date(), level, message: line }, this.format)}\n`,

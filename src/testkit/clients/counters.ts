@@ -48,11 +48,15 @@ export class ClientCounters {
     const word = argv[0] ?? '';
     let count = this.#words.get(word);
     if (count === undefined) {
+      if (!hasRoom(this.#words, word)) {
+        countWord(this.#words, word, nameOf);
+        return;
+      }
       count = { name: nameOf(), times: 0, subcommands: isContainer ? new Map() : null };
       this.#words.set(word, count);
     }
     if (count.subcommands === null) count.times++;
-    else countSubcommand(count.subcommands, argv[1] ?? '', nameOf);
+    else countWord(count.subcommands, argv[1] ?? '', nameOf);
   }
 
   /** By name in capitals, with the subcommand; a name may come more than once. */
@@ -75,9 +79,18 @@ export class ClientCounters {
   }
 }
 
-function countSubcommand(counts: Map<string, CommandCount>, word: string, nameOf: () => string): void {
-  const count = counts.get(word);
-  if (count === undefined) counts.set(word, { name: nameOf(), times: 1, subcommands: null });
+/** No real command is that long, and no client uses that many. */
+function hasRoom(counts: ReadonlyMap<string, CommandCount>, word: string): boolean {
+  return word.length <= 100 && counts.size < 2000;
+}
+
+const OTHER = '(OTHER)';
+
+function countWord(counts: Map<string, CommandCount>, word: string, nameOf: () => string): void {
+  const key = counts.has(word) || hasRoom(counts, word) ? word : OTHER;
+  const count = counts.get(key);
+  if (count === undefined)
+    counts.set(key, { name: key === OTHER ? OTHER : nameOf(), times: 1, subcommands: null });
   else count.times++;
 }
 

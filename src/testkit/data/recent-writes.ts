@@ -22,6 +22,10 @@ export interface Write {
 }
 
 const PAGE_LENGTH = 512;
+/** For the arguments of all writes that are kept. */
+export const MOST_WRITE_BYTES = 32_000_000;
+/** A page of large writes is closed early. */
+const PAGE_BYTES = 400_000;
 
 /** What writes that follow each other mostly share. */
 type Origin = Pick<Write, 'node' | 'session' | 'command' | 'replicationId'>;
@@ -34,6 +38,7 @@ class Page {
   readonly #offsets = new Float64Array(PAGE_LENGTH);
   /** One string when the page is full: nothing in it has to be followed by the garbage collector. */
   #argvs: (readonly ByteString[])[] | string = [];
+  bytes = 0;
 
   get isFull(): boolean {
     return typeof this.#argvs === 'string';
@@ -61,7 +66,8 @@ class Page {
     this.#originOf[index] = this.#origins.length - 1;
     this.#times[index] = atMs;
     this.#offsets[index] = streamOffset;
-    if (index === PAGE_LENGTH - 1) this.#argvs = JSON.stringify(this.#argvs);
+    for (const { length } of argv) this.bytes += length + 3;
+    if (index === PAGE_LENGTH - 1 || this.bytes > PAGE_BYTES) this.#argvs = JSON.stringify(this.#argvs);
   }
 
   writes(): Write[] {
@@ -104,9 +110,13 @@ export class RecentWrites {
     if (this.#last === null || this.#last.isFull) {
       this.#last = new Page();
       this.#pages.push(this.#last);
-      if (this.count > this.#limit) this.#pages.shift();
+      while (this.count > this.#limit || this.#bytes > MOST_WRITE_BYTES) this.#pages.shift();
     }
     this.#last.add(node, session, command, argv, atMs);
+  }
+
+  get #bytes(): number {
+    return this.#pages.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
   /** All of them, the oldest first; they are no longer here then. */

@@ -7,14 +7,16 @@
  * simulation checks (simulation/invariants/write-ledger.ts): it knows keys of its own alone, and looks whether they are there.
  */
 
+import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import { slotOfCommand } from '../../node/execution/slot-of-command.js';
-import { type ByteString, byteStringToBytes, bytesToByteString } from '../../resp/byte-string.js';
+import { type ByteString, detached } from '../../resp/byte-string.js';
 import type { ClusterLogEntry } from '../events/event-log.js';
+import { truncateFields } from '../events/truncation.js';
 import { type CommandCall, callOf } from '../faults/command-call.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { RecentWrites, type Write } from './recent-writes.js';
+import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
 
 export type LossReason =
   /** The promoted replica had not received it: replication is asynchronous. */
@@ -48,7 +50,11 @@ export class WriteLedger {
   readonly #recent = new RecentWrites(KEPT_WRITES);
   /** Older than the recent ones: an event has been through them. */
   #older: Write[] = [];
-  #lost: LostWrite[] = [];
+  readonly #lost = new BoundedLog<LostWrite>({
+    entries: KEPT_WRITES,
+    bytes: MOST_WRITE_BYTES,
+    truncate: truncateFields,
+  });
   /** When the slots of a node went to another one, and to which. */
   readonly #replaced = new Map<TestNode, { readonly atMs: number; readonly by: TestNode }>();
   /** Keys that MIGRATE took away from a node, and when it did last. */
@@ -63,13 +69,13 @@ export class WriteLedger {
   /** The lost writes, in the order in which they got lost. */
   get lost(): readonly LostWrite[] {
     this.#catchUp();
-    return this.#lost;
+    return this.#lost.entries;
   }
 
   clear(): void {
     this.#recent.clear();
     this.#older = [];
-    this.#lost = [];
+    this.#lost.clear();
     this.#pending = [];
     this.#replaced.clear();
     this.#migrated.clear();
@@ -190,7 +196,13 @@ export class WriteLedger {
 
   /** Keeps the writes that are still there. */
   #keep(isThere: (write: Write) => boolean): void {
-    this.#older = [...this.#older, ...this.#recent.take()].slice(-KEPT_WRITES).filter(isThere);
+    const writes = [...this.#older, ...this.#recent.take()].slice(-KEPT_WRITES);
+    let bytes = 0;
+    const lastDropped = writes.findLastIndex(({ argv }) => {
+      bytes += bytesOf(argv);
+      return bytes > MOST_WRITE_BYTES;
+    });
+    this.#older = writes.slice(lastDropped + 1).filter(isThere);
   }
 
   /** Not with COPY, and not what the target refused. */
@@ -216,7 +228,7 @@ export class WriteLedger {
   #lose(write: Write, lostAtMs: number, reason: LossReason, why: string): void {
     if (this.#hasMoved(write)) return;
     const call = callOf(write.node, write.session, write.command, write.argv, write.atMs);
-    this.#lost.push({ ...call, lostAtMs, reason, why });
+    this.#lost.add({ ...call, lostAtMs, reason, why });
   }
 }
 
@@ -227,9 +239,6 @@ function isLong(argument: ByteString): boolean {
 function shortened(command: KnownCommand, argv: readonly ByteString[]): readonly ByteString[] {
   const keys = new Set(command.keyPositions(argv));
   return argv.map((argument, position) =>
-    // By way of bytes: a slice of a string would keep all of it.
-    isLong(argument) && !keys.has(position)
-      ? `${bytesToByteString(byteStringToBytes(argument.slice(0, KEPT_LENGTH)))}...`
-      : argument,
+    isLong(argument) && !keys.has(position) ? `${detached(argument.slice(0, KEPT_LENGTH))}...` : argument,
   );
 }

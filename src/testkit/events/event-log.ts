@@ -1,11 +1,13 @@
 /** What happened in a cluster, in order, with virtual times: the last few thousand events. */
+
 import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
+import { BoundedLog } from '../../base/bounded-log.js';
 import { toUnixMs } from '../../base/duration.js';
 import type { NodeEvent } from '../../node/ports.js';
-import { shortenedArguments } from '../clients/shortened.js';
 import { type NamedNode, nameOfNode } from '../nodes/node-names.js';
 import type { KitEvent } from './kit-events.js';
+import { truncateFields } from './truncation.js';
 
 /** An event as its node reported it, or as the test kit did to it. Node ids in it are the 40-digit ids. */
 export interface ClusterLogEntry {
@@ -114,38 +116,26 @@ const KINDS: Readonly<Record<EventKind, true>> = {
   command: true,
 };
 
-const DEFAULT_CAPACITY = 10_000;
-/** Letters that all recorded commands may have together; beyond that the oldest events go. */
-const DEFAULT_MOST_LETTERS = 32_000_000;
-
 export class EventLog {
-  readonly #capacity: number;
-  readonly #mostLetters: number;
-  #entries: ClusterLogEntry[] = [];
-  /** Of the arguments in the entries. */
-  #letters = 0;
+  readonly #log = new BoundedLog<ClusterLogEntry>({
+    entries: 10_000,
+    bytes: 32_000_000,
+    truncate: truncateFields,
+  });
   readonly #listeners = new Set<(entry: ClusterLogEntry) => void>();
   /** Events recorded since the start, also those that were dropped. */
   total = 0;
 
-  constructor(capacity: number = DEFAULT_CAPACITY, mostLetters: number = DEFAULT_MOST_LETTERS) {
-    this.#capacity = capacity;
-    this.#mostLetters = mostLetters;
-  }
-
   record(entry: ClusterLogEntry): void {
     this.total++;
-    const kept = shortened(entry);
-    this.#entries.push(kept);
-    this.#letters += lettersOf(kept);
-    if (this.#entries.length >= 2 * this.#capacity) this.#keepLast(this.#capacity);
-    while (this.#letters > this.#mostLetters) this.#keepLast(Math.floor(this.#entries.length / 2));
+    const kept = entry.event.kind === 'command' ? truncateFields(entry) : entry;
+    this.#log.add(kept);
     for (const listener of this.#listeners) listener(kept);
   }
 
   /** The recorded events, oldest first. */
   get entries(): readonly ClusterLogEntry[] {
-    return this.#entries;
+    return this.#log.entries;
   }
 
   /** Is told of every event at its moment. @returns a function that ends it. */
@@ -157,26 +147,8 @@ export class EventLog {
   }
 
   clear(): void {
-    this.#entries = [];
-    this.#letters = 0;
+    this.#log.clear();
   }
-
-  #keepLast(count: number): void {
-    this.#entries = count === 0 ? [] : this.#entries.slice(-count);
-    this.#letters = this.#entries.reduce((sum, entry) => sum + lettersOf(entry), 0);
-  }
-}
-
-/** Of values that clients wrote, the beginning. */
-function shortened(entry: ClusterLogEntry): ClusterLogEntry {
-  const { event } = entry;
-  if (event.kind !== 'command') return entry;
-  const args = shortenedArguments(event.args);
-  return args === event.args ? entry : { ...entry, event: { ...event, args } };
-}
-
-function lettersOf({ event }: ClusterLogEntry): number {
-  return event.kind === 'command' ? event.args.reduce((sum, { length }) => sum + length, 0) : 0;
 }
 
 /**

@@ -1,4 +1,6 @@
 /** Where the nodes' log lines go: nowhere by default, to `onLog`, or to standard error when an environment variable asks for them. */
+import { escaped } from '../../base/arguments.js';
+import { redactText } from '../../base/secrets.js';
 import type { LogLevel } from '../../node/ports.js';
 import { fromByteString } from '../../resp/byte-string.js';
 
@@ -14,8 +16,13 @@ export interface LogLine {
 
 export type LogListener = (line: LogLine) => void;
 
-/** A line of a node as text: what clients named in it came as bytes. Words that are text already stay as they are. */
+/** What a node logged, as one line of text without secrets. */
 export function logText(line: string): string {
+  return escaped(redactText(readableText(line)).trim());
+}
+
+/** Decodes the bytes of clients as UTF-8. A string that is not UTF-8, or is decoded already, stays as it is. */
+export function readableText(line: string): string {
   const text = NOT_BYTES.test(line) ? line : fromByteString(line);
   return text.includes('\uFFFD') ? line : text;
 }

@@ -1,5 +1,6 @@
 /** What stands between one node and its clients: counts them, shows their commands to who waits for them, and lets faults strike. */
 
+import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { ClientDoor } from '../../network/node-process.js';
@@ -50,7 +51,10 @@ export class NodeDoor implements ClientDoor {
 
   onCommand(session: Session, argv: readonly ByteString[]): CommandFate | null {
     if (!this.counters.countKnown(argv[0] ?? '')) this.#count(argv);
-    this.latest.add(session, argv);
+    this.latest.add(
+      session,
+      redactArguments(argv, this.#node.process.node.commands.get(argv[0] ?? '')?.fullName),
+    );
     if (this.#watchers.size === 0 && this.#faults.isEmpty) return null;
     const command = this.#commandOf(argv);
     let call: CommandCall | null = null;

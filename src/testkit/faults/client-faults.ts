@@ -1,4 +1,5 @@
 /** Makes faults on clients out of what a test asks for. */
+
 import { types } from 'node:util';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { Network } from '../../network/network.js';
@@ -15,6 +16,7 @@ import {
   type RefusedConnection,
   type StrikesAt,
 } from './client-fault.js';
+import { shownArguments } from './command-call.js';
 import { errorOf } from './error-words.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
@@ -101,7 +103,7 @@ export class ClientFaults {
         if (effect.decidesItself !== true && !hit.takesEffect()) return null;
         const fate = effect.fateOf(incoming);
         if (fate === null || (effect.decidesItself === true && !hit.takesEffect())) return null;
-        fault?.count(incoming.call);
+        fault?.count({ ...incoming.call, args: shownArguments(incoming) });
         return fate;
       },
     };

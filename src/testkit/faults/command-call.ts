@@ -1,8 +1,9 @@
 /** One command of a client, as a test sees it. */
+
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
+import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import { withoutSecrets } from '../../node/statistics/secrets.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -54,7 +55,7 @@ export function callOf(
   };
 }
 
-/** What follows the command, as it may be written down: without passwords, as MONITOR shows it. */
+/** What follows the command, as it may be written down: without passwords. */
 export function shownArguments({
   command,
   argv,
@@ -62,7 +63,7 @@ export function shownArguments({
   readonly command: KnownCommand | undefined;
   readonly argv: readonly ByteString[];
 }): readonly string[] {
-  const shown = command === undefined ? argv : withoutSecrets(command, argv);
+  const shown = redactArguments(argv, command?.fullName.split('|')[0]);
   return shown.slice(command?.fullName.includes('|') === true ? 2 : 1).map(text);
 }
 

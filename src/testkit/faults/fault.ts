@@ -1,10 +1,10 @@
 /** What every fault is for the test that made it: a handle that counts what it hit and ends it. */
-import { checkOptions, invalid, show } from '../../base/arguments.js';
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
-import type { FaultBook } from './fault-book.js';
 
-/** Hits that a fault keeps; the count goes on. */
-const KEPT_HITS = 10_000;
+import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { BoundedLog } from '../../base/bounded-log.js';
+import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
+import { truncateFields } from '../events/truncation.js';
+import type { FaultBook } from './fault-book.js';
 
 /**
  * A fault in force. It ends with `dispose()`, with the block of a `using` declaration, or with `cluster.reset()`.
@@ -20,7 +20,7 @@ export class Fault<Hit = unknown> implements Disposable {
   readonly #book: FaultBook;
   readonly #end: () => void;
   #hits = 0;
-  #log: Hit[] = [];
+  readonly #log = new BoundedLog<Hit>({ entries: 10_000, bytes: 8_000_000, truncate: truncateFields });
   #active = true;
 
   /** @param end takes the fault out; called once. */
@@ -36,9 +36,9 @@ export class Fault<Hit = unknown> implements Disposable {
     return this.#hits;
   }
 
-  /** What it took effect on, oldest first: the last 10000. */
+  /** The latest 10,000 hits, oldest first, without passwords. Beyond 8 MB, long values are truncated and then old hits dropped. */
   get log(): readonly Hit[] {
-    return this.#log;
+    return this.#log.entries;
   }
 
   /** False once it ended. */
@@ -76,7 +76,6 @@ export class Fault<Hit = unknown> implements Disposable {
   /** For the parts of the test kit: it took effect. */
   count(hit: Hit): void {
     this.#hits++;
-    this.#log.push(hit);
-    if (this.#log.length >= 2 * KEPT_HITS) this.#log = this.#log.slice(-KEPT_HITS);
+    this.#log.add(hit);
   }
 }

@@ -1,7 +1,7 @@
 /** What clients sent to one node last, with all its words. Every command comes by here: nothing is looked at before somebody asks. */
 import type { Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { shortenedArguments } from '../clients/shortened.js';
+import { truncateArguments } from '../events/truncation.js';
 
 /** Commands of a node that are kept. */
 const KEPT = 64;
@@ -25,8 +25,8 @@ export class LatestCommands {
     const place = this.#count++ % KEPT;
     this.#sessions[place] = session;
     let letters = 0;
-    for (const { length } of argv) letters += length;
-    this.#argvs[place] = letters > LONG ? shortenedArguments(argv) : argv;
+    for (const { length } of argv) letters += length + 1;
+    this.#argvs[place] = letters > LONG ? truncateArguments(argv) : argv;
     this.#times[place] = session.lastInteractionMs;
   }
 

@@ -1,8 +1,9 @@
 /** What goes between nodes, as a test sees it: typed, with sender and receiver, and a line that says what is in it. */
+import { redactArguments } from '../../base/secrets.js';
 import type { BusMessage, MessageType as WireType } from '../../cluster/bus/message.js';
 import type { FrameInfo, Traffic } from '../../network/network.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { logText } from '../events/logging.js';
+import { readableText } from '../events/logging.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /**
@@ -132,16 +133,25 @@ function describeBusMessage(message: BusMessage, names: MessageNames): string {
 
 const SHOWN_CHARS = 60;
 
-/** A request as its words; other bytes as they are. */
+const DESCRIBED_BYTES = 2000;
+
+/** Requests as their words, without the password of a replica's login; other bytes as they are. */
 function describeBytes(payload: ByteString | Uint8Array): string {
-  const text = typeof payload === 'string' ? payload : Buffer.from(payload).toString('latin1');
+  const text =
+    typeof payload === 'string'
+      ? payload.slice(0, DESCRIBED_BYTES)
+      : Buffer.from(payload.subarray(0, DESCRIBED_BYTES)).toString('latin1');
   const words = text.startsWith('*')
-    ? text.split('\r\n').filter((line) => !/^[*$]\d+$/.test(line))
+    ? text
+        .split(/(?:^|\r\n)\*\d+\r\n/)
+        .flatMap((request) =>
+          redactArguments(request.split('\r\n').filter((line) => !/^(?:\$\d+)?$/.test(line))),
+        )
     : text.split('\r\n');
-  return `${text.length} bytes: ${shortened(words.join(' ').trim())}`;
+  return `${payload.length} bytes: ${shortened(words.join(' ').trim())}`;
 }
 
 function shortened(bytes: ByteString): string {
-  const text = logText(bytes);
+  const text = readableText(bytes);
   return JSON.stringify(text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}...` : text).slice(1, -1);
 }

@@ -1,6 +1,8 @@
 /** Runs commands on a node without a socket: the bytes go straight into a session of it. */
+
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../base/error.js';
+import { redactText } from '../../base/secrets.js';
 import { holdProcessFor } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { NodeProcess } from '../../network/node-process.js';
@@ -106,7 +108,7 @@ export class CommandClient {
     for (const [index, reply] of replies.entries()) {
       if (!(reply instanceof Refusal)) continue;
       const code = reply.text.startsWith(`${NOT_ALLOWED} `) ? 'NOT_ALLOWED' : 'COMMAND_FAILED';
-      throw new RedisTestClusterError(code, reply.text, {
+      throw new RedisTestClusterError(code, redactText(reply.text), {
         command: nameOf(commands[index] ?? []),
         node: this.#process.name,
       });

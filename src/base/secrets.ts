@@ -1,0 +1,89 @@
+/**
+ * Removes passwords and private keys from what the library records or prints. Callers redact when they record, so that no later
+ * reader (a report, the web UI, an error) has to. What nodes reply to MONITOR and SLOWLOG follows Redis instead.
+ */
+import { closest } from './arguments.js';
+
+/** Takes the place of a secret. */
+export const REDACTED = '(redacted)';
+
+const SECRET_DIRECTIVES = [
+  'requirepass',
+  'masterauth',
+  'primaryauth',
+  'tls-key-file-pass',
+  'tls-client-key-file-pass',
+];
+/** Real names that resemble those of secrets. */
+const HARMLESS_NAME = /^(?:tls-auth-clients.*|tls-(?:client-)?(?:key|cert)-file|masters?)$/i;
+const LONGEST_NAME = 40;
+
+/** True when the value of a directive, option or flag with this name is a secret, even if the name is misspelt. */
+export function isSecretName(name: string): boolean {
+  const word = name.replace(/^-+/, '').slice(0, LONGEST_NAME);
+  if (HARMLESS_NAME.test(word)) return false;
+  return (
+    /pass|pwd|auth|secret|token/i.test(word) || closest(word, [...SECRET_DIRECTIVES, 'password']) !== null
+  );
+}
+
+const COMMANDS_WITH_SECRETS = /^(?:auth|hello|acl|config|migrate|command)$/i;
+
+/**
+ * A command without its passwords, whether or not it is well-formed.
+ * @param name the command's original name, if `rename-command` gave it another one.
+ * @returns the same array for commands that never carry a secret.
+ */
+export function redactArguments(argv: readonly string[], name = argv[0] ?? ''): readonly string[] {
+  if (!COMMANDS_WITH_SECRETS.test(name)) return argv;
+  const word = (index: number): string => argv[index]?.toLowerCase() ?? '';
+  const redact = (isSecret: (index: number) => boolean): string[] =>
+    argv.map((argument, index) => (isSecret(index) ? REDACTED : argument));
+  /** The arguments from `start` on are a command themselves. */
+  const redactInner = (start: number): readonly string[] =>
+    COMMANDS_WITH_SECRETS.test(word(start)) ? redact((index) => index > start) : argv;
+  switch (name.toLowerCase()) {
+    case 'auth':
+      return redact((index) => index > 0);
+    case 'hello':
+      return redact((index) => word(index - 1) === 'auth' || word(index - 2) === 'auth');
+    case 'migrate':
+      return redact((index) => /^auth2?$/.test(word(index - 1)) || word(index - 2) === 'auth2');
+    case 'config':
+      return word(1) === 'get' ? argv : redact((index) => index > 1 && isSecretName(word(index - 1)));
+    case 'acl':
+      if (word(1) === 'dryrun') return redactInner(3);
+      return redact((index) => index > 1 && (word(1) === 'setuser' || /^[<>#!]/.test(word(index))));
+    default:
+      return word(1).startsWith('getkeys') ? redactInner(2) : argv;
+  }
+}
+
+const ANY_SECRET_DIRECTIVE = SECRET_DIRECTIVES.join('|');
+const INNER_DIRECTIVE = new RegExp(`\\b(${ANY_SECRET_DIRECTIVE})\\b(["']?).+`, 'is');
+
+/** A line of a configuration file up to its first secret. The line may be malformed, so nothing after that is kept. */
+export function redactDirective(line: string): string {
+  const [start = '', name = ''] = /^\W*([\w-]+)/.exec(line) ?? [];
+  if (isSecretName(name)) return start === line ? line : `${start} ${REDACTED}`;
+  const passwordRule = name.toLowerCase() === 'user' ? /\s["']?[<>#!].*/s : /\s["']?>.*/s;
+  return line.replace(INNER_DIRECTIVE, `$1$2 ${REDACTED}`).replace(passwordRule, ` ${REDACTED}`);
+}
+
+/** The first group of each pattern is kept, and the rest of the match is a secret. */
+const SECRETS_IN_TEXT = [
+  /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)/gs,
+  /(:\/\/[^\s:/@]*:)[^\s/]+(?=@)/g,
+  new RegExp(`((?:^|--)(?:${ANY_SECRET_DIRECTIVE})[ =]).+`, 'gim'),
+  // Errors of Redis that quote what it was sent.
+  /((?:SETUSER modifier|user declaration|ACL rule|applying operation) ')[<>#!].*?(?=':|' for|$)/gs,
+  /(unknown command '(?:auth|hello|acl|config|migrate)', with args beginning with: ).+/gi,
+];
+
+/** A log line or error message without private keys, passwords in URLs, and passwords that a server quoted. */
+export function redactText(text: string): string {
+  return SECRETS_IN_TEXT.reduce(
+    (result, pattern) => result.replace(pattern, `$1${REDACTED}`),
+    text.replace(/^>>> '(.*)'$/gm, (_, line: string) => `>>> '${redactDirective(line)}'`),
+  );
+}
