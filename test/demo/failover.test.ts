@@ -8,7 +8,10 @@ describe('the demonstration', () => {
     const { status, stdout, stderr } = runNode('build/run.js', 'test/demo/failover.ts');
     expect(stderr).toBe('');
     expect(stdout).toMatch(/3 masters and 3 replicas are up after \d+ ms of wall time \(seed \d+\)/);
-    expect(stdout.match(/ (?:master|slave|myself,master) .* connected/g)).toHaveLength(6);
+    expect(stdout.match(/master \S+:\d+ {2}replica \S+:\d+/g)).toHaveLength(3);
+    const lines = stdout.split('\n');
+    expect(lines.length).toBeLessThanOrEqual(20);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
     expect(stdout).toContain('ioredis wrote 60 keys, 20 on each master');
     expect(stdout).toMatch(/ marks \S+ as failing: the majority agrees \(FAIL\)/);
     expect(stdout).toMatch(/ is now master of 5461 slots, in place of /);

@@ -3,12 +3,15 @@ import { Cluster as IoRedisCluster } from 'ioredis';
 import { type Cluster, keyForSlot, keysForNode, startCluster } from '../../src/index.js';
 
 const KEYS_PER_MASTER = 20;
+const STEPS = ['pfail', 'fail', 'election-started', 'vote-granted', 'election-won', 'promoted'] as const;
 
 async function main(): Promise<void> {
   const startedAt = performance.now();
   await using cluster = await startCluster(3, 1);
-  say(`3 masters and 3 replicas are up after ${elapsed(startedAt)} of wall time (seed ${cluster.seed}):\n`);
-  say(String(await cluster.nodes[0]?.command('CLUSTER', 'NODES')));
+  say(`3 masters and 3 replicas are up after ${elapsed(startedAt)} of wall time (seed ${cluster.seed}):`);
+  for (const master of cluster.masters) {
+    say(`  master ${master.name}  replica ${master.replicas[0]?.name}`);
+  }
 
   const redis = new IoRedisCluster(cluster.seeds);
   try {
@@ -32,8 +35,13 @@ async function failOver(cluster: Cluster, redis: IoRedisCluster): Promise<void> 
   await victim.kill();
   const tookMs = await cluster.waitFor('ok', { what: 'the failover' });
   const wallTime = elapsed(killedAt);
-  say(`\nKilled ${victim.name}. What the nodes saw and did, in virtual time:\n`);
-  say(cluster.timeline({ since: killedAtMs }));
+  say(`\nKilled ${victim.name}. The main steps of the failover, in virtual time:`);
+  for (const kind of STEPS) {
+    const lines = cluster.timeline({ since: killedAtMs, kind }).split('\n');
+    // Every node notices the failure; the first one is enough. The election needs both votes.
+    for (const line of lines.slice(0, kind === 'vote-granted' ? 2 : 1))
+      say(line.slice(1).replaceAll('127.0.0.1:', ''));
+  }
   say(`\nThe failover took ${(tookMs / 1000).toFixed(1)} s of virtual time and ${wallTime} of wall time.`);
 
   const readAt = performance.now();
