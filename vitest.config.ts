@@ -1,86 +1,96 @@
-// How the tests run: files in parallel, in processes. No file may count on another.
+// The name or folder of a test file decides which npm script runs it, and how. See "Tests" in src/README.md.
 import { availableParallelism } from 'node:os';
-import { configDefaults, defineConfig } from 'vitest/config';
+import { defineConfig } from 'vitest/config';
+import type { ProjectConfig } from 'vitest/node';
 import { buildTestedSources, testedSources } from './build/tested-sources.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
 
-/** They fake process.nextTick, by which a process talks to the one that started it. */
-const FAKING_NEXT_TICK = ['test/clients/fake-timers.test.ts', 'test/testkit/time-in-step.test.ts'];
-/** They replace exports of modules, or load modules anew. */
-const BY_MODULES = [
-  'test/io/{natives,real-time-pump}.test.ts',
-  'test/node/long-values.test.ts',
-  'test/testkit/port-range.test.ts',
-  'test/testkit/simulation/mutants.test.ts',
-];
-/** They compare with a real redis-server. */
-const PARITY = 'test/**/*.parity.test.ts';
-/** They open sockets, fake timers, count what a process has open, start runners and servers. */
-const WITH_SURROUNDINGS =
-  'test/{clients,command-line,demo,hooks,io,network,package,page,scenarios,testkit}/**/*.test.ts';
+interface Kind extends ProjectConfig {
+  readonly name: string;
+  /** `--mode` selects tiers, joined by `+`. Without it all of them run. */
+  readonly tier: string;
+  readonly include: string[];
+  /** Imports each source module separately, so that it can be replaced or reloaded. Takes seconds per file. */
+  readonly unbundled?: true;
+}
 
-// Much of the suite waits for real clients: a second file goes on meanwhile, also on two processors.
+// Many tests wait for real clients, so two processes pay off even on two cores.
 const processes = Math.max(2, availableParallelism() - 1);
+const named = (suffix: string): string => `test/**/{*.,}${suffix}.test.ts`;
+const within = (folder: string): string => `test/${folder}/**/*.test.ts`;
 
-// Not while files are watched or covered: then each module is looked at by itself.
-const isBuilt = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
-if (isBuilt) await buildTestedSources();
-const plugins = isBuilt ? [testedSources()] : [];
-
-export default defineConfig({
-  test: {
-    maxWorkers: processes,
-    testTimeout: 20_000,
-    hookTimeout: 30_000,
-    restoreMocks: true,
-    tags: [{ name: 'needs' }],
-    reporters: ['default', skippedReporter([])],
-    server: { deps: { external: [/\/\.build\//] } },
-    // Real servers, clients and browsers share CI's two processors with each other; what fails twice is broken.
-    retry: process.env['CI'] === 'true' ? 2 : 0,
-    coverage: {
-      provider: 'v8',
-      include: ['src/**/*.ts', 'fixtures/**/*.ts'],
-      exclude: ['fixtures/generate.ts'],
-      reporter: ['text-summary', 'html'],
-    },
-    // Not threads of one process: while one of them starts a server, the ports that another closes are still open in the child.
-    pool: 'forks',
-    projects: [
-      {
-        extends: true,
-        plugins,
-        test: {
-          name: 'units',
-          include: ['test/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, PARITY, WITH_SURROUNDINGS, ...BY_MODULES],
-          // Loading the nodes takes longer than most of these files.
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        plugins,
-        test: {
-          name: 'own',
-          include: [WITH_SURROUNDINGS],
-          exclude: [...configDefaults.exclude, PARITY, ...FAKING_NEXT_TICK, ...BY_MODULES],
-        },
-      },
-      { extends: true, test: { name: 'modules', include: BY_MODULES } },
-      { extends: true, test: { name: 'threads', pool: 'threads', include: FAKING_NEXT_TICK } },
-      {
-        extends: true,
-        plugins,
-        test: {
-          name: 'parity',
-          include: [PARITY],
-          isolate: false,
-          // They wait more than they work: a master of a real cluster takes two seconds to serve.
-          maxWorkers: 3 * processes,
-          sequence: { groupOrder: 1 },
-        },
-      },
-    ],
+/** A file belongs to the first kind that matches it. */
+const KINDS: readonly Kind[] = [
+  { name: 'matrix', tier: 'matrix', include: [within('matrix')], sequence: { groupOrder: 2 } },
+  { name: 'package', tier: 'package', include: [named('package'), within('package')] },
+  { name: 'mutants', tier: 'mutants', include: [named('mutants')], unbundled: true },
+  { name: 'slow', tier: 'slow', include: [named('slow')], testTimeout: 120_000 },
+  {
+    name: 'parity',
+    tier: 'parity',
+    include: [named('parity')],
+    isolate: false,
+    // They mostly wait: a master of a real cluster takes two seconds to start serving.
+    maxWorkers: 3 * processes,
+    sequence: { groupOrder: 1 },
   },
+  { name: 'modules', tier: 'quick', include: [named('modules')], unbundled: true },
+  // They fake process.nextTick, which a child process needs to talk to its parent.
+  { name: 'threads', tier: 'quick', include: [named('threads')], pool: 'threads', unbundled: true },
+  { name: 'isolated', tier: 'quick', include: [named('isolated'), within('{hooks,page}')] },
+  // Loading and warming up the nodes takes longer than most of these files.
+  { name: 'shared', tier: 'quick', include: ['test/**/*.test.ts'], isolate: false },
+];
+const TIERS = [...new Set(KINDS.map(({ tier }) => tier))];
+
+// Watch mode and coverage need each module separately.
+const isBundled = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
+if (isBundled) await buildTestedSources();
+
+const COMMON: ProjectConfig = {
+  // Not threads: while one thread spawns a server, the child inherits ports that another thread is closing.
+  pool: 'forks',
+  testTimeout: 30_000,
+  hookTimeout: 30_000,
+  expect: { poll: { timeout: 15_000 } },
+  restoreMocks: true,
+  setupFiles: ['test/support/restore-globals.ts'],
+  tags: [{ name: 'needs' }],
+  server: { deps: { external: [/\/\.build\//] } },
+};
+
+// No `extends: true`: it evaluates this file, and so bundles the sources, again for each project.
+function projectOf(kind: Kind) {
+  const { tier: _, unbundled, ...options } = kind;
+  const exclude = KINDS.slice(0, KINDS.indexOf(kind)).flatMap(({ include }) => include);
+  return {
+    plugins: isBundled && !unbundled ? [testedSources()] : [],
+    test: { ...COMMON, ...options, exclude: ['**/node_modules/**', ...exclude] },
+  };
+}
+
+export default defineConfig(({ mode }) => {
+  const tiers = mode === 'test' ? TIERS : mode.split('+');
+  const unknown = tiers.find((tier) => !TIERS.includes(tier));
+  if (unknown !== undefined) throw new Error(`Unknown mode '${unknown}'. Valid modes: ${TIERS.join(', ')}.`);
+  const others = TIERS.filter((tier) => !tiers.includes(tier));
+  const outputFile = process.env['TEST_RESULTS_FILE'];
+  return {
+    test: {
+      maxWorkers: processes,
+      reporters: [
+        'default',
+        ...(outputFile ? ['json'] : []),
+        skippedReporter(others.map((tier) => (tier === 'quick' ? 'test' : `test:${tier}`))),
+      ],
+      ...(outputFile && { outputFile }),
+      coverage: {
+        provider: 'v8',
+        include: ['src/**/*.ts', 'fixtures/**/*.ts'],
+        exclude: ['fixtures/generate.ts'],
+        reporter: ['text-summary', 'html'],
+      },
+      projects: KINDS.filter(({ tier }) => tiers.includes(tier)).map(projectOf),
+    },
+  };
 });

@@ -1,6 +1,6 @@
 /** The sources as tests import them: built into one file. Hundreds of modules, each handed out by vitest, take every test file seconds. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { join, relative, resolve, sep } from 'node:path';
 import { bundle } from './bundle.js';
 
 const root = resolve(import.meta.dirname, '..');
@@ -14,7 +14,9 @@ export async function buildTestedSources() {
   process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
   const sources = ['src', 'fixtures']
     .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true }).map((file) => `${folder}/${file}`),
+      readdirSync(join(root, folder), { recursive: true }).map((file) =>
+        `${folder}/${file}`.replaceAll(sep, '/'),
+      ),
     )
     .filter((file) => file.endsWith('.ts') && !APART.test(file));
   await bundle(Object.fromEntries(sources.map((file) => [file.slice(0, -'.ts'.length), join(root, file)])), {
@@ -48,9 +50,11 @@ export function testedSources() {
     name: 'tested-sources',
     enforce: 'pre',
     resolveId(source, importer) {
-      if (!source.startsWith('.') || !importer?.startsWith(join(root, 'test'))) return null;
+      // Vite writes paths with forward slashes, on Windows too.
+      if (!source.startsWith('.') || !importer || !resolve(importer).startsWith(join(root, 'test')))
+        return null;
       const built = join(directory, relative(root, resolve(importer, '..', source)).replace(/\.js$/, '.mjs'));
-      return existsSync(built) ? built : null;
+      return existsSync(built) ? built.replaceAll(sep, '/') : null;
     },
   };
 }

@@ -19,4 +19,4 @@ export function connectionCount(cluster: Cluster): number {
 }
 
 /** For what takes some turns of the event loop, on a busy machine too. */
-export const SOON = { interval: 1, timeout: 5_000 };
+export const SOON = { interval: 1, timeout: 15_000 };

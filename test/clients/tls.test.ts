@@ -7,6 +7,7 @@ import { createCluster } from 'redis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, keyForSlot, startCluster } from '../../src/index.js';
 import { createCertificate } from '../../src/io/certificate.js';
+import { needs, redisServer } from '../support/needs.js';
 import { freePort, startRealRedis } from '../support/real-redis.js';
 import { describeWithRedisCli, runRedisCli } from './redis-cli.js';
 
@@ -145,9 +146,10 @@ describeWithRedisCli('with the tools and servers of Redis', () => {
     expect(stdout).toContain('[OK] All 16384 slots covered.');
   });
 
-  it('a real redis-server joins, replicates, and takes keys by MIGRATE', { timeout: 60_000 }, async ({
-    skip,
-  }) => {
+  it('a real redis-server joins, replicates, and takes keys by MIGRATE', {
+    ...needs(redisServer()),
+    timeout: 60_000,
+  }, async ({ skip }) => {
     const identity = createCertificate(['127.0.0.1'], Date.now());
     const { certFile, keyFile } = filesOf(identity);
     const files = { 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': certFile };

@@ -1,21 +1,21 @@
 /**
  * The package in test runners, runtimes and package managers of several releases, each installed as a user would:
- * `MATRIX=all npx vitest run test/matrix`, or one of them: `MATRIX=all npx vitest run test/matrix -t Bun`. It takes minutes and
- * the registry, so it is no part of the usual run; `test/package` tries the runners that this repository has.
+ * `npm run test:matrix`, or one of them: `npm run test:matrix -- -t Bun`. It takes minutes.
+ * `test/package` covers the runners that this repository has.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runProject } from '../package/runners.js';
+import { needs, registry } from '../support/needs.js';
 import { folderWith, install, lastCommit, pack } from './folders.js';
 import { installAndUse, managers } from './installs.js';
 import { rows } from './rows.js';
 
 const LIMIT_MS = 900_000;
-const isWanted = (process.env['MATRIX'] ?? '') !== '';
 
-describe.runIf(isWanted)('the package', () => {
+describe('the package', needs(registry()), () => {
   let work = '';
   let packed = '';
   beforeAll(async () => {

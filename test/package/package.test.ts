@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
@@ -24,6 +25,7 @@ import { uncommentedOptions } from './uncommented-options.js';
 const root = resolve(import.meta.dirname, '../..');
 const work = mkdtempSync(join(tmpdir(), 'redis-test-cluster-package-'));
 const project = join(work, 'project');
+const withRegistry = needs(registry());
 let packed: string[] = [];
 let declarations: Declarations;
 
@@ -117,7 +119,7 @@ const useCluster = `
 /** What keeps a process alive beside its standard streams and the loader of modules: sockets, servers, timers. */
 const open = `process.getActiveResourcesInfo().filter((name) => !/TTY|Pipe|FS|Close/.test(name))`;
 
-describe('the published package', { timeout: 60_000 }, () => {
+describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   it('has the files of both builds, the licence and the docs, and no sources or tests', () => {
     expect(packed).toEqual(
       expect.arrayContaining([
@@ -341,7 +343,7 @@ describe('the published package', { timeout: 60_000 }, () => {
   });
 });
 
-describe.each(runners)('a project tested by $name', (runner) => {
+describe.each(runners)('a project tested by $name', withRegistry, (runner) => {
   it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
     const { status, stdout, stderr } = runProject(runner, project, root);
     expect(stdout + stderr).toMatch(runner.success);

@@ -1,7 +1,7 @@
 /** Chromium for the tests of the web UI. */
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
 import { browser as installedBrowser, needs } from '../support/needs.js';
 
@@ -23,8 +23,10 @@ export function describeWithBrowser(name: string, builds: readonly string[], tes
   describe(name, needs(installed), () => {
     beforeAll(async () => {
       for (const build of builds) execFileSync(process.execPath, build.split(' '), { cwd: root });
+      // The import takes a second, which skipped tests save.
+      const { chromium } = await import('playwright-core');
       browser = await chromium.launch({ executablePath: installed.path, args: ARGUMENTS });
-    });
+    }, 90_000);
     afterAll(async () => {
       await browser?.close();
     });

@@ -222,8 +222,8 @@ describe('clock', () => {
     const cluster = await startFor({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'key', 'value', 'PX', 20);
-    const virtual = cluster.now();
     const real = performance.now();
+    const virtual = cluster.now();
     await realTime(30);
     const passed = performance.now() - real;
     expect(cluster.now() - virtual).toBeGreaterThan(28);

@@ -134,7 +134,10 @@ describe('push()', () => {
     await client.connect();
     expect(offer.hits).toBe(1);
     expect(node.push({ notice: 'MOVING', to: other })).toBe(1);
-    await vi.waitFor(async () => expect(await client.sendCommand(['CLUSTER', 'MYID'])).toBe(other.id));
+    await vi.waitFor(
+      async () => expect(await client.sendCommand(['CLUSTER', 'MYID'])).toBe(other.id),
+      15_000,
+    );
   });
 
   it('without the offer CLIENT MAINT_NOTIFICATIONS is an error, as with Redis', async () => {

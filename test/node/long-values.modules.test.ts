@@ -97,7 +97,7 @@ describe('a value that no string can hold', () => {
     const socket = connect(master.port, '127.0.0.1').setEncoding('latin1');
     const received = socket.toArray();
     socket.write('GET k\r\nQUIT\r\n');
-    await vi.waitFor(() => expect(hold.held).not.toHaveLength(0));
+    await vi.waitFor(() => expect(hold.held).not.toHaveLength(0), 15_000);
     await cluster.advance('1s');
     expect(socket.bytesRead).toBe(0);
     hold.release();

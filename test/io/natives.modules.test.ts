@@ -107,7 +107,9 @@ describe('natives that are taken while timers are faked', () => {
     await late.nextLoopTurn();
     expect(late.realNowMs()).toBeGreaterThan(now);
     vi.useRealTimers();
-    expect(Math.abs(late.realNowMs() - Date.now())).toBeLessThan(50);
+    const before = Date.now();
+    expect(late.realNowMs()).toBeGreaterThan(before - 50);
+    expect(late.realNowMs()).toBeLessThan(Date.now() + 50);
   });
 
   it('know the real date although only the date is faked', async () => {
