@@ -70,7 +70,8 @@ function projectOf(kind: Kind) {
 }
 
 export default defineConfig(({ mode }) => {
-  const tiers = mode === 'test' ? TIERS : mode.split('+');
+  // Vite's own modes select every tier. Knip reads this file with them.
+  const tiers = ['test', 'development', 'production'].includes(mode) ? TIERS : mode.split('+');
   const unknown = tiers.find((tier) => !TIERS.includes(tier));
   if (unknown !== undefined) throw new Error(`Unknown mode '${unknown}'. Valid modes: ${TIERS.join(', ')}.`);
   const others = TIERS.filter((tier) => !tiers.includes(tier));
