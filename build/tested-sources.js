@@ -50,10 +50,10 @@ export function testedSources() {
     name: 'tested-sources',
     enforce: 'pre',
     resolveId(source, importer) {
-      // Vite writes paths with forward slashes, on Windows too.
-      if (!source.startsWith('.') || !importer || !resolve(importer).startsWith(join(root, 'test')))
-        return null;
+      // Also for sources outside the bundle, which would otherwise load a second copy of every module.
+      if (!source.startsWith('.') || !importer) return null;
       const built = join(directory, relative(root, resolve(importer, '..', source)).replace(/\.js$/, '.mjs'));
+      // Vite writes paths with forward slashes, on Windows too.
       return existsSync(built) ? built.replaceAll(sep, '/') : null;
     },
   };
