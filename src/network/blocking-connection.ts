@@ -1,8 +1,9 @@
 /** Connections on which one node waits for another within a single command, as MIGRATE does: every step is over when its call returns. */
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
-import type { ConnectionEnd, ConnectionHandlers } from './connection.js';
-import type { FrameInfo, HostId, Judgement, Listener, Network } from './network.js';
+import type { ConnectionEnd, ConnectionHandlers, Listener } from './connection.js';
+import type { FrameInfo, HostId, Judgement } from './frames.js';
+import type { Network } from './network.js';
 
 /** The way to the other node and back. */
 export interface BlockingRoute {

@@ -1,6 +1,7 @@
 /** One in-memory connection: two ends, each with a first-in-first-out way to the other, and TCP's manners when the rules hold frames back. */
-import { Lane } from './lane.js';
-import type { FrameInfo, HostId, Judgement, Network, Traffic } from './network.js';
+
+import type { FrameInfo, HostId, Judgement, Traffic } from './frames.js';
+import { Lane, type LaneNetwork } from './lane.js';
 
 /** Frames are handed over as they are: bus messages, byte strings or byte arrays. */
 export interface ConnectionHandlers {
@@ -27,6 +28,23 @@ export interface ConnectionEnd {
   close(): void;
 }
 
+export interface Listener {
+  readonly host: HostId;
+  readonly traffic: Traffic;
+  /** @returns the handlers of the accepted end, or null to refuse. */
+  accept(end: ConnectionEnd): ConnectionHandlers | null;
+}
+
+/** What a connection needs from the network. */
+export interface ConnectionNetwork extends LaneNetwork {
+  readonly latencyMs: number;
+  readonly isWatched: boolean;
+  nextEphemeralPort(): number;
+  hostAt(ip: string, port: number): HostId;
+  listenerAt(ip: string, port: number): Listener | undefined;
+  forget(connection: Connection): void;
+}
+
 interface Frame {
   readonly step: FrameInfo['step'];
   readonly payload: unknown;
@@ -42,7 +60,7 @@ const CLOSE: Frame = { step: 'close', payload: undefined, bytes: 0 };
 
 // A thousand nodes have a million connections: fields are few, and lists come to be when something is put into them.
 export class Connection {
-  readonly network: Network;
+  readonly network: ConnectionNetwork;
   readonly traffic: Traffic;
   readonly clientHost: HostId;
   readonly clientIp: string;
@@ -59,7 +77,7 @@ export class Connection {
   #server: End | null = null;
 
   constructor(
-    network: Network,
+    network: ConnectionNetwork,
     from: HostId,
     localIp: string,
     ip: string,

@@ -1,6 +1,16 @@
 /** One direction of a connection on which rules hold or delay something: frames wait here in the order they were sent, as on TCP, where nothing overtakes. */
-import type { Timer } from '../time/clock.js';
-import type { DelayingRule, FrameInfo, Judgement, Network } from './network.js';
+import type { Clock, Timer } from '../time/clock.js';
+import type { DelayingRule, FrameInfo, Judgement, Rule } from './frames.js';
+
+/** What a lane needs from the network. */
+export interface LaneNetwork {
+  readonly clock: Clock;
+  readonly waitingLanes: Set<Lane>;
+  judge(frame: FrameInfo): Judgement;
+  isCut(frame: FrameInfo): boolean;
+  isInForce(rule: Rule): boolean;
+  tell(frame: FrameInfo, fate: 'delivered' | 'dropped'): void;
+}
 
 /** A frame that was sent and has not arrived: a rule holds it or what is before it, or it is on a slow way. */
 export interface WaitingFrame {
@@ -15,13 +25,13 @@ export interface WaitingFrame {
 }
 
 export class Lane {
-  readonly #network: Network;
+  readonly #network: LaneNetwork;
   readonly #deliver: (frame: FrameInfo) => void;
   readonly #entries: Entry[] = [];
   #timer: Timer | null = null;
   #draining = false;
 
-  constructor(network: Network, deliver: (frame: FrameInfo) => void) {
+  constructor(network: LaneNetwork, deliver: (frame: FrameInfo) => void) {
     this.#network = network;
     this.#deliver = deliver;
   }

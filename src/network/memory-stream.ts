@@ -1,12 +1,29 @@
 /** Byte streams between nodes of one process: a replica's link to its master, carried as the byte strings that TCP would carry. */
+
+import type { ClientSession } from '../node/clients/client-session.js';
+import type { ClientConnection } from '../node/ports.js';
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ConnectionEnd, ConnectionHandlers } from './connection.js';
-import type { NodeProcess } from './node-process.js';
+import type { HostId } from './frames.js';
+import type { Source } from './inbox.js';
+import type { Network } from './network.js';
+
+/** What a stream needs from the process at one of its ends. */
+interface StreamProcess {
+  readonly network: Network;
+  readonly name: HostId;
+  readonly options: { readonly ip: string };
+  readonly isRunning: boolean;
+  acceptClient(connection: ClientConnection): ClientSession;
+  deliver(run: () => void, source: Source, bytes?: number): void;
+  excessOf(source: Source): number;
+  dropExcess(source: Source): void;
+}
 
 /** The replica's side. */
 export function connectStream(
-  process: NodeProcess,
+  process: StreamProcess,
   host: string,
   port: number,
   handlers: ByteStreamHandlers,
@@ -34,7 +51,7 @@ export function connectStream(
 }
 
 /** The master's side: a client like any other until it sends PSYNC. */
-export function acceptStream(process: NodeProcess, end: ConnectionEnd): ConnectionHandlers | null {
+export function acceptStream(process: StreamProcess, end: ConnectionEnd): ConnectionHandlers | null {
   if (!process.isRunning) return null;
   const session = process.acceptClient({
     remoteAddress: `${end.peerIp}:${end.peerPort}`,

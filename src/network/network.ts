@@ -1,59 +1,22 @@
 /** The network between the nodes of one process: listeners by address, connections made of two directed pipes, and rules that decide over every frame. Pure: it lives on the cluster's clock. */
+
 import type { Clock } from '../time/clock.js';
-import { Connection, type ConnectionEnd, type ConnectionHandlers } from './connection.js';
+import {
+  Connection,
+  type ConnectionEnd,
+  type ConnectionHandlers,
+  type ConnectionNetwork,
+  type Listener,
+} from './connection.js';
+import type { DelayingRule, FrameInfo, HostId, Judgement, Rule, Tap, Traffic } from './frames.js';
 import type { Lane, WaitingFrame } from './lane.js';
 
-/** Who sends or receives: a node's process, by a name that survives its restarts. */
-export type HostId = string;
-
-/** What a connection carries. Rules can tell bus traffic from the links between masters and replicas from what MIGRATE sends, and from clients. */
-export type Traffic = 'bus' | 'replication' | 'migration' | 'clients';
-
-/** The host that all clients are: they come from outside. */
-export const CLIENTS: HostId = 'clients';
-
-export interface FrameInfo {
-  readonly from: HostId;
-  readonly to: HostId;
-  readonly traffic: Traffic;
-  /** 'data' frames carry a message or bytes; the others open and close a connection. */
-  readonly step: 'connect' | 'accept' | 'data' | 'close';
-  /** The bus message or the bytes; undefined for other steps. */
-  readonly payload: unknown;
-  readonly bytes: number;
-  /** Of a reply to a client: by this rules know it. */
-  readonly mark?: object | undefined;
-}
-
-/** What happens to a frame. `hold` keeps it, and all that follows on its direction, until the rules change: a cut cable on which TCP keeps trying. */
-export type Verdict = 'pass' | 'drop' | 'hold' | { readonly delayMs: number };
-
-/** Asked once for each frame; one that holds is asked again whenever the rules change. A frame is the same object each time. */
-export type Rule = (frame: FrameInfo) => Verdict;
-
-/** A delay, for as long as the rule that wants it is in force. */
-export interface DelayingRule {
-  readonly rule: Rule;
-  readonly delayMs: number;
-}
-
-/** What all rules together say: what one holds no other lets pass, what one drops is gone, and delays add up. */
-export type Judgement = 'pass' | 'drop' | 'hold' | readonly DelayingRule[];
-
-/** Told of every frame: it arrived, or a rule dropped it. @returns false when the frame is none of those it looks for. */
-export type Tap = (frame: FrameInfo, fate: 'delivered' | 'dropped') => unknown;
-
-export interface Listener {
-  readonly host: HostId;
-  readonly traffic: Traffic;
-  /** @returns the handlers of the accepted end, or null to refuse. */
-  accept(end: ConnectionEnd): ConnectionHandlers | null;
-}
+export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Verdict } from './frames.js';
 
 const FIRST_EPHEMERAL_PORT = 32768;
 const LAST_EPHEMERAL_PORT = 60999;
 
-export class Network {
+export class Network implements ConnectionNetwork {
   readonly clock: Clock;
   /** One-way latency of every frame, ms. */
   latencyMs = 0;

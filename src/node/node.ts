@@ -6,7 +6,6 @@ import type { RoutingResult } from '../cluster/slots/routing.js';
 import { redirectError } from '../cluster/slots/routing.js';
 import { createSlotMigrations, type SlotMigrations } from '../cluster/slots/slot-migrations.js';
 import type { AccessControl } from '../commands/acl/access-control.js';
-import { logInByCertificate } from '../commands/acl/refusals.js';
 import type { ConfigFile, NodeContext, NotificationClass } from '../commands/context.js';
 import { commandTableOf } from '../commands/index.js';
 import type { KnownCommand } from '../commands/known-command.js';
@@ -22,14 +21,13 @@ import type { RedisVersion } from '../releases/releases.js';
 import { inValkey, until } from '../releases/since.js';
 import { Replication } from '../replication/replication.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { maxClientsReached } from '../resp/errors/index.js';
-import { ErrorReply, type Reply } from '../resp/reply.js';
+import type { ErrorReply } from '../resp/reply.js';
 import type { Clock, Timer } from '../time/clock.js';
 import type { Random } from '../time/random.js';
 import { BlockedOnKeys } from './clients/blocked-on-keys.js';
-import { type CommandFate, carryOut, type FateHost } from './clients/client-gate.js';
 import { ClientLimits } from './clients/client-limits.js';
-import { ClientSession, type SessionOwner } from './clients/client-session.js';
+import { ClientSession } from './clients/client-session.js';
+import { NodeClients } from './clients/node-clients.js';
 import { OwnOutput } from './clients/own-output.js';
 import { PauseState } from './clients/pause.js';
 import { UnreadClients } from './clients/unread-clients.js';
@@ -48,6 +46,7 @@ import { memoryHostOf } from './hosts/memory-host.js';
 import { createPersistenceHost } from './hosts/persistence-host.js';
 import { createReplicationHost } from './hosts/replication-host.js';
 import { createSlotMigrationHost } from './hosts/slot-migration-host.js';
+import { EventLoop } from './lifecycle/event-loop.js';
 import { NodeStart } from './lifecycle/node-start.js';
 import { ServerCron } from './lifecycle/server-cron.js';
 import { Shutdown } from './lifecycle/shutdown.js';
@@ -58,9 +57,8 @@ import { Tracking } from './notifications/tracking.js';
 import type { ClientConnection, LogLevel, NodeHost, NodeStorage } from './ports.js';
 import { Functions } from './scripts/functions.js';
 import { Scripts } from './scripts/scripts.js';
-import { followConfig, requestLimitsOf } from './settings/config-changes.js';
+import { followConfig } from './settings/config-changes.js';
 import { NodeDebugSwitches } from './settings/debug-switches.js';
-import { countError } from './statistics/error-counts.js';
 import { countReplicated, countShardMessage } from './statistics/key-use.js';
 import { LatencyMonitor } from './statistics/latency-monitor.js';
 import { NodeRates } from './statistics/rates.js';
@@ -73,7 +71,7 @@ export interface NodeOptions {
   readonly config: Config;
 }
 
-export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchHost {
+export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly version: RedisVersion;
   readonly runId: string;
   readonly config: Config;
@@ -95,7 +93,8 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly blockedOnKeys: BlockedOnKeys;
-  readonly unread = new UnreadClients<ClientSession>((session) => this.onInputReady(session));
+  readonly unread = new UnreadClients<ClientSession>((session) => this.waiting.onUnblocked(session));
+  readonly clients: NodeClients;
   readonly waiting: WaitingClients;
   readonly migrationLinks: KeptMigrationLinks;
   readonly limits: ClientLimits;
@@ -120,27 +119,15 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   halted = false;
   readonly #host: NodeHost;
   readonly #dispatcher: Dispatcher;
-  readonly #fates: FateHost;
   readonly #masterSession: ClientSession;
   readonly #cron: ServerCron;
-  #nextSessionId = 1;
-  /** Sessions that have output or an end to write after the input in hand. */
-  #toFlush: ClientSession[] = [];
-  /** Sessions to be closed after the input in hand. */
-  readonly #doomed: ClientSession[] = [];
-  /** maxmemory was set: what is over it goes after the input in hand. */
-  #evictsSoon = false;
-  /** A pause has ended that may hold back what the master sent. */
-  #resumesStream = false;
-  /** The process is about to end. */
-  #ending = false;
-  #stopped = false;
+  readonly #loop = new EventLoop(this);
   readonly #start = new NodeStart(
     this,
     () => this.#host.emit({ kind: 'loaded' }),
     () => {
       this.#cron.start();
-      this.#afterInput();
+      this.#loop.afterInput();
     },
   );
 
@@ -158,7 +145,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     this.stats = createNodeStats(host.clock.nowMs());
     this.pause = new PauseState(host.clock, () => {
       this.waiting.resumePostponed();
-      this.#resumesStream = true;
+      this.#loop.resumeStreamSoon();
     });
     this.propagation = new Propagation((dbIndex, argv, target) => {
       if (target !== 'replicas') this.persistence.feed(dbIndex, argv);
@@ -189,10 +176,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     });
     this.#dispatcher = new Dispatcher(this);
     this.waiting = new WaitingClients(this, this.#dispatcher);
-    this.#fates = {
-      run: (session, argv) => this.#dispatcher.dispatch(session as ClientSession, argv),
-      refuse: (session, argv, error) => this.#dispatcher.refuse(session as ClientSession, argv, error),
-    };
+    this.clients = new NodeClients(this, host, this.#dispatcher);
     const clusterEnabled = this.config.values['cluster-enabled'];
     this.keyspace = new Keyspace(
       createKeyspaceHost(this, host, () => this.executor.runsFor === this.#masterSession),
@@ -215,14 +199,14 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
       stats: this.stats,
       nowMs: () => host.clock.nowMs(),
       log: (level, text) => host.log(level, text),
-      onDoomed: (session) => void this.#doomed.push(session),
+      onDoomed: (session) => this.#loop.closeSoon(session),
     });
     this.memory = new Memory(memoryHostOf(this, host));
     this.latency = new LatencyMonitor(
       () => this.config.values['latency-monitor-threshold'],
       () => host.clock.nowMs(),
     );
-    this.#masterSession = new ClientSession(this, 0, 'master-link', null);
+    this.#masterSession = new ClientSession(this.clients, 0, 'master-link', null);
     const snapshots = new Snapshots(this);
     this.replication = new Replication(
       createReplicationHost({
@@ -235,10 +219,10 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
         pause: this.pause,
         masterSession: () => this.#masterSession,
         onMasterLinkUp: () =>
-          this.#masterSession.startLink(this.#nextSessionId++, masterAddressOf(this.replication)),
+          this.#masterSession.startLink(this.clients.takeId(), masterAddressOf(this.replication)),
         clusterNodeId: () => this.cluster?.state.myself.id ?? null,
         isManualFailoverInProgress: () => (this.cluster?.state.manualFailover.endMs ?? 0) !== 0,
-        dispatch: (session, argv) => this.#dispatchFromMaster(session, argv),
+        dispatch: (session, argv) => this.clients.dispatchFromMaster(session, argv),
         isHeldBack: (session, argv) => this.#dispatcher.holdsBackOfMaster(session, argv),
         disconnectBlockedClients: (master) => this.waiting.disconnectBlocked(master),
         readClients: (when) => this.unread.read(when),
@@ -284,8 +268,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
 
   /** The process ends: nothing more comes in or goes out. */
   stop(): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (!this.#loop.stop()) return;
     this.#cron.stop();
     for (const session of [...this.sessions.values()]) session.close('shutdown');
     this.migrationLinks.closeAll();
@@ -352,44 +335,18 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   }
 
   get nextSessionId(): number {
-    return this.#nextSessionId;
+    return this.clients.nextId;
   }
 
   /** Handles one input: what it queued leaves after the cluster's state is saved. Errors in our own code do not end the node. */
   handle(input: () => void): void {
-    if (this.#stopped || this.#ending) return;
-    this.halted = false;
-    const before = this.stats.totalCommandsProcessed;
-    this.#attempt(input);
-    this.stats.cycles++;
-    const ran = this.stats.totalCommandsProcessed - before;
-    if (ran > this.stats.mostCommandsInCycle) this.stats.mostCommandsInCycle = ran;
-    this.#afterInput();
+    this.#loop.handle(input);
   }
 
   /** A client connected. Give its bytes to receive() of the session, within handle(). */
   acceptClient(connection: ClientConnection): ClientSession {
-    const busLinks = this.cluster === null ? 0 : 2 * (this.cluster.state.nodes.size - 1);
-    if (this.sessions.size + busLinks >= this.config.values.maxclients) {
-      this.stats.rejectedConnections++;
-      const session = new ClientSession(this, 0, 'normal', connection);
-      connection.write(`-${maxClientsReached(this.cluster !== null).text}\r\n`);
-      session.close('max number of clients reached');
-      return session;
-    }
-    const session = new ClientSession(this, this.#nextSessionId++, 'normal', connection);
-    session.user = this.acl.defaultUser;
-    session.authenticated = !this.acl.authRequired;
-    session.setRequestLimits(requestLimitsOf(this));
-    this.stats.totalConnectionsReceived++;
-    this.sessions.set(session.id, session);
-    if (connection.certificateNames !== undefined)
-      logInByCertificate(this, session, connection.certificateNames);
-    this.limits.account(session);
-    return session;
+    return this.clients.accept(connection);
   }
-
-  // Session owner
 
   nowMs(): number {
     return this.#host.clock.nowMs();
@@ -403,22 +360,6 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     return this.#host.clock.scheduleAfter(durationMs, run);
   }
 
-  dispatch(session: ClientSession, argv: readonly ByteString[]): void {
-    if (session.migration !== null) {
-      session.migration.receive(argv);
-      return;
-    }
-    try {
-      const fate = session.isGated ? this.#fateOf(session, argv) : null;
-      if (fate === null) this.#dispatcher.dispatch(session, argv);
-      else carryOut(this.#fates, session, argv, fate);
-    } catch (error) {
-      this.#onDispatchError(session, argv, error);
-    }
-    // After DEBUG SLEEP in a transaction the key may have expired when the node wakes.
-    if (this.blockedOnKeys.hasReadyKeys && !this.isInScript && !this.halted) this.blockedOnKeys.serve();
-  }
-
   /** What changed a key of a slot that is on its way goes there as well. */
   #feedMigrations(dbIndex: number, argv: readonly ByteString[]): void {
     const command = this.commands.resolve(argv);
@@ -426,75 +367,21 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
     if (slot !== null) this.slotMigrations?.feed(dbIndex, argv, slot);
   }
 
-  /** While a script runs its master's commands wait. */
-  #dispatchFromMaster(session: ClientSession, argv: readonly ByteString[]): void {
-    if (this.scripting === null) this.dispatch(session, argv);
-    else this.scripting.runner.whenFree(() => this.dispatch(session, argv));
+  dispatch(session: ClientSession, argv: readonly ByteString[]): void {
+    this.clients.run(session, argv);
   }
 
-  redirectOfBlocked(session: ClientSession): ErrorReply | null {
-    return this.waiting.redirectOf(session);
-  }
-
-  onUnblocked(session: ClientSession, reply: Reply, by?: 'client-unblock'): void {
-    this.executor.countUnblocked(session, reply, by);
-  }
-
-  onInputReady(session: ClientSession): void {
-    this.waiting.onUnblocked(session);
+  onClosed(session: ClientSession): void {
+    this.clients.forget(session);
   }
 
   onOutput(session: ClientSession): void {
-    this.#toFlush.push(session);
-  }
-
-  onOutputGrew(session: ClientSession): void {
-    this.limits.checkOutput(session, true);
-  }
-
-  onReplicaReply(session: ClientSession): void {
-    this.limits.dropAnsweredReplica(session);
-  }
-
-  onBuffersChanged(session: ClientSession): void {
-    if (this.sessions.has(session.id)) this.limits.account(session);
+    this.#loop.flushSoon(session);
   }
 
   refusesReply(session: Session, bytes: number): boolean {
     const own = this.sessions.get(session.id);
     return own === undefined ? false : this.limits.refusesReply(own, bytes);
-  }
-
-  onQueryBufferLimit(session: ClientSession): void {
-    this.limits.closeForQueryBuffer(session);
-  }
-
-  onClosed(session: ClientSession): void {
-    if (session.isGated) this.#host.gate?.onClosed(session);
-    session.migration?.onClosed();
-    this.sessions.delete(session.id);
-    this.limits.forget(session);
-    this.waiting.forget(session);
-    this.keyspace.unwatchAll(session);
-    this.replication.removeSession(session);
-    this.pubSub.unsubscribeAll(session);
-    this.tracking.disable(session);
-    this.monitors.remove(session);
-  }
-
-  onEmptyLine(session: ClientSession): void {
-    if (session.isReplica) this.replication.onReplicaNewline(session);
-  }
-
-  countInput(bytes: number): void {
-    this.stats.reads++;
-    this.stats.totalNetInputBytes += bytes;
-  }
-
-  countOutput(session: ClientSession, bytes: number): void {
-    this.stats.writes++;
-    this.stats.totalNetOutputBytes += bytes;
-    if (session.isReplica) this.stats.replicationOutputBytes += bytes;
   }
 
   // Execution and dispatch host
@@ -507,18 +394,7 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   }
 
   onErrorReply(session: Session, error: ErrorReply): void {
-    if (error.isCounted) return;
-    if (session.isGated === true) this.#host.gate?.onErrorReply(session, error);
-    this.stats.totalErrorReplies++;
-    const isOfScript = session.kind !== 'script' && this.scripting?.running != null;
-    countError(this.stats.errors, this.version, error.code, isOfScript);
-    if (session.kind !== 'master-link' && !session.isReplica) return;
-    this.stats.unexpectedErrorReplies++;
-    const [sender, receiver] = session.kind === 'master-link' ? ['replica', 'master'] : ['master', 'replica'];
-    this.log(
-      'warning',
-      `== CRITICAL == This ${sender} is sending an error to its ${receiver}: '-${error.text}' after processing the command '${session.lastCommand}'`,
-    );
+    this.clients.onErrorReply(session, error);
   }
 
   onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[]): void {
@@ -571,92 +447,18 @@ export class Node implements NodeContext, SessionOwner, ExecutionHost, DispatchH
   }
 
   exit(reason: string, code = 0): void {
-    this.#end();
+    this.#loop.end();
     this.#host.exit(reason, code);
   }
 
   restart(delayMs: number): void {
-    this.#end();
+    this.#loop.end();
     this.#host.restart(delayMs);
   }
 
   /** maxmemory was set: keys are evicted when the command that did it is over. */
   evictSoon(): void {
-    this.#evictsSoon = this.memory.onLimitChanged();
-  }
-
-  /** A command that waited comes here a second time; the gate has seen it. */
-  #fateOf(session: ClientSession, argv: readonly ByteString[]): CommandFate | null {
-    const { gate } = this.#host;
-    if (gate == null || session.admitted === argv) return null;
-    session.admitted = argv;
-    return gate.onCommand(session, argv);
-  }
-
-  /** A fault of our own, outside of a handler: the client would wait for ever. */
-  #onDispatchError(session: ClientSession, argv: readonly ByteString[], error: unknown): void {
-    this.onInternalError(error, argv[0] ?? 'a command');
-    session.reply(
-      new ErrorReply(`ERR internal error: ${error instanceof Error ? error.message : String(error)}`),
-    );
-    session.closeAfterReply = true;
-    this.onOutput(session);
-  }
-
-  #end(): void {
-    this.#ending = true;
-    this.halted = true;
-  }
-
-  /** What leaves the node leaves after its state is saved (beforeSleep of server.c): first the replies, then, by the process around it, the messages of the bus. */
-  #afterInput(): void {
-    do {
-      if (this.blockedOnKeys.hasReadyKeys && !this.isInScript && !this.halted)
-        this.#attempt(() => this.blockedOnKeys.serve());
-      if (this.#stopped || this.halted) return;
-      // While it loads a server handles events within that (processEventsWhileBlocked), and the cluster waits.
-      if (!this.loading) this.cluster?.beforeSleep();
-      if (this.cluster?.state.fatalError) {
-        this.exit(this.cluster.state.fatalError, 1);
-        return;
-      }
-      this.replication.beforeSleep();
-      if (this.#evictsSoon) this.#attempt(() => this.#evict());
-      if (this.#resumesStream) {
-        this.#resumesStream = false;
-        this.#attempt(() => this.replication.resumeStream());
-      }
-    } while (this.#runUnblocked());
-    this.tracking.broadcast();
-    this.persistence.beforeSleep();
-    if (this.halted) return;
-    while (this.#toFlush.length > 0) {
-      const sessions = this.#toFlush;
-      this.#toFlush = [];
-      for (const session of sessions) session.flush();
-    }
-    if (this.#doomed.length > 0) for (const session of this.#doomed.splice(0)) session.close('limit');
-    if (this.limits.isEvicting) this.limits.evict();
-  }
-
-  #evict(): void {
-    this.#evictsSoon = false;
-    this.memory.makeRoom();
-  }
-
-  /** @returns false when there were none. */
-  #runUnblocked(): boolean {
-    const sessions = this.waiting.takeUnblocked();
-    for (const session of sessions) this.#attempt(() => session.processInput());
-    return sessions.length > 0;
-  }
-
-  #attempt(run: () => void): void {
-    try {
-      run();
-    } catch (error) {
-      this.onInternalError(error, 'input');
-    }
+    this.#loop.evictSoon();
   }
 }
 

@@ -1,10 +1,12 @@
 /** Gives persistence what it needs of its node (persistence/ports.ts). */
+
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { CommandTable } from '../../commands/table.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { LoadedRdb, PersistenceHost } from '../../persistence/ports.js';
 import type { ReplicationPoint } from '../../rdb/rdb-file.js';
+import type { RedisVersion } from '../../releases/releases.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { TOO_LONG_HERE } from '../../resp/errors/index.js';
@@ -14,7 +16,9 @@ import type { Executor } from '../execution/execution.js';
 import type { NodeHost } from '../ports.js';
 import type { Functions } from '../scripts/functions.js';
 
-interface PersistenceOwner extends SessionOwner {
+interface PersistenceOwner {
+  readonly clients: SessionOwner;
+  readonly version: RedisVersion;
   readonly config: Config;
   readonly commands: CommandTable;
   readonly keyspace: Keyspace;
@@ -63,7 +67,7 @@ export function createPersistenceHost(
         host.log('warning', TOO_LONG_HERE.text);
         return false;
       }
-      replaySession ??= new ClientSession(node, 0, 'aof', null);
+      replaySession ??= new ClientSession(node.clients, 0, 'aof', null);
       node.replaying = true;
       node.executor.replay(replaySession, command, argv);
       node.replaying = false;

@@ -13,6 +13,7 @@ import { keyDelayMs } from '../../persistence/child.js';
 import type { Persistence } from '../../persistence/persistence.js';
 import { rewriteCommands } from '../../persistence/rewrite-commands.js';
 import type { WritableDatabase } from '../../rdb/write-rdb.js';
+import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { TOO_LONG_HERE } from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
@@ -22,7 +23,9 @@ import type { Executor } from '../execution/execution.js';
 import type { Propagation } from '../execution/propagation.js';
 import type { LogLevel, NodeHost } from '../ports.js';
 
-interface MigratingNode extends SessionOwner {
+interface MigratingNode {
+  readonly clients: SessionOwner;
+  readonly version: RedisVersion;
   readonly config: Config;
   readonly commands: CommandTable;
   readonly keyspace: Keyspace;
@@ -82,7 +85,7 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
 
 /** Routing and permissions were checked at the source. */
 function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer {
-  const session = new ClientSession(node, 0, 'import', null);
+  const session = new ClientSession(node.clients, 0, 'import', null);
   return (argv) => {
     const command = node.commands.resolve(argv);
     if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) {

@@ -1,7 +1,9 @@
 /** Runs scripts, one at a time: EVAL and FCALL (scriptPrepareForRun and scriptResetRun of script.c). */
+
 import type { CommandContext, DebugSwitches, NodeContext } from '../../commands/context.js';
 import type { RunningDescription } from '../../commands/scripting-port.js';
 import { isObeyed } from '../../commands/session.js';
+import type { RedisVersion } from '../../releases/releases.js';
 import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
@@ -33,7 +35,9 @@ import { createScriptSession, prepareScriptSession } from './script-session.js';
 /** What they count when it begins they have not counted as failed. */
 const countsAtBeginning = until('7.2');
 
-export interface ScriptRunnerHost extends ScriptCallHost, SessionOwner {
+export interface ScriptRunnerHost extends ScriptCallHost {
+  readonly version: RedisVersion;
+  readonly clients: SessionOwner;
   readonly context: NodeContext;
   readonly propagation: Propagation;
   readonly ownOutput: OwnOutput;
@@ -104,7 +108,7 @@ export class ScriptRunner {
     const refusal = this.#refusalOf(context, program);
     if (refusal !== null) return refusal;
     const { flags } = program;
-    this.#session ??= createScriptSession(this.#host);
+    this.#session ??= createScriptSession(this.#host.clients);
     prepareScriptSession(this.#session, context.session, this.#host.version);
     const running = new RunningScript(
       this.#host,

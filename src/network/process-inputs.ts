@@ -1,0 +1,227 @@
+/** Hands inputs to a running node, and queues them while it is paused, frozen, loading or running a script. */
+
+import type { ClusterBrain } from '../cluster/brain.js';
+import type { BusMessage } from '../cluster/bus/message.js';
+import type { Node } from '../node/node.js';
+import type { ScriptingHost } from '../node/ports.js';
+import type { Clock } from '../time/clock.js';
+import { Inbox, type Input, type Source } from './inbox.js';
+import { type LinkOwner, messageBytes, type ProcessBusLink } from './process-bus-link.js';
+
+interface InputProcess {
+  readonly network: { readonly clock: Clock };
+  readonly scripting: ScriptingHost | null;
+  readonly busFilter: ((message: BusMessage) => BusMessage | null) | null;
+}
+
+export class ProcessInputs implements LinkOwner {
+  brain: ClusterBrain | null;
+  readonly #process: InputProcess;
+  /** Null once the process has exited. */
+  #node: Node | null;
+  /** What arrived while the process was paused. */
+  readonly #inbox = new Inbox();
+  /** Bus connections that came while the node loads at its start, and all that came over them: they wait in the backlog of the port. */
+  readonly #backlog = new Map<Source, Input[]>();
+  /** A script was left in the middle, and goes on with that step: nothing else is handled, or, when it is busy, no timer. */
+  #script: { readonly busy: boolean; readonly step: () => void } | null = null;
+  /** Timers that wait for the script's end. */
+  #afterScript: Input[] = [];
+  #linksToFlush: ProcessBusLink[] = [];
+  #isPaused = false;
+  #draining = false;
+  #frozenUntilMs = 0;
+
+  constructor(node: Node, process: InputProcess) {
+    this.#node = node;
+    this.#process = process;
+    this.brain = node.cluster;
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  get frozenUntilMs(): number {
+    return this.#frozenUntilMs;
+  }
+
+  /** The process has exited: queued and later inputs are dropped. */
+  end(): void {
+    this.#node = null;
+    this.brain = null;
+    this.#inbox.clear();
+    this.#backlog.clear();
+    this.#script = null;
+    this.#afterScript = [];
+    this.#linksToFlush = [];
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    if (this.#script !== null) this.#stepLater();
+    this.#drainInbox();
+  }
+
+  onConnection(source: Source): void {
+    if (this.#sleeps) this.#inbox.open(source);
+  }
+
+  onTimer(run: () => void): void {
+    const node = this.#node;
+    if (node !== null && this.#isOpenTo('timer')) this.#handle(node, run);
+    else this.take({ run, kind: 'timer', source: null, bytes: 0 });
+  }
+
+  hear(message: BusMessage): BusMessage | null {
+    const { busFilter } = this.#process;
+    return busFilter === null ? message : busFilter(message);
+  }
+
+  excessOf(source: Source): number {
+    return this.#inbox.excessOf(source);
+  }
+
+  dropExcess(source: Source): void {
+    this.#inbox.dropExcess(source);
+  }
+
+  deliver(run: () => void, link: ProcessBusLink, message: BusMessage | null): void {
+    const node = this.#node;
+    if (node !== null && this.#backlog.size === 0 && this.#isOpenTo('bus')) {
+      this.#handle(node, run);
+      return;
+    }
+    const bytes = message === null ? 0 : messageBytes(message);
+    const input: Input = { run, kind: 'bus', source: link, bytes };
+    const waiting = this.#backlog.get(link);
+    if (waiting === undefined) this.take(input);
+    else waiting.push(input);
+  }
+
+  acceptLink(link: ProcessBusLink): void {
+    const accept: Input = {
+      run: () => this.#node?.cluster?.onInboundLink(link),
+      kind: 'accept',
+      source: link,
+      bytes: 0,
+    };
+    // News of the cluster might change the data that are being loaded (clusterAcceptHandler of cluster.c).
+    if (this.#node?.isStarting === true) this.#backlog.set(link, [accept]);
+    else {
+      if (this.#sleeps) this.#inbox.open(link);
+      this.take(accept);
+    }
+  }
+
+  freeze(durationMs: number): void {
+    this.#frozenUntilMs = Math.max(this.#frozenUntilMs, this.#process.network.clock.nowMs()) + durationMs;
+    // When it wakes, it first goes on with what it was at.
+    this.#inbox.putFirst([{ run: () => undefined, kind: 'data', source: null, bytes: 0 }]);
+    this.#process.network.clock.schedule(this.#frozenUntilMs, () => this.#drainInbox());
+  }
+
+  continueScript(step: () => void, busy: boolean): void {
+    this.#script = { busy, step };
+    this.#stepLater();
+  }
+
+  endScript(): void {
+    this.#script = null;
+  }
+
+  /** The link has messages, which leave when the input in hand is done. */
+  onQueued(link: ProcessBusLink): void {
+    this.#linksToFlush.push(link);
+  }
+
+  #flushLinks(): void {
+    while (this.#linksToFlush.length > 0) {
+      const links = this.#linksToFlush;
+      this.#linksToFlush = [];
+      for (const link of links) link.flush();
+    }
+  }
+
+  take(input: Input): void {
+    const node = this.#node;
+    if (node === null) return;
+    if (this.#isOpenTo(input.kind)) {
+      this.#handle(node, input.run);
+    } else if (this.#sleeps || (!this.#inbox.isEmpty && !this.#draining)) {
+      this.#inbox.push(input);
+    } else {
+      this.#afterScript.push(input);
+    }
+  }
+
+  /** Such an input is handled at once. */
+  #isOpenTo(kind: Input['kind']): boolean {
+    if (this.#sleeps || (!this.#inbox.isEmpty && !this.#draining)) return false;
+    return kind !== 'timer' || this.#script === null;
+  }
+
+  #handle(node: Node, run: () => void): void {
+    node.handle(run);
+    // After DEBUG SLEEP in that input, they leave when the node wakes.
+    if (!node.halted) this.#flushLinks();
+    if (this.#backlog.size > 0 && !node.isStarting) this.#acceptWaiting();
+  }
+
+  /** The node has loaded its data: it accepts all who wait, then reads what they sent. */
+  #acceptWaiting(): void {
+    const waiting = [...this.#backlog.values()];
+    this.#backlog.clear();
+    for (const [accept] of waiting) if (accept !== undefined) this.take(accept);
+    for (const inputs of waiting) for (const input of inputs.slice(1)) this.take(input);
+  }
+
+  #drainInbox(): void {
+    if (this.#draining) return;
+    this.#draining = true;
+    try {
+      if (!this.#sleeps) this.#inbox.arrange();
+      while (!this.#sleeps) {
+        const input = this.#inbox.shift();
+        if (input === undefined) break;
+        this.take(input);
+      }
+    } finally {
+      this.#draining = false;
+    }
+  }
+
+  get #sleeps(): boolean {
+    return this.#isStill || this.#script?.busy === false;
+  }
+
+  get #isStill(): boolean {
+    return this.#isPaused || this.#frozenUntilMs > this.#process.network.clock.nowMs();
+  }
+
+  #stepLater(): void {
+    const script = this.#script;
+    this.#process.scripting?.later?.(() => {
+      // It was killed meanwhile, or is paused: then resume() brings it back.
+      if (script === null || this.#script !== script || this.#isPaused) return;
+      this.#step(script.step);
+    });
+  }
+
+  #step(step: () => void): void {
+    const node = this.#node;
+    node?.handle(step);
+    if (this.#node !== node || node === null || this.#script?.busy === false) return;
+    this.#flushLinks();
+    if (this.#script === null) {
+      this.#inbox.putFirst(this.#afterScript);
+      this.#afterScript = [];
+    }
+    this.#drainInbox();
+  }
+}

@@ -1,0 +1,51 @@
+/** What a process is started with, and the configuration that follows from it. */
+
+import type { BornState } from '../cluster/membership/formed-view.js';
+import type { ConfigFile } from '../commands/context.js';
+import { Config, type ConfigLine, type ConfigValue } from '../config/config.js';
+import { linesOf, parseConfigFile } from '../config/config-file.js';
+import type { NodeStorage, ScriptingHost } from '../node/ports.js';
+import { configFileOf } from '../node/settings/config-file.js';
+import type { ChildProcess } from '../persistence/ports.js';
+import type { RedisVersion } from '../releases/releases.js';
+import type { HostId } from './frames.js';
+
+export interface NodeProcessOptions {
+  /** A name that tells the nodes of a cluster apart in logs and rules. */
+  readonly name: HostId;
+  readonly ip: string;
+  readonly port: number;
+  readonly busPort: number;
+  readonly version: RedisVersion;
+  /** Directives given at start; each start begins with these. A function reads all of them anew, those of the file too. */
+  readonly config: Readonly<Record<string, ConfigValue | undefined>> | (() => readonly ConfigLine[]);
+  /** What CONFIG REWRITE writes; left out: a file in the storage, which the next start reads. */
+  readonly configFile?: ConfigFile | null;
+  readonly storage: NodeStorage;
+  /** Its first life begins as a member of a cluster that is formed. */
+  readonly born?: BornState | undefined;
+  /** Of the operating system, for a node that is a process of its own. */
+  readonly processId?: number;
+  /** Absent: nodes run no scripts. */
+  readonly scripting?: ScriptingHost;
+  /** Starts a process that stands for a child which saves. */
+  spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
+  /** SHUTDOWN is about to end the process. */
+  onShutdown?(): void;
+}
+
+/** The file that CONFIG REWRITE writes; null when there is none. */
+export function configFileFor({ configFile, storage }: NodeProcessOptions): ConfigFile | null {
+  return configFile === undefined ? configFileOf(storage) : configFile;
+}
+
+/** The configuration for the next start. */
+export function readConfig(options: NodeProcessOptions): Config {
+  const { config, version } = options;
+  if (typeof config === 'function') return new Config(config(), version);
+  const rewritten = configFileFor(options)?.read() ?? null;
+  if (rewritten === null) return new Config(config, version);
+  // CONFIG REWRITE wrote all users to the file, so an initial user that is missing there was deleted.
+  const given = linesOf(config).filter(({ name }) => name !== 'user');
+  return new Config([...given, ...parseConfigFile(rewritten)], version);
+}

@@ -1,0 +1,243 @@
+import { logInByCertificate } from '../../commands/acl/refusals.js';
+import type { NodeContext } from '../../commands/context.js';
+import type { Session } from '../../commands/session.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { maxClientsReached } from '../../resp/errors/index.js';
+import { ErrorReply, type Reply } from '../../resp/reply.js';
+import type { Timer } from '../../time/clock.js';
+import type { Dispatcher } from '../execution/dispatch.js';
+import type { Executor } from '../execution/execution.js';
+import type { Monitors } from '../notifications/monitors.js';
+import type { PubSub } from '../notifications/pub-sub.js';
+import type { Tracking } from '../notifications/tracking.js';
+import type { ClientConnection, NodeHost } from '../ports.js';
+import type { Scripts } from '../scripts/scripts.js';
+import { requestLimitsOf } from '../settings/config-changes.js';
+import { countError } from '../statistics/error-counts.js';
+import type { ServerStats } from '../statistics/stats.js';
+import type { BlockedOnKeys } from './blocked-on-keys.js';
+import { type CommandFate, carryOut, type FateHost } from './client-gate.js';
+import type { ClientLimits } from './client-limits.js';
+import { ClientSession, type SessionOwner } from './client-session.js';
+import type { UnreadClients } from './unread-clients.js';
+import type { WaitingClients } from './waiting-clients.js';
+
+interface ClientsNode extends NodeContext {
+  readonly saysValkey: boolean;
+  readonly halted: boolean;
+  readonly isInScript: boolean;
+  readonly sessions: Map<number, ClientSession>;
+  readonly unread: UnreadClients<ClientSession>;
+  readonly stats: ServerStats;
+  readonly limits: ClientLimits;
+  readonly waiting: WaitingClients;
+  readonly blockedOnKeys: BlockedOnKeys;
+  readonly executor: Executor;
+  readonly scripting: Scripts | null;
+  readonly pubSub: PubSub;
+  readonly tracking: Tracking;
+  readonly monitors: Monitors;
+  authRequired(session: ClientSession): boolean;
+  dispatch(session: ClientSession, argv: readonly ByteString[]): void;
+  onClosed(session: ClientSession): void;
+  onOutput(session: ClientSession): void;
+  onInternalError(error: unknown, command: string): void;
+}
+
+export class NodeClients implements SessionOwner {
+  readonly version: RedisVersion;
+  readonly unread: UnreadClients<ClientSession>;
+  readonly #node: ClientsNode;
+  readonly #host: NodeHost;
+  readonly #dispatcher: Dispatcher;
+  readonly #fates: FateHost;
+  #nextId = 1;
+
+  constructor(node: ClientsNode, host: NodeHost, dispatcher: Dispatcher) {
+    this.version = node.version;
+    this.unread = node.unread;
+    this.#node = node;
+    this.#host = host;
+    this.#dispatcher = dispatcher;
+    this.#fates = {
+      run: (session, argv) => this.#dispatcher.dispatch(session as ClientSession, argv),
+      refuse: (session, argv, error) => this.#dispatcher.refuse(session as ClientSession, argv, error),
+    };
+  }
+
+  get saysValkey(): boolean {
+    return this.#node.saysValkey;
+  }
+
+  get halted(): boolean {
+    return this.#node.halted;
+  }
+
+  nowMs(): number {
+    return this.#host.clock.nowMs();
+  }
+
+  schedule(dueAtMs: number, run: () => void): Timer {
+    return this.#host.clock.schedule(dueAtMs, run);
+  }
+
+  authRequired(session: ClientSession): boolean {
+    return this.#node.authRequired(session);
+  }
+
+  /** The next CLIENT ID. */
+  get nextId(): number {
+    return this.#nextId;
+  }
+
+  takeId(): number {
+    return this.#nextId++;
+  }
+
+  accept(connection: ClientConnection): ClientSession {
+    const busLinks = this.#node.cluster === null ? 0 : 2 * (this.#node.cluster.state.nodes.size - 1);
+    if (this.#node.sessions.size + busLinks >= this.#node.config.values.maxclients) {
+      this.#node.stats.rejectedConnections++;
+      const session = new ClientSession(this, 0, 'normal', connection);
+      connection.write(`-${maxClientsReached(this.#node.cluster !== null).text}\r\n`);
+      session.close('max number of clients reached');
+      return session;
+    }
+    const session = new ClientSession(this, this.takeId(), 'normal', connection);
+    session.user = this.#node.acl.defaultUser;
+    session.authenticated = !this.#node.acl.authRequired;
+    session.setRequestLimits(requestLimitsOf(this.#node));
+    this.#node.stats.totalConnectionsReceived++;
+    this.#node.sessions.set(session.id, session);
+    if (connection.certificateNames !== undefined)
+      logInByCertificate(this.#node, session, connection.certificateNames);
+    this.#node.limits.account(session);
+    return session;
+  }
+
+  dispatch(session: ClientSession, argv: readonly ByteString[]): void {
+    this.#node.dispatch(session, argv);
+  }
+
+  /** Runs a command, unless an injected fault decides otherwise. */
+  run(session: ClientSession, argv: readonly ByteString[]): void {
+    if (session.migration !== null) {
+      session.migration.receive(argv);
+      return;
+    }
+    try {
+      const fate = session.isGated ? this.#fateOf(session, argv) : null;
+      if (fate === null) this.#dispatcher.dispatch(session, argv);
+      else carryOut(this.#fates, session, argv, fate);
+    } catch (error) {
+      this.#onDispatchError(session, argv, error);
+    }
+    // After DEBUG SLEEP in a transaction the key may have expired when the node wakes.
+    if (this.#node.blockedOnKeys.hasReadyKeys && !this.#node.isInScript && !this.#node.halted)
+      this.#node.blockedOnKeys.serve();
+  }
+
+  /** While a script runs its master's commands wait. */
+  dispatchFromMaster(session: ClientSession, argv: readonly ByteString[]): void {
+    if (this.#node.scripting === null) this.dispatch(session, argv);
+    else this.#node.scripting.runner.whenFree(() => this.dispatch(session, argv));
+  }
+
+  redirectOfBlocked(session: ClientSession): ErrorReply | null {
+    return this.#node.waiting.redirectOf(session);
+  }
+
+  onUnblocked(session: ClientSession, reply: Reply, by?: 'client-unblock'): void {
+    this.#node.executor.countUnblocked(session, reply, by);
+  }
+
+  onInputReady(session: ClientSession): void {
+    this.#node.waiting.onUnblocked(session);
+  }
+
+  onOutput(session: ClientSession): void {
+    this.#node.onOutput(session);
+  }
+
+  onOutputGrew(session: ClientSession): void {
+    this.#node.limits.checkOutput(session, true);
+  }
+
+  onReplicaReply(session: ClientSession): void {
+    this.#node.limits.dropAnsweredReplica(session);
+  }
+
+  onBuffersChanged(session: ClientSession): void {
+    if (this.#node.sessions.has(session.id)) this.#node.limits.account(session);
+  }
+
+  onQueryBufferLimit(session: ClientSession): void {
+    this.#node.limits.closeForQueryBuffer(session);
+  }
+
+  onClosed(session: ClientSession): void {
+    this.#node.onClosed(session);
+  }
+
+  forget(session: ClientSession): void {
+    if (session.isGated) this.#host.gate?.onClosed(session);
+    session.migration?.onClosed();
+    this.#node.sessions.delete(session.id);
+    this.#node.limits.forget(session);
+    this.#node.waiting.forget(session);
+    this.#node.keyspace.unwatchAll(session);
+    this.#node.replication.removeSession(session);
+    this.#node.pubSub.unsubscribeAll(session);
+    this.#node.tracking.disable(session);
+    this.#node.monitors.remove(session);
+  }
+
+  onEmptyLine(session: ClientSession): void {
+    if (session.isReplica) this.#node.replication.onReplicaNewline(session);
+  }
+
+  countInput(bytes: number): void {
+    this.#node.stats.reads++;
+    this.#node.stats.totalNetInputBytes += bytes;
+  }
+
+  countOutput(session: ClientSession, bytes: number): void {
+    this.#node.stats.writes++;
+    this.#node.stats.totalNetOutputBytes += bytes;
+    if (session.isReplica) this.#node.stats.replicationOutputBytes += bytes;
+  }
+
+  onErrorReply(session: Session, error: ErrorReply): void {
+    if (error.isCounted) return;
+    if (session.isGated === true) this.#host.gate?.onErrorReply(session, error);
+    this.#node.stats.totalErrorReplies++;
+    const isOfScript = session.kind !== 'script' && this.#node.scripting?.running != null;
+    countError(this.#node.stats.errors, this.#node.version, error.code, isOfScript);
+    if (session.kind !== 'master-link' && !session.isReplica) return;
+    this.#node.stats.unexpectedErrorReplies++;
+    const [sender, receiver] = session.kind === 'master-link' ? ['replica', 'master'] : ['master', 'replica'];
+    this.#node.log(
+      'warning',
+      `== CRITICAL == This ${sender} is sending an error to its ${receiver}: '-${error.text}' after processing the command '${session.lastCommand}'`,
+    );
+  }
+
+  /** A command that waited comes here a second time; the gate has seen it. */
+  #fateOf(session: ClientSession, argv: readonly ByteString[]): CommandFate | null {
+    const { gate } = this.#host;
+    if (gate == null || session.admitted === argv) return null;
+    session.admitted = argv;
+    return gate.onCommand(session, argv);
+  }
+
+  /** A fault of our own, outside of a handler: the client would wait for ever. */
+  #onDispatchError(session: ClientSession, argv: readonly ByteString[], error: unknown): void {
+    this.#node.onInternalError(error, argv[0] ?? 'a command');
+    session.reply(
+      new ErrorReply(`ERR internal error: ${error instanceof Error ? error.message : String(error)}`),
+    );
+    session.closeAfterReply = true;
+    this.#node.onOutput(session);
+  }
+}

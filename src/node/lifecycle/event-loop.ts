@@ -1,0 +1,139 @@
+/** One turn of a node's event loop: an input, then the work that Redis does before it sleeps (beforeSleep in server.c). */
+
+import type { ClusterBrain } from '../../cluster/brain.js';
+import type { Persistence } from '../../persistence/persistence.js';
+import type { Replication } from '../../replication/replication.js';
+import type { BlockedOnKeys } from '../clients/blocked-on-keys.js';
+import type { ClientLimits } from '../clients/client-limits.js';
+import type { ClientSession } from '../clients/client-session.js';
+import type { WaitingClients } from '../clients/waiting-clients.js';
+import type { Memory } from '../dataset/memory.js';
+import type { Tracking } from '../notifications/tracking.js';
+import type { ServerStats } from '../statistics/stats.js';
+
+interface LoopNode {
+  halted: boolean;
+  readonly loading: boolean;
+  readonly isInScript: boolean;
+  readonly stats: ServerStats;
+  readonly cluster: ClusterBrain | null;
+  readonly replication: Replication;
+  readonly persistence: Persistence;
+  readonly blockedOnKeys: BlockedOnKeys;
+  readonly waiting: WaitingClients;
+  readonly tracking: Tracking;
+  readonly limits: ClientLimits;
+  readonly memory: Memory;
+  exit(reason: string, code: number): void;
+  onInternalError(error: unknown, command: string): void;
+}
+
+export class EventLoop {
+  readonly #node: LoopNode;
+  /** Sessions that have output or an end to write after the input in hand. */
+  #toFlush: ClientSession[] = [];
+  /** Sessions to be closed after the input in hand. */
+  readonly #doomed: ClientSession[] = [];
+  /** maxmemory was set: what is over it goes after the input in hand. */
+  #evictsSoon = false;
+  /** A pause has ended that may hold back what the master sent. */
+  #resumesStream = false;
+  /** The process is about to end. */
+  #ending = false;
+  #stopped = false;
+
+  constructor(node: LoopNode) {
+    this.#node = node;
+  }
+
+  handle(input: () => void): void {
+    if (this.#stopped || this.#ending) return;
+    this.#node.halted = false;
+    const before = this.#node.stats.totalCommandsProcessed;
+    this.#attempt(input);
+    this.#node.stats.cycles++;
+    const ran = this.#node.stats.totalCommandsProcessed - before;
+    if (ran > this.#node.stats.mostCommandsInCycle) this.#node.stats.mostCommandsInCycle = ran;
+    this.afterInput();
+  }
+
+  flushSoon(session: ClientSession): void {
+    this.#toFlush.push(session);
+  }
+
+  closeSoon(session: ClientSession): void {
+    this.#doomed.push(session);
+  }
+
+  evictSoon(): void {
+    this.#evictsSoon = this.#node.memory.onLimitChanged();
+  }
+
+  resumeStreamSoon(): void {
+    this.#resumesStream = true;
+  }
+
+  /** @returns false when it was stopped already. */
+  stop(): boolean {
+    if (this.#stopped) return false;
+    this.#stopped = true;
+    return true;
+  }
+
+  /** The process is about to exit: no further input is handled. */
+  end(): void {
+    this.#ending = true;
+    this.#node.halted = true;
+  }
+
+  /** What leaves the node leaves after its state is saved (beforeSleep of server.c): first the replies, then, by the process around it, the messages of the bus. */
+  afterInput(): void {
+    do {
+      if (this.#node.blockedOnKeys.hasReadyKeys && !this.#node.isInScript && !this.#node.halted)
+        this.#attempt(() => this.#node.blockedOnKeys.serve());
+      if (this.#stopped || this.#node.halted) return;
+      // While it loads a server handles events within that (processEventsWhileBlocked), and the cluster waits.
+      if (!this.#node.loading) this.#node.cluster?.beforeSleep();
+      if (this.#node.cluster?.state.fatalError) {
+        this.#node.exit(this.#node.cluster.state.fatalError, 1);
+        return;
+      }
+      this.#node.replication.beforeSleep();
+      if (this.#evictsSoon) this.#attempt(() => this.#evict());
+      if (this.#resumesStream) {
+        this.#resumesStream = false;
+        this.#attempt(() => this.#node.replication.resumeStream());
+      }
+    } while (this.#runUnblocked());
+    this.#node.tracking.broadcast();
+    this.#node.persistence.beforeSleep();
+    if (this.#node.halted) return;
+    while (this.#toFlush.length > 0) {
+      const sessions = this.#toFlush;
+      this.#toFlush = [];
+      for (const session of sessions) session.flush();
+    }
+    if (this.#doomed.length > 0) for (const session of this.#doomed.splice(0)) session.close('limit');
+    if (this.#node.limits.isEvicting) this.#node.limits.evict();
+  }
+
+  #evict(): void {
+    this.#evictsSoon = false;
+    this.#node.memory.makeRoom();
+  }
+
+  /** @returns false when there were none. */
+  #runUnblocked(): boolean {
+    const sessions = this.#node.waiting.takeUnblocked();
+    for (const session of sessions) this.#attempt(() => session.processInput());
+    return sessions.length > 0;
+  }
+
+  #attempt(run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      this.#node.onInternalError(error, 'input');
+    }
+  }
+}
