@@ -3,7 +3,7 @@ import { invalid, show } from './arguments.js';
 import { RedisTestClusterError } from './error.js';
 
 /**
- * Milliseconds, or numbers with units: `'250ms'`, `'15s'`, `'2m'`, `'1h'`, `'3d'`, `'1h30m'`, `'15 seconds'`.
+ * Milliseconds (`15000`, `'15000'`), or numbers with units: `'250ms'`, `'15s'`, `'2m'`, `'1h'`, `'3d'`, `'1h30m'`, `'15 seconds'`.
  * @example
  * await cluster.advance('1h30m');
  */
@@ -22,37 +22,43 @@ const PART = /(\d+(?:\.\d+)?)\s*([a-z]+)/gi;
 /** Unix times from 2001 to 2286, when somebody gives them in seconds: as milliseconds they are of the spring of 1970. */
 const SECONDS = [1e9, 1e10] as const;
 
-/**
- * @param name what the duration is for, for the message.
- * @returns whole milliseconds.
- * @throws RedisTestClusterError INVALID_ARGUMENT when it is negative, not finite or has no known unit.
- */
+export const DURATION_FORMS =
+  "milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d'";
+
+/** @returns whole milliseconds, or null if it is not a duration. */
+export function parseDuration(duration: unknown): number | null {
+  const ms = typeof duration === 'string' ? parse(duration.trim()) : duration;
+  return typeof ms === 'number' && Number.isFinite(ms) && ms >= 0 ? Math.round(ms) : null;
+}
+
+/** As parseDuration(), but it may be negative: `'-1h'`, -500. */
+export function parseSignedDuration(duration: unknown): number | null {
+  if (typeof duration === 'number') return Number.isFinite(duration) ? Math.round(duration) : null;
+  if (typeof duration !== 'string') return null;
+  const ms = parseDuration(duration.replace(/^\s*[-+]/, ''));
+  return ms !== null && /^\s*-/.test(duration) ? -ms : ms;
+}
+
+/** @param name of the argument, for the message. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function toMilliseconds(duration: Duration, name: string): number {
-  if (typeof duration === 'number') {
-    if (Number.isFinite(duration) && duration >= 0) return Math.round(duration);
-  } else if (typeof duration === 'string') {
-    const ms = parse(duration.trim());
-    if (ms !== null) return Math.round(ms);
-  }
+  return parseDuration(duration) ?? refuse(duration, name);
+}
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT */
+export function toSignedMilliseconds(duration: Duration, name: string): number {
+  return parseSignedDuration(duration) ?? refuse(duration, name);
+}
+
+function refuse(duration: unknown, name: string): never {
   throw new RedisTestClusterError(
     'INVALID_ARGUMENT',
-    `${name} must be milliseconds (0 or more) or a text such as '250ms', '15s', '2m', '1h' or '3d', got ${show(duration)}`,
+    `${name} must be ${DURATION_FORMS}, got ${show(duration)}`,
   );
 }
 
-/**
- * A duration forward, or back when it begins with a minus: `'-1h'`, -500.
- * @returns whole milliseconds.
- * @throws RedisTestClusterError INVALID_ARGUMENT
- */
-export function toSignedMilliseconds(duration: Duration, name: string): number {
-  const isBack = typeof duration === 'number' ? duration < 0 : /^\s*-/.test(String(duration));
-  if (!isBack) return toMilliseconds(duration, name);
-  return -toMilliseconds(typeof duration === 'number' ? -duration : duration.replace('-', ''), name);
-}
-
-/** @returns null when it is not clear what is meant: '10', '1h 2h', '5M' (minutes or months). */
+/** @returns null when it is not clear what is meant: '1h 2h', '5M' (minutes or months). */
 function parse(text: string): number | null {
+  if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text);
   if (!FORM.test(text)) return null;
   let ms = 0;
   let lastUnit = -1;

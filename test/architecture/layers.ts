@@ -37,7 +37,8 @@ const ALLOWED: Record<string, readonly string[]> = {
   fixtures: ['base'],
   ...core,
   io: ['base', 'fixtures', ...CORE],
-  protocol: ['base', 'fixtures', 'releases', 'resp'],
+  // From node/ it takes only the type of the events that nodes report.
+  protocol: ['base', 'fixtures', 'releases', 'resp', 'node'],
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
   remote: ['base', 'fixtures', 'releases', 'io', 'protocol'],
   index: library,

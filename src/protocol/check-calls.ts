@@ -1,0 +1,78 @@
+/** The one path of every public call: topology, arguments, capabilities and permissions are checked before any effect. */
+import { invalid, show } from '../base/arguments.js';
+import { traced, tracedAsync } from '../base/call-site.js';
+import { RedisTestClusterError } from '../base/error.js';
+import type { TopologyKind } from './capabilities.js';
+import { checkValue, expectationOf } from './check-value.js';
+import { type Method, type Params, paramsOf, type Requirements, signatureOf } from './method.js';
+import { methodOf } from './methods/index.js';
+import { node } from './schema.js';
+import { mapKinds } from './structure.js';
+
+export interface Demands extends Required<Requirements> {
+  readonly isAsync: boolean;
+  readonly worksStopped: boolean;
+}
+
+/** The deployment that a handle belongs to. */
+export interface CallTarget {
+  readonly topology: TopologyKind;
+  readonly nodes: readonly object[];
+  /** @throws RedisTestClusterError STOPPED, FAKED_TIMERS, UNSUPPORTED, NOT_ALLOWED */
+  admit(call: string, demands: Demands): void;
+}
+
+/**
+ * Wraps the methods of a class that have a declaration. Call it in a static block.
+ * @param targetOf omit it to check only the arguments.
+ */
+export function checkCalls<Handle extends object>(
+  { prototype }: { readonly prototype: Handle },
+  prefix: '' | 'node.' | 'fault.' | 'move.',
+  targetOf?: (handle: Handle) => CallTarget,
+): void {
+  for (const key of Object.getOwnPropertyNames(prototype)) {
+    const declared = methodOf(prefix + key);
+    const body: unknown = Object.getOwnPropertyDescriptor(prototype, key)?.value;
+    if (declared === undefined || typeof body !== 'function') continue;
+    const call = `${key}()`;
+    const trace = declared.form === 'sync' ? traced : tracedAsync;
+    const checked = function (this: Handle, ...args: unknown[]): unknown {
+      return trace(call, checked, () => {
+        const target = targetOf?.(this);
+        const method = methodOf(prefix + key, target?.topology) ?? declared;
+        checkCall(call, method, paramsOf(call, method, args), target);
+        return body.apply(this, args);
+      });
+    };
+    Object.defineProperty(prototype, key, { value: Object.defineProperty(checked, 'name', { value: key }) });
+  }
+}
+
+/** @throws RedisTestClusterError if the call must not run. */
+export function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
+  const { topology, needs = [], allow = [], cases = [], worksStopped = false } = method;
+  if (target !== undefined && topology !== undefined && topology !== target.topology) {
+    const wanted =
+      topology === 'cluster' ? 'a cluster; use startCluster()' : 'a standalone server; use startServer()';
+    throw new RedisTestClusterError('UNSUPPORTED', `${call}: needs ${wanted}`);
+  }
+  const { schema } = signatureOf(method);
+  checkValue(call, schema, params);
+  if (target === undefined) return;
+  const applying = cases.filter(({ when }) => when(params));
+  target.admit([call, ...applying.map(({ label }) => label)].join(' with '), {
+    needs: [...needs, ...applying.flatMap((one) => one.needs ?? [])],
+    allow: [...allow, ...applying.flatMap((one) => one.allow ?? [])],
+    isAsync: method.form === undefined,
+    worksStopped,
+  });
+  if (method.isVariadic) return;
+  mapKinds(schema, params, (kind, value, path) => {
+    const nodes =
+      kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];
+    for (const given of nodes)
+      if (!target.nodes.includes(given))
+        invalid(call, `${path} must be ${expectationOf(node())}, got ${show(given)}`);
+  });
+}

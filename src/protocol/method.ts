@@ -1,0 +1,103 @@
+/** What a method's declaration consists of, and how its arguments correspond to named parameters. */
+import * as v from 'valibot';
+import { checkOptions, isPlainObject } from '../base/arguments.js';
+import type { AttachPermission, Capability, TopologyKind } from './capabilities.js';
+import type { Entries, Schema } from './schema.js';
+import { formsOf, isOptional } from './structure.js';
+
+/** Positional arguments and options in one object, as they are sent to another process. */
+export type Params = Readonly<Record<string, unknown>>;
+
+export interface Requirements {
+  /** What the backend must be able to do. */
+  readonly needs?: readonly Capability[];
+  /** What `attachCluster()` must have allowed. */
+  readonly allow?: readonly AttachPermission[];
+}
+
+export interface Method extends Requirements {
+  /** For help texts, OpenAPI and Python docstrings. */
+  readonly summary: string;
+  /** The positional arguments, in order. */
+  readonly params?: () => Entries;
+  /** The fields of the options object that follows them. */
+  readonly options?: () => Entries;
+  /** Default: it returns nothing. */
+  readonly result?: () => Schema;
+  /** Its form in process. Default: a method that returns a promise. */
+  readonly form?: 'sync' | 'property';
+  /** The only parameter collects all arguments. Options then exist only where parameters are named. */
+  readonly isVariadic?: true;
+  /** `none`: it only reads, so GET works. `own`: it disturbs no other client of a shared cluster. Default: it changes the cluster. */
+  readonly effect?: 'none' | 'own';
+  /** Restricts it to the handle in process, to callers in other processes, or to those of one transport. */
+  readonly only?: 'process' | 'control' | 'rpc' | 'http';
+  /** Default: every topology. */
+  readonly topology?: TopologyKind;
+  /** It can be called after stop(). */
+  readonly worksStopped?: true;
+  /** Further requirements of some arguments. `label` shows them in messages and tables. */
+  readonly cases?: readonly (Requirements & {
+    readonly label: string;
+    readonly when: (params: Params) => boolean;
+  })[];
+}
+
+export type Methods = Readonly<Record<string, Method>>;
+
+interface Signature {
+  readonly positional: readonly string[];
+  readonly optionNames: readonly string[];
+  readonly schema: Schema & { readonly entries: Entries };
+}
+
+const signatures = new Map<Method, Signature>();
+
+/** Builds a method's schemas on first use. */
+export function signatureOf(method: Method): Signature {
+  let signature = signatures.get(method);
+  if (signature === undefined) {
+    const params = method.params?.() ?? {};
+    const options = method.options?.() ?? {};
+    const schema = v.strictObject({ ...params, ...options });
+    signature = { positional: Object.keys(params), optionNames: Object.keys(options), schema };
+    signatures.set(method, signature);
+  }
+  return signature;
+}
+
+/** Names the arguments of a call. @throws RedisTestClusterError INVALID_ARGUMENT for unknown options. */
+export function paramsOf(call: string, method: Method, args: readonly unknown[]): Params {
+  const { positional, optionNames, schema } = signatureOf(method);
+  const params: Record<string, unknown> = {};
+  let next = 0;
+  for (const name of positional) {
+    if (method.isVariadic) return { [name]: args };
+    const entry = schema.entries[name] as Schema;
+    // The options may take the place of an optional array: partition(group, options).
+    const isSkipped =
+      optionNames.length > 0 &&
+      isOptional(entry) &&
+      formsOf(entry)[0]?.type === 'array' &&
+      isPlainObject(args[next]);
+    if (!isSkipped) params[name] = args[next++];
+  }
+  const options = args[next];
+  if (options === undefined || optionNames.length === 0) return params;
+  checkOptions(call, options, optionNames);
+  return { ...params, ...options };
+}
+
+/** The inverse of paramsOf(). */
+export function argumentsOf(method: Method, params: Params): readonly unknown[] {
+  const { positional, optionNames } = signatureOf(method);
+  const args = positional.map((name) => params[name]);
+  if (method.isVariadic) return args[0] as readonly unknown[];
+  const options = Object.entries(params).filter(([name]) => optionNames.includes(name));
+  return optionNames.length === 0 ? args : [...args, Object.fromEntries(options)];
+}
+
+/** `node.kill` is written `kill`. */
+export function shortName(name: string): string {
+  return name.slice(name.indexOf('.') + 1);
+}

@@ -1,0 +1,217 @@
+/** Methods that watch clients or inject faults into their connections. */
+import * as v from 'valibot';
+import type { Methods } from '../method.js';
+import {
+  callback,
+  duration,
+  integer,
+  list,
+  named,
+  node,
+  nonEmpty,
+  noted,
+  nullish,
+  oneOf,
+  oneOrMore,
+  optional,
+  pair,
+  pattern,
+  place,
+  realTimeouts,
+  slot,
+  text,
+} from '../schema.js';
+import { delay, hitOptions } from './faults.js';
+import { client, commandCall, commandFields, count, fault } from './results.js';
+
+export const commandName = () =>
+  noted(text(), { kind: 'command', expects: "a name such as 'GET' or 'CLUSTER SLOTS'" });
+export const address = () =>
+  noted(v.pipe(v.string(), v.regex(/:\d+$/)), {
+    kind: 'address',
+    expects: "an address such as '10.0.0.1:6379'",
+  });
+
+const connectionFilter = () => ({
+  client: optional(
+    named(
+      'ClientFilter',
+      v.strictObject({ name: optional(pattern()), id: optional(integer(1)), address: optional(address()) }),
+    ),
+    'Only these clients.',
+  ),
+});
+
+function argumentFilter() {
+  const one = noted(slot(), { code: 'INVALID_ARGUMENT' });
+  return {
+    key: optional(pattern(), "One of the command's keys."),
+    slot: optional(v.union([one, pair(one)]), 'The hash slot of the first key, or a range of slots.'),
+    ...connectionFilter(),
+    match: optional(callback()),
+  };
+}
+
+export const callFilter = () => ({
+  command: optional(oneOrMore(commandName()), 'Only these commands.'),
+  ...argumentFilter(),
+});
+
+function clientFault() {
+  const at = oneOf('command', 'reply');
+  const ending = optional(oneOf('close', 'reset', 'stall'));
+  return v.union([
+    v.strictObject({
+      error: noted(text(), { expects: "a prefix such as 'LOADING' or a whole message such as 'ERR no'" }),
+    }),
+    v.strictObject({ moved: place(), slot: optional(count()) }),
+    v.strictObject({ ask: place(), slot: optional(count()) }),
+    v.strictObject({ delay: delay(), at: optional(at), clock: nullish(oneOf('virtual', 'real')) }),
+    v.strictObject({ hold: at }),
+    v.strictObject({ reset: at }),
+    v.strictObject({ close: at }),
+    v.strictObject({ stall: at }),
+    v.strictObject({ truncate: count(), ending }),
+    v.strictObject({ closeAfterReplies: integer(1), ending }),
+    v.strictObject({ handler: callback() }),
+  ]);
+}
+
+function pushMessage() {
+  const sequence = optional(count());
+  const within = optional(duration());
+  const shards = optional(text());
+  const slots = noted(v.union([text(), count(), list(pair(count()))]), {
+    expects: "a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200'",
+  });
+  const moves = nonEmpty(v.strictObject({ from: place(), to: place(), slots }));
+  return noted(
+    v.union([
+      nonEmpty(v.unknown()),
+      v.strictObject({ notice: oneOf('MOVING'), sequence, to: nullish(place()), within }),
+      v.strictObject({ notice: oneOf('MIGRATING', 'FAILING_OVER'), sequence, within, shards }),
+      v.strictObject({ notice: oneOf('MIGRATED', 'FAILED_OVER'), sequence, shards }),
+      v.strictObject({ notice: oneOf('SMIGRATING'), sequence, slots }),
+      v.strictObject({ notice: oneOf('SMIGRATED'), sequence, moves }),
+    ]),
+    {
+      name: 'PushMessage',
+      expects: "an array such as ['invalidate', ['key']] or a notice such as { notice: 'MOVING' }",
+    },
+  );
+}
+
+const blockedClients = () =>
+  list(
+    named('BlockedClient', v.object({ node: node(), client: client(), command: text(), keys: list(text()) })),
+  );
+
+const inject = {
+  summary: "Injects a fault into clients' commands.",
+  params: () => ({ fault: named('ClientFault', clientFault()) }),
+  options: () => ({ ...callFilter(), ...hitOptions() }),
+  result: fault,
+  form: 'sync',
+} as const;
+
+const push = {
+  summary: 'Sends a push message to RESP3 clients. Returns the number of connections that receive it.',
+  params: () => ({ message: pushMessage() }),
+  options: connectionFilter,
+  result: count,
+  form: 'sync',
+} as const;
+
+const resetConnections = {
+  summary: 'Resets client connections, including idle ones. Returns their number.',
+  options: connectionFilter,
+  result: count,
+  form: 'sync',
+} as const;
+
+export const CLIENT_METHODS = {
+  inject,
+  push,
+  resetConnections,
+  'node.inject': inject,
+  'node.push': push,
+  'node.resetConnections': resetConnections,
+  'node.refuseConnections': {
+    summary: 'Rejects new client connections to a node. Open connections stay.',
+    options: () => ({ how: optional(oneOf('refuse', 'reset', 'stall'), 'Default refuse.'), ...hitOptions() }),
+    result: fault,
+    form: 'sync',
+  },
+  offerMaintenanceNotices: {
+    summary: 'Replies OK to CLIENT MAINT_NOTIFICATIONS until it is disposed.',
+    result: fault,
+    form: 'sync',
+  },
+  connect: {
+    summary: 'Opens a client connection without a socket.',
+    params: () => ({ node: nullish(node()) }),
+    result: () => v.unknown(),
+    form: 'sync',
+    only: 'process',
+  },
+  'node.createConnection': {
+    summary: 'Opens a client connection without a socket.',
+    result: () => v.unknown(),
+    form: 'sync',
+    only: 'process',
+  },
+  whenCommand: {
+    summary: 'Waits in real time until clients send a command, and returns the matching calls.',
+    params: () => ({ command: oneOrMore(commandName()) }),
+    options: () => ({
+      ...argumentFilter(),
+      node: optional(node(), 'Only commands sent to this node.'),
+      times: optional(integer(1), 'The number of commands. Default 1.'),
+      ...realTimeouts(),
+    }),
+    result: () => list(commandCall()),
+    effect: 'none',
+  },
+  whenBlocked: {
+    summary: 'Waits in real time until a client blocks on a key, and returns the blocked clients.',
+    params: () => ({ key: optional(text(), 'Default: any key.') }),
+    options: () => ({ node: optional(node(), 'Only clients of this node.'), ...realTimeouts() }),
+    result: blockedClients,
+    effect: 'none',
+  },
+  blockedClients: {
+    summary: 'Lists the clients that are blocked on keys.',
+    result: blockedClients,
+    form: 'property',
+    effect: 'none',
+  },
+  counters: {
+    summary: "Returns a count of clients' commands, connections or redirects.",
+    params: () => ({ count: oneOf('commands', 'byCommand', 'topologyRequests', 'connections', 'redirects') }),
+    options: () => ({
+      name: nullish(commandName(), 'Count only this command.'),
+      node: optional(node(), 'Default: all nodes.'),
+    }),
+    result: () => v.union([count(), v.record(v.string(), count())]),
+    effect: 'none',
+    only: 'control',
+  },
+  lostWrites: {
+    summary: 'Lists acknowledged writes that a failover or restart lost, with the reason.',
+    result: () =>
+      list(
+        named(
+          'LostWrite',
+          v.object({
+            ...commandFields(),
+            lostAtMs: v.number(),
+            reason: oneOf('not-replicated', 'replica-not-in-sync', 'stale-master', 'restarted-empty'),
+            why: text(),
+          }),
+        ),
+      ),
+    form: 'sync',
+    effect: 'none',
+    needs: ['node-state'],
+  },
+} as const satisfies Methods;

@@ -1,0 +1,171 @@
+/** Methods that read the event log or show the cluster. */
+import * as v from 'valibot';
+import type { Methods } from '../method.js';
+import {
+  callback,
+  flag,
+  leaf,
+  list,
+  named,
+  node,
+  nullish,
+  oneOf,
+  oneOrMore,
+  optional,
+  pair,
+  text,
+  time,
+} from '../schema.js';
+import type { EventFilter, EventKind } from '../types/events.js';
+import { callFilter } from './clients.js';
+import { messageFilter } from './faults.js';
+import { count, handle } from './results.js';
+
+const KINDS: Readonly<Record<EventKind, true>> = {
+  started: true,
+  loaded: true,
+  stopped: true,
+  'internal-error': true,
+  'state-changed': true,
+  'node-added': true,
+  'node-removed': true,
+  'handshake-completed': true,
+  pfail: true,
+  'pfail-cleared': true,
+  'failure-reported': true,
+  fail: true,
+  'fail-cleared': true,
+  'election-scheduled': true,
+  'election-started': true,
+  'vote-granted': true,
+  'vote-denied': true,
+  'vote-received': true,
+  'election-expired': true,
+  'election-won': true,
+  promoted: true,
+  'became-replica': true,
+  'role-seen': true,
+  'slots-moved': true,
+  'config-epoch-changed': true,
+  'manual-failover': true,
+  'slot-migration': true,
+  'replica-migration': true,
+  reset: true,
+  'sync-started': true,
+  'full-resync': true,
+  'partial-resync': true,
+  'in-sync': true,
+  'link-down': true,
+  'replica-online': true,
+  'replica-gone': true,
+  fault: true,
+  process: true,
+  'clock-jumped': true,
+  message: true,
+  command: true,
+};
+
+export const eventKind = () => named('EventKind', oneOf(...(Object.keys(KINDS) as EventKind[])));
+
+const reporter = () =>
+  leaf<EventFilter['node']>(
+    'reporter',
+    'a node of this cluster, its host:port, its port or its id',
+    (value) => ['string', 'number'].includes(typeof (Object(value).name ?? value)),
+  );
+
+const eventFilter = () => ({
+  kind: optional(oneOrMore(eventKind()), 'Only these kinds of event.'),
+  node: optional(reporter(), 'Only events that this node reported.'),
+  since: nullish(time(), 'Not before this virtual time.'),
+  until: optional(time(), 'Not after this virtual time.'),
+  last: optional(count(), 'Only this many of the latest events.'),
+  match: optional(callback()),
+});
+
+export const EVENT_METHODS = {
+  eventsWith: {
+    summary:
+      'Returns events, oldest first: failure detection, elections, roles, slots, replication and faults.',
+    options: eventFilter,
+    result: () =>
+      list(
+        named(
+          'LogEntry',
+          v.object({ atMs: v.number(), node: text(), event: v.looseObject({ kind: eventKind() }) }),
+        ),
+      ),
+    form: 'sync',
+    effect: 'none',
+    worksStopped: true,
+  },
+  timeline: {
+    summary: 'Returns events as text, one line each, with virtual times.',
+    options: eventFilter,
+    result: text,
+    form: 'sync',
+    effect: 'none',
+    worksStopped: true,
+  },
+  record: {
+    summary: "Adds clients' commands or messages between nodes to the event log, until it is disposed.",
+    options: () => ({
+      commands: optional(v.union([v.literal(true), v.strictObject(callFilter())]), 'The commands to record.'),
+      messages: optional(
+        v.union([v.literal(true), v.strictObject(messageFilter())]),
+        'The messages to record.',
+      ),
+    }),
+    result: () => handle('Recording', {}),
+    form: 'sync',
+  },
+  writeReport: {
+    summary: 'Writes an HTML report and returns its path, or null if no report folder is configured.',
+    params: () => ({ failure: text() }),
+    result: () => v.nullable(text()),
+    effect: 'own',
+    only: 'control',
+  },
+  picture: {
+    summary: 'Returns the state that the web UI shows: nodes, views, clients, faults and messages in flight.',
+    result: () =>
+      v.looseObject({
+        seed: count(),
+        nowMs: v.number(),
+        problem: v.nullable(text()),
+        nodes: list(v.looseObject({ name: text() })),
+      }),
+    effect: 'none',
+    only: 'http',
+  },
+  pictureChanges: {
+    summary: 'Returns the parts of the web UI state that have changed.',
+    options: () => ({
+      since: optional(count(), 'The number in an earlier result. Default: return everything.'),
+    }),
+    result: () => v.looseObject({ number: count(), nodes: list(v.looseObject({ name: text() })) }),
+    effect: 'none',
+    only: 'http',
+  },
+  view: {
+    summary: "Returns one node's view of all nodes.",
+    params: () => ({ of: node() }),
+    result: () =>
+      list(
+        named(
+          'SeenNode',
+          v.object({
+            name: text(),
+            id: text(),
+            flags: list(text()),
+            master: v.nullable(text()),
+            configEpoch: count(),
+            slots: list(pair(count())),
+            isLinked: flag(),
+          }),
+        ),
+      ),
+    effect: 'none',
+    only: 'http',
+  },
+} as const satisfies Methods;

@@ -1,0 +1,154 @@
+/** Methods that find nodes, control their processes, and manage their data. */
+import * as v from 'valibot';
+import { type Duration, parseSignedDuration } from '../../base/duration.js';
+import type { Methods } from '../method.js';
+import {
+  duration,
+  flag,
+  integer,
+  key,
+  leaf,
+  list,
+  named,
+  node,
+  nonEmpty,
+  noted,
+  nullish,
+  oneOf,
+  optional,
+  type Schema,
+  slot,
+  text,
+} from '../schema.js';
+import type { BufferReply, CommandArgument, CommandReply } from '../types/nodes.js';
+import { count, nodeState, role } from './results.js';
+
+const argument = () =>
+  leaf<CommandArgument>(
+    'argument',
+    'a string, a number, a bigint or bytes',
+    (value) => ['string', 'number', 'bigint'].includes(typeof value) || ArrayBuffer.isView(value),
+  );
+
+const command = {
+  params: () => ({
+    args: noted(nonEmpty(argument()), { expects: "a command name and its arguments, such as 'GET', 'key'" }),
+  }),
+  options: () => ({ follow: optional(flag(), 'Follow MOVED and ASK redirects, like redis-cli -c.') }),
+  isVariadic: true,
+} as const;
+
+/** restore() checks the content. */
+const snapshot = (): Schema<{ readonly format: string }> =>
+  noted(v.looseObject({ format: text() }), {
+    kind: 'snapshot',
+    name: 'Snapshot',
+    expects: 'the result of snapshot(), or JSON.parse() of its file',
+  });
+
+const lookup = { result: node, form: 'sync', effect: 'none', worksStopped: true } as const;
+
+export const portOption = () => ({ port: optional(integer(0, 65_535)) });
+
+export const NODE_METHODS = {
+  nodes: {
+    summary: 'Lists all nodes, running or not, with their addresses, roles and slots.',
+    result: () =>
+      list(
+        named(
+          'NodeInfo',
+          v.object({
+            name: text(),
+            id: text(),
+            role: role(),
+            state: nodeState(),
+            slots: text(),
+            master: v.nullable(text()),
+            host: text(),
+            port: count(),
+            uri: text(),
+          }),
+        ),
+      ),
+    effect: 'none',
+    only: 'control',
+  },
+  node: {
+    summary: 'Finds a node by its id, address or port.',
+    params: () => ({ which: v.unknown() }),
+    ...lookup,
+    only: 'process',
+  },
+  nodeForKey: {
+    summary: 'Returns the node that serves a key.',
+    params: () => ({ key: key() }),
+    topology: 'cluster',
+    ...lookup,
+  },
+  nodeForSlot: {
+    summary: 'Returns the node that serves a hash slot.',
+    params: () => ({ slot: slot() }),
+    ...lookup,
+    topology: 'cluster',
+  },
+  'node.command': {
+    summary:
+      'Runs a command on a node and returns the reply. Calls share one connection, which keeps its state.',
+    ...command,
+    result: () => leaf<CommandReply>('reply', 'a reply', () => true),
+  },
+  'node.commandBuffer': {
+    summary: 'Runs a command on a node and returns the reply with bytes in place of strings.',
+    ...command,
+    result: () => leaf<BufferReply>('bytes-reply', 'a reply', () => true),
+  },
+  'node.kill': { summary: 'Kills a node, like SIGKILL.', allow: ['kill'] },
+  'node.restart': {
+    summary: 'Restarts a node on the same ports.',
+    options: () => ({
+      data: optional(oneOf('kept', 'lost'), 'Default: it loads what is on its disk.'),
+      loadingFor: nullish(duration(), 'Virtual time during which it replies LOADING.'),
+      nodesConf: optional(oneOf('kept', 'lost'), 'If lost, it restarts as a new node outside the cluster.'),
+    }),
+    needs: ['start-nodes'],
+  },
+  'node.pause': {
+    summary: 'Suspends a node, like SIGSTOP. Its sockets stay open.',
+    form: 'sync',
+    needs: ['pause-nodes'],
+  },
+  'node.resume': { summary: 'Resumes a paused node, like SIGCONT.', form: 'sync' },
+  'node.jumpClock': {
+    summary: "Moves one node's clock forward or back.",
+    params: () => ({
+      by: leaf<Duration>(
+        'signed-duration',
+        "milliseconds or a string such as '1h' or '-30s'",
+        (value) => parseSignedDuration(value) !== null,
+      ),
+    }),
+    form: 'sync',
+    needs: ['virtual-time'],
+  },
+  flush: { summary: 'Deletes all keys.', allow: ['flush'] },
+  snapshot: {
+    summary: 'Returns all keys, TTLs and functions as JSON for restore.',
+    result: snapshot,
+    effect: 'none',
+  },
+  restore: {
+    summary: 'Replaces all data with a snapshot.',
+    params: () => ({ saved: snapshot() }),
+    allow: ['flush'],
+  },
+  reset: {
+    summary: 'Restores the initial data, configuration and topology, and removes all faults.',
+    allow: ['flush'],
+  },
+  openControl: {
+    summary: 'Starts the HTTP API and the web UI.',
+    options: portOption,
+    result: () => v.unknown(),
+    only: 'process',
+  },
+} as const satisfies Methods;

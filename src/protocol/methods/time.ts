@@ -1,0 +1,134 @@
+/** Methods that move virtual time or wait for a condition. */
+import * as v from 'valibot';
+import type { Methods } from '../method.js';
+import {
+  callback,
+  duration,
+  flag,
+  integer,
+  leaf,
+  named,
+  node,
+  nullish,
+  oneOf,
+  optional,
+  realTimeouts,
+  slot,
+  text,
+  time,
+  timeouts,
+} from '../schema.js';
+import type { FakeTimers } from '../types/time.js';
+import { eventKind } from './events.js';
+import { nodeState, role } from './results.js';
+
+const timers = () =>
+  optional(
+    leaf<FakeTimers>(
+      'timers',
+      "the fake timers of the test: vi, jest, a sinon clock, or node:test's mock.timers",
+      (value) =>
+        ['advanceTimersByTimeAsync', 'tickAsync', 'tick'].some(
+          (name) => typeof Object(value)[name] === 'function',
+        ),
+    ),
+  );
+
+const advanceOptions = () => ({
+  skipIdle: nullish(flag(), 'Skip heartbeats while nothing else happens. Default true.'),
+  timers: timers(),
+});
+
+const health = () => oneOf('ok', 'converged', 'in-sync');
+const what = () => nullish(text(), 'Describes the condition in the timeout error.');
+
+const wait = {
+  params: () => ({
+    condition: named(
+      'Condition',
+      v.union([
+        health(),
+        v.strictObject({ role: role(), node: node() }),
+        v.strictObject({ state: nodeState(), node: node() }),
+        v.strictObject({ slot: slot(), node: optional(node()), not: optional(node()) }),
+        v.strictObject({ event: eventKind(), node: optional(node()), times: optional(integer(0)) }),
+        callback(),
+      ]),
+    ),
+  }),
+  options: () => ({ ...timeouts('Virtual time to wait. Default 120s.'), what: what(), timers: timers() }),
+};
+
+export const TIME_METHODS = {
+  now: {
+    summary: 'Returns the virtual time in Unix milliseconds.',
+    result: () => v.number(),
+    form: 'sync',
+    effect: 'none',
+    worksStopped: true,
+  },
+  advance: {
+    summary: 'Moves virtual time forward, firing every timer on the way in order.',
+    params: () => ({ duration: duration() }),
+    options: advanceOptions,
+  },
+  advanceTo: {
+    summary: 'Moves virtual time forward to a timestamp.',
+    params: () => ({ time: time() }),
+    options: advanceOptions,
+  },
+  next: {
+    summary: 'Advances to the next timer or message. Returns the virtual milliseconds that passed.',
+    result: () => v.number(),
+    needs: ['virtual-time'],
+  },
+  pause: {
+    summary: 'Stops the clock, so that only advance and waits move it.',
+    form: 'sync',
+    needs: ['virtual-time'],
+  },
+  resume: { summary: 'Lets the clock run again.', form: 'sync' },
+  problem: {
+    summary: 'Explains why a condition does not hold, or returns null if it holds.',
+    params: () => ({ condition: health() }),
+    result: () => v.nullable(text()),
+    form: 'sync',
+    effect: 'none',
+    worksStopped: true,
+  },
+  waitFor: {
+    summary:
+      'Fast-forwards until a condition holds. Returns the virtual milliseconds that passed, or fails with TIMEOUT.',
+    ...wait,
+    result: () => v.number(),
+  },
+  runUntil: {
+    summary: 'Fast-forwards until a condition holds or the timeout expires. Returns whether it held.',
+    ...wait,
+    result: flag,
+  },
+  when: {
+    summary: 'Waits in real time until a function returns true.',
+    params: () => ({ condition: callback() }),
+    options: () => ({ ...realTimeouts(), what: what() }),
+    effect: 'none',
+    only: 'process',
+  },
+  state: {
+    summary: 'Does nothing. Like every reply, its reply carries changes to the nodes.',
+    effect: 'none',
+    only: 'rpc',
+  },
+  step: {
+    summary: 'Advances to the next instant, or to the next change that the caller could notice.',
+    options: () => ({ until: optional(text()), limit: optional(duration()) }),
+    result: () => v.number(),
+    only: 'rpc',
+  },
+  whenNews: {
+    summary: 'Waits in real time for a change that the caller could notice.',
+    options: () => ({ timeoutMs: optional(duration()), what: what() }),
+    effect: 'none',
+    only: 'rpc',
+  },
+} as const satisfies Methods;

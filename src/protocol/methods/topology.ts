@@ -1,0 +1,235 @@
+/** Methods that change roles, slots, members and addresses. */
+import { types } from 'node:util';
+import * as v from 'valibot';
+import type { Methods } from '../method.js';
+import {
+  callback,
+  flag,
+  integer,
+  key,
+  leaf,
+  list,
+  type NodeLike,
+  named,
+  node,
+  nonEmpty,
+  nullish,
+  number,
+  oneOf,
+  oneOrMore,
+  optional,
+  pair,
+  realTimeouts,
+  slot,
+  text,
+  version,
+} from '../schema.js';
+import { address, commandName } from './clients.js';
+import { count, fault, handle } from './results.js';
+
+export const movePoint = () =>
+  v.union([
+    oneOf('importing', 'migrating', 'node-dst', 'node-src'),
+    v.strictObject({ keys: v.union([integer(1), nonEmpty(text())]) }),
+  ]);
+
+/** An atomic migration has no key counts. */
+const progressFields = () => ({
+  state: text(),
+  isFinished: flag(),
+  moved: optional(count()),
+  movedKeys: optional(list(text())),
+  left: optional(count()),
+});
+
+const weights = () =>
+  leaf<ReadonlyMap<NodeLike, number>>(
+    'weights',
+    'a Map from masters to numbers of at least 0',
+    (value) => types.isMap(value) && v.is(list(number(0)), [...value.values()]),
+  );
+
+const moved = () => named('SlotsMoved', v.object({ moved: count() }));
+const addressMap = () => v.record(v.string(), named('Address', v.object({ host: text(), port: count() })));
+const oneNode = () => ({ node: node() });
+const topology = 'cluster';
+const moveStep = { result: () => named('MoveProgress', v.object(progressFields())), topology } as const;
+
+export const TOPOLOGY_METHODS = {
+  failover: {
+    summary: 'Promotes a replica. The target is the master, or the replica to promote.',
+    params: () => ({ target: node() }),
+    options: () => ({
+      mode: nullish(oneOf('graceful', 'force', 'takeover', 'crash'), 'Default graceful.'),
+      oldMaster: nullish(
+        oneOf('replica', 'dead', 'partitioned'),
+        'Default: dead after a crash, otherwise replica.',
+      ),
+      after: optional(
+        v.strictObject({ commands: integer(1), command: optional(commandName()), ...realTimeouts() }),
+        'Start after clients have sent the master this many commands.',
+      ),
+    }),
+    result: () =>
+      named(
+        'FailoverResult',
+        v.object({ promoted: node(), demoted: node(), ms: v.number(), partition: v.nullable(fault()) }),
+      ),
+    allow: ['failover'],
+    cases: [
+      {
+        label: 'a killed master',
+        when: ({ mode, oldMaster }) =>
+          oldMaster === 'dead' || (mode === 'crash' && oldMaster !== 'partitioned'),
+        allow: ['kill'],
+      },
+      {
+        label: 'a restart',
+        when: ({ mode, oldMaster }) => mode === 'crash' && oldMaster === 'replica',
+        needs: ['start-nodes'],
+      },
+      { label: 'a partition', when: ({ oldMaster }) => oldMaster === 'partitioned', needs: ['node-links'] },
+    ],
+  },
+  migrateSlot: {
+    summary: 'Migrates a hash slot to another master. Give either slot or key.',
+    options: () => ({
+      slot: optional(slot(), 'The slot to migrate.'),
+      key: optional(key(), 'Migrate the slot of this key.'),
+      to: node(),
+      // The states of an atomic migration depend on the release.
+      pauseAt: optional(v.union([movePoint(), text()]), 'The step to pause at. Default: run to the end.'),
+      batch: optional(integer(1), 'Keys per MIGRATE command. Default 10.'),
+      how: optional(oneOf('atomic'), 'Default: key by key, like redis-cli.'),
+    }),
+    result: () => handle('Move', { slot: slot(), source: node(), target: node(), ...progressFields() }),
+    topology,
+    allow: ['move'],
+  },
+  'move.step': { summary: 'Runs the next step of a paused slot migration.', ...moveStep },
+  'move.continue': { summary: 'Runs a paused slot migration to its end.', ...moveStep },
+  'move.continueTo': {
+    summary: 'Runs a paused slot migration up to a step.',
+    params: () => ({ point: movePoint() }),
+    ...moveStep,
+  },
+  'move.abort': { summary: 'Rolls back a paused slot migration.', ...moveStep },
+  addNode: {
+    summary: 'Starts a node and adds it as a master without slots or as a replica.',
+    options: () => ({
+      replicaOf: optional(node(), 'The master to replicate.'),
+      version: optional(version(), "Default: the cluster's release."),
+      zone: optional(text(), 'Its availability zone (Valkey).'),
+    }),
+    result: node,
+    topology,
+    needs: ['start-nodes'],
+  },
+  removeNode: {
+    summary: 'Removes a node, after migrating its slots to the other masters.',
+    params: oneNode,
+    topology,
+    allow: ['move', 'members', 'kill'],
+  },
+  reshard: {
+    summary: 'Migrates a number of slots to a master.',
+    options: () => ({
+      from: optional(oneOrMore(node()), 'Default: all other masters.'),
+      to: node(),
+      slots: integer(1),
+    }),
+    result: moved,
+    topology,
+    allow: ['move'],
+  },
+  rebalance: {
+    summary: 'Distributes the slots over all masters by weight.',
+    options: () => ({
+      weights: optional(weights(), 'Default 1 each. A master with weight 0 gives up all its slots.'),
+      threshold: optional(number(0), 'Tolerated imbalance in percent. Default 2.'),
+    }),
+    result: moved,
+    topology,
+    allow: ['move'],
+  },
+  rollingReplace: {
+    summary: 'Replaces every node with a new one, one at a time.',
+    options: () => ({ onStep: optional(callback()) }),
+    result: () => list(named('Replacement', v.object({ replaced: node(), by: node() }))),
+    topology,
+    needs: ['start-nodes'],
+  },
+  changeAddress: {
+    summary: 'Restarts a node on new ports, with its data.',
+    params: oneNode,
+    topology,
+    needs: ['start-nodes'],
+  },
+  announce: {
+    summary: 'Changes the address that nodes announce.',
+    params: () => ({ nodes: v.union([node(), list(node())]) }),
+    options: () => ({
+      ip: optional(text(), 'cluster-announce-ip'),
+      port: optional(v.union([v.number(), text()]), 'cluster-announce-port'),
+      busPort: optional(v.union([v.number(), text()]), 'cluster-announce-bus-port'),
+      hostname: optional(text(), 'cluster-announce-hostname'),
+      preferredEndpointType: optional(
+        oneOf('ip', 'hostname', 'unknown-endpoint'),
+        'cluster-preferred-endpoint-type',
+      ),
+    }),
+    topology,
+    allow: ['config'],
+  },
+  mapAddresses: {
+    summary:
+      'Reports other addresses to clients, as behind a NAT. Returns the map back to the real addresses.',
+    params: () => ({
+      addresses: nullish(
+        v.union([list(address()), callback()]),
+        'One for each node, in order. Default: the real addresses.',
+      ),
+    }),
+    result: addressMap,
+    form: 'sync',
+    topology,
+  },
+  natMap: {
+    summary: 'Returns the map from the addresses of mapAddresses to the real ones.',
+    result: addressMap,
+    form: 'property',
+    effect: 'none',
+    topology,
+  },
+  staleView: {
+    summary: "Freezes a node's view of the cluster.",
+    params: oneNode,
+    result: fault,
+    form: 'sync',
+    topology,
+    needs: ['node-links'],
+  },
+  disputeSlot: {
+    summary: "Makes two masters claim one slot without learning of each other's claim.",
+    params: () => ({ slot: slot(), claimants: pair(node()) }),
+    options: () => ({ epochs: optional(pair(integer(1)), 'Their config epochs. Default: unchanged.') }),
+    result: fault,
+    topology,
+    needs: ['node-links'],
+    cases: [{ label: 'epochs', when: ({ epochs }) => epochs !== undefined, needs: ['node-state'] }],
+  },
+} as const satisfies Methods;
+
+/** Methods whose parameters differ on a standalone server. */
+export const STANDALONE_METHODS = {
+  failover: {
+    ...TOPOLOGY_METHODS.failover,
+    summary: 'Promotes a replica.',
+    params: () => ({}),
+    options: () => ({
+      to: optional(node(), 'The replica to promote. Default: the one with the most data.'),
+      mode: optional(oneOf('graceful', 'force', 'crash'), 'Default graceful.'),
+      oldMaster: TOPOLOGY_METHODS.failover.options().oldMaster,
+    }),
+  },
+} as const satisfies Methods;

@@ -1,0 +1,97 @@
+/** Options of the methods that move time or wait. */
+import type { LimitOptions } from '../../base/limit.js';
+import type { EventKind } from './events.js';
+
+/** vitest's `vi`, `jest`, a sinon or @sinonjs/fake-timers clock, or node:test's `mock.timers`. */
+export type FakeTimers =
+  | { advanceTimersByTimeAsync(ms: number): Promise<unknown> }
+  | { tickAsync(ms: number): Promise<unknown> }
+  | { tick(ms: number): unknown };
+
+/** What `waitFor()` waits for. The names are explained there. */
+export type WaitCondition<C = unknown> =
+  | 'ok'
+  | 'converged'
+  | 'in-sync'
+  | ((cluster: C) => boolean | Promise<boolean>);
+
+/** Options of every method that fast-forwards. */
+export interface StepOptions {
+  /**
+   * Fake timers to advance together with virtual time: `vi`, `jest`, a sinon clock, or node:test's `mock.timers`.
+   * @example
+   * await cluster.advance('1m', { timers: vi });
+   */
+  readonly timers?: FakeTimers;
+}
+
+/** Options of `advance()` and `advanceTo()`. */
+export interface AdvanceOptions extends StepOptions {
+  /**
+   * Skips heartbeats while nothing else happens (default true). The nodes end in the same state, except for counters of
+   * bus messages and replica acknowledgements. False runs every heartbeat, which is much slower.
+   * @example
+   * await cluster.advance('1h', { skipIdle: false });
+   */
+  readonly skipIdle?: boolean;
+}
+
+/** Options of `when()`, which waits in real time. */
+export interface WhenOptions extends LimitOptions {
+  /**
+   * Describes the condition in the timeout error.
+   * @example
+   * await cluster.waitFor(() => master.slots.length > 1, { what: 'the slots to be scattered' });
+   */
+  readonly what?: string;
+}
+
+/** Options of `waitFor()` and `runUntil()`. */
+export interface WaitOptions extends StepOptions, WhenOptions {}
+
+/** A condition written as data. It has exactly one of `role`, `state`, `slot` and `event`. */
+export type NamedMomentOf<Node> =
+  | {
+      /**
+       * The node is running and reports this role.
+       * @example
+       * await cluster.waitFor({ role: 'master', node: replica });
+       */
+      readonly role: 'master' | 'replica';
+      /** The node to watch. */
+      readonly node: Node;
+    }
+  | {
+      /**
+       * The node is in this state.
+       * @example
+       * await cluster.waitFor({ state: 'running', node });
+       */
+      readonly state: 'running' | 'paused' | 'stopped';
+      /** The node to watch. */
+      readonly node: Node;
+    }
+  | {
+      /**
+       * A running node serves this hash slot.
+       * @example
+       * await cluster.waitFor({ slot: 42, not: oldMaster });
+       */
+      readonly slot: number;
+      /** The owner must be this node. Default: any. */
+      readonly node?: Node;
+      /** The owner must not be this node. */
+      readonly not?: Node;
+    }
+  | {
+      /**
+       * An event of this kind occurs after the call.
+       * @example
+       * await cluster.waitFor({ event: 'promoted', times: 2 });
+       */
+      readonly event: EventKind;
+      /** Counts only events of this node. */
+      readonly node?: Node;
+      /** Number of events to wait for. Default 1. */
+      readonly times?: number;
+    };
