@@ -2,8 +2,8 @@
 
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { ClientHost } from '../network/client-link.js';
 import { ClientLink } from '../network/client-link.js';
-import type { NodeProcess } from '../network/node-process.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import { certificateNamesOf } from './certificate-names.js';
 import { watchForHanging } from './hanging-clients.js';
@@ -15,7 +15,7 @@ import type { TlsSettings } from './tls-settings.js';
 
 export class ClientListener {
   /** Whose clients these are; connections before it is set are refused. */
-  process: NodeProcess | null = null;
+  process: ClientHost | null = null;
   readonly #pump: RealTimePump;
   readonly #refusalOf: (socket: Socket) => string | null;
   /** Of a unix socket. */

@@ -1,10 +1,10 @@
 /** The real ports of one node: found free, bound, closed when its process ends, bound again when it starts. */
+
 import { RedisTestClusterError } from '../base/error.js';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
-import type { NodeProcess } from '../network/node-process.js';
+import type { ClientHost } from '../network/client-link.js';
 import { ClientListener } from './client-listener.js';
 import { holdProcessFor, startRealTimer } from './natives.js';
-import type { TcpConnector } from './outside-connector.js';
 import { choosePort, giveBackPort } from './port-range.js';
 import type { RealTimePump } from './real-time-pump.js';
 import type { TlsSettings } from './tls-settings.js';
@@ -16,12 +16,18 @@ const HIGHEST_PORT = 65535;
 const REOPEN_ATTEMPTS = 40;
 const REOPEN_DELAY_MS = 25;
 
+/** Listens on the bus ports of cluster nodes. */
+export interface BusPorts {
+  listen(host: string, port: number, secure: boolean): Promise<number>;
+  closeBus(host: string, port: number): Promise<void>;
+}
+
 export class NodePorts {
   readonly host: string;
   readonly port: number;
   readonly busPort: number;
   readonly #client: ClientListener;
-  readonly #connector: TcpConnector;
+  readonly #bus: BusPorts | null;
   readonly #tls: TlsSettings | null;
   /** Opening and closing, one after the other. */
   #work: Promise<void> = Promise.resolve();
@@ -35,7 +41,7 @@ export class NodePorts {
     port: number,
     busPort: number,
     client: ClientListener,
-    connector: TcpConnector,
+    bus: BusPorts | null,
     tls: TlsSettings | null,
     hasSockets = true,
   ) {
@@ -43,19 +49,19 @@ export class NodePorts {
     this.port = port;
     this.busPort = busPort;
     this.#client = client;
-    this.#connector = connector;
+    this.#bus = bus;
     this.#tls = tls;
     this.#hasSockets = hasSockets;
   }
 
   /** An address without sockets: for nodes that nobody but this process talks to. */
-  static inMemory(pump: RealTimePump, connector: TcpConnector, host: string, port: number): NodePorts {
+  static inMemory(pump: RealTimePump, bus: BusPorts | null, host: string, port: number): NodePorts {
     return new NodePorts(
       host,
       port,
-      port + BUS_PORT_OFFSET,
+      bus === null ? 0 : port + BUS_PORT_OFFSET,
       new ClientListener(pump),
-      connector,
+      bus,
       null,
       false,
     );
@@ -63,13 +69,14 @@ export class NodePorts {
 
   /**
    * Binds a free client port and its bus port: port + 10000 where that is free, else any other.
+   * @param bus null: no bus port.
    * @param wanted a fixed client port, or null for any that is free.
    * @param tls null = without TLS.
    * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
    */
   static async open(
     pump: RealTimePump,
-    connector: TcpConnector,
+    bus: BusPorts | null,
     host: string,
     wanted: number | null,
     tls: TlsSettings | null,
@@ -79,9 +86,11 @@ export class NodePorts {
       const port = wanted ?? (await choosePort(attempt, host));
       try {
         await client.listen(host, port, tls);
-        const listenBus = (choice: number): Promise<number> => connector.listen(host, choice, tls !== null);
-        const busPort = await openBusPort(listenBus, port, wanted !== null);
-        return new NodePorts(host, port, busPort, client, connector, tls);
+        const busPort =
+          bus === null
+            ? 0
+            : await openBusPort((choice) => bus.listen(host, choice, tls !== null), port, wanted !== null);
+        return new NodePorts(host, port, busPort, client, bus, tls);
       } catch (error) {
         await client.close();
         if (wanted === null) await giveBackPort(port);
@@ -96,9 +105,8 @@ export class NodePorts {
     return this.#tls !== null;
   }
 
-  attach(process: NodeProcess): void {
+  attach(process: ClientHost): void {
     this.#client.process = process;
-    this.#connector.attach(this.host, this.busPort, process);
   }
 
   /** Sockets of clients that are connected now. */
@@ -132,7 +140,7 @@ export class NodePorts {
     return this.#enqueue(async () => {
       if (!this.#isOpen) return;
       this.#isOpen = false;
-      await Promise.all([this.#client.close(), this.#connector.closeBus(this.host, this.busPort)]);
+      await Promise.all([this.#client.close(), this.#bus?.closeBus(this.host, this.busPort)]);
     });
   }
 
@@ -150,7 +158,7 @@ export class NodePorts {
       for (let attempt = 1; !this.#isOpen; attempt++) {
         try {
           await this.#client.listen(this.host, this.port, this.#tls);
-          await this.#connector.listen(this.host, this.busPort, this.#tls !== null);
+          await this.#bus?.listen(this.host, this.busPort, this.#tls !== null);
           this.#isOpen = true;
         } catch (error) {
           await this.#client.close();
@@ -206,7 +214,7 @@ function portError(host: string, port: number, cause: unknown): RedisTestCluster
   if (isTaken(cause)) {
     return new RedisTestClusterError(
       'PORT_IN_USE',
-      `${host}:${port} (or its bus port) is in use by another process; leave the option port out to get free ports`,
+      `${host}:${port} (or its bus port) is already in use. Omit the option port to get free ports.`,
       { cause },
     );
   }

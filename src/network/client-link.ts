@@ -1,10 +1,13 @@
 /** The wire between one client and a node, whatever carries its bytes: the rules of the network hold and delay what goes over it, each way in order. */
+
+import type { Config } from '../config/config.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { ClientConnection } from '../node/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { Lane } from './lane.js';
+import type { Network } from './network.js';
 import { CLIENTS, type FrameInfo } from './network.js';
-import type { NodeProcess } from './node-process.js';
+import type { ClientDoor } from './node-process.js';
 
 /** What carries the bytes: a socket, or a stream in memory. */
 export interface ClientTransport {
@@ -23,11 +26,26 @@ export interface ClientTransport {
   reset(): void;
 }
 
+/** The server end of client connections: a node's process, or the relay in front of a real server. */
+export interface ClientHost {
+  /** `host:port` */
+  readonly name: string;
+  readonly network: Network;
+  readonly isRunning: boolean;
+  readonly gate: ClientDoor | null;
+  readonly node: { readonly config: Pick<Config, 'values'> };
+  /** The connection comes from another node, not from a client. */
+  isPeer(address: string): boolean;
+  acceptClient(connection: ClientConnection): ClientSession;
+  /** Runs an input now, or when the node resumes. */
+  deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
+}
+
 export class ClientLink implements ClientConnection {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly tls: boolean;
-  readonly #process: NodeProcess;
+  readonly #process: ClientHost;
   readonly #transport: ClientTransport;
   /** Null: the client is never answered. */
   readonly #session: ClientSession | null;
@@ -38,7 +56,7 @@ export class ClientLink implements ClientConnection {
    * Takes in a client, within an input of the cluster.
    * @returns null when it was sent away: the transport is closed then.
    */
-  static accept(process: NodeProcess, transport: ClientTransport): ClientLink | null {
+  static accept(process: ClientHost, transport: ClientTransport): ClientLink | null {
     const { remoteAddress } = transport;
     const gate = process.isPeer(remoteAddress) ? null : process.gate;
     const welcome = process.isRunning ? (gate?.onConnect(remoteAddress) ?? 'accept') : 'reset';
@@ -49,7 +67,7 @@ export class ClientLink implements ClientConnection {
     return new ClientLink(process, transport, welcome === 'accept');
   }
 
-  private constructor(process: NodeProcess, transport: ClientTransport, isWelcome: boolean) {
+  private constructor(process: ClientHost, transport: ClientTransport, isWelcome: boolean) {
     this.#process = process;
     this.#transport = transport;
     this.remoteAddress = transport.remoteAddress;

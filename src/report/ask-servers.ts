@@ -1,6 +1,5 @@
 /** What real servers alone know: their keys, and how far they are. Nodes of this process tell it at once. */
 import { hashSlotOfBytes } from '../../fixtures/key-slot.js';
-import { accessTo } from '../testkit/nodes/node-access.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import { type KeysPicture, keysPicture } from './keys-picture.js';
@@ -47,7 +46,7 @@ async function factsOf(node: TestNode): Promise<Facts> {
     /^slave_repl_offset:(\d+)/m.exec(replication) ?? /^master_repl_offset:(\d+)/m.exec(replication) ?? [];
   const bySlot = new Map<number, number>();
   if (node.role === 'master' && keys > 0 && keys <= MOST_KEYS) {
-    for (const name of await accessTo(node.process).keyNames()) {
+    for (const name of await node.instance.keyNames()) {
       const slot = hashSlotOfBytes(name);
       bySlot.set(slot, (bySlot.get(slot) ?? 0) + 1);
     }

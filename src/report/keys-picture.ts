@@ -17,7 +17,7 @@ export function keysOf(nodes: readonly TestNode[]): KeysPicture {
   const counts: [slot: number, keys: number][] = [];
   for (const node of nodes) {
     if (!node.isRunning || node.role !== 'master') continue;
-    for (const database of node.process.node.keyspace.databases) {
+    for (const database of node.instance.builtIn?.node.keyspace.databases ?? []) {
       if (database.size === 0) continue;
       for (const [first, last] of node.slots) {
         for (let slot = first; slot <= last; slot++) {

@@ -11,6 +11,7 @@ import { commandName, shownArguments } from '../testkit/faults/command-call.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
+import { stateOf } from '../topologies/cluster/cluster-state-of.js';
 import { askServers } from './ask-servers.js';
 import { type KeysPicture, keysOf } from './keys-picture.js';
 
@@ -126,7 +127,7 @@ function pictureAtOnce(cluster: Cluster, handles: Handles, mostCommands: number)
   const messages = cluster.inFlight();
   return {
     seed: cluster.seed,
-    version: nodes.find(({ isRunning }) => isRunning)?.process.node.version ?? '',
+    version: nodes.find(({ isRunning }) => isRunning)?.version ?? '',
     nowMs: cluster.now(),
     startMs: cluster.parts.events.timelineStartMs,
     isFlowing: cluster.parts.pump.mode !== 'manual',
@@ -181,14 +182,10 @@ function flagsOf(seen: ClusterNode): string[] {
   return flags;
 }
 
-function stateOf(node: TestNode): ClusterState | null {
-  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
-}
-
 function nodePicture(node: TestNode, sees: string): NodePicture {
   const state = stateOf(node);
-  const running = node.isRunning ? node.process.node : null;
-  const master = node.master?.isRunning === true ? node.master.process.node : null;
+  const running = node.isRunning ? node.instance.node : null;
+  const master = node.master?.isRunning === true ? node.master.instance.node : null;
   const offset = running?.replication.offset() ?? 0;
   return {
     name: node.name,
@@ -203,7 +200,7 @@ function nodePicture(node: TestNode, sees: string): NodePicture {
     offset,
     lag: running === null || master === null ? null : Math.max(0, master.replication.offset() - offset),
     isLinked: running?.isReplica === true && running.replication.isMasterLinkUp(),
-    keys: running?.keyspace.totalKeys ?? 0,
+    keys: running === null ? 0 : (node.instance.builtIn?.node.keyspace.totalKeys ?? 0),
     clients: running === null ? 0 : clientsOf(node).length,
     moving: state === null ? [] : movingOf(state),
     sees,
@@ -269,7 +266,7 @@ interface ClientOfNode {
 
 function clientsOf(node: TestNode): ClientOfNode[] {
   if (!node.isRunning) return [];
-  return [...node.process.node.sessions.values()]
+  return [...node.instance.node.sessions.values()]
     .filter(({ isGated, isReplica }) => isGated === true && !isReplica)
     .map((session) => ({ node, session }));
 }
@@ -282,7 +279,7 @@ function clientPicture(cluster: Cluster, { node, session }: ClientOfNode): Clien
     name: nameOf(session),
     address: session.address,
     lastCommand: last === undefined ? '' : textOf(node, last),
-    idleMs: node.process.node.clock.nowMs() - session.lastInteractionMs,
+    idleMs: (node.instance.builtIn ?? cluster.parts.pump).clock.nowMs() - session.lastInteractionMs,
     isBlocked: session.blocked !== null,
   };
 }
@@ -306,7 +303,7 @@ function commandsOf({ nodes, parts }: Cluster, most: number): CommandPicture[] {
 }
 
 function textOf(node: TestNode, { argv }: LatestCommand): string {
-  const command = node.isRunning ? node.process.node.commands.resolve(argv) : undefined;
+  const command = node.isRunning ? node.instance.node.commands.resolve(argv) : undefined;
   const words = [commandName(command, argv), ...shownArguments({ command, argv }).map(shownWord)];
   return cut(words.join(' '), LONGEST_COMMAND);
 }

@@ -1,8 +1,10 @@
 /** Failures leave a page of the cluster where somebody wants it: by the option `report`, or by the environment. */
+
 import { RedisTestClusterError } from '../base/error.js';
 import type { RemoteCluster } from '../remote/remote-cluster.js';
 import type { SimulateOptions } from '../simulation/simulation-options.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_REPORT';
 
@@ -15,11 +17,12 @@ export interface ReportDetails {
 }
 
 /** The same promise; when it fails, its error says where the report is. */
-export async function reported<T>(cluster: Cluster, wait: Promise<T>): Promise<T> {
+export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promise<T> {
   try {
     return await wait;
   } catch (error) {
-    if (error instanceof RedisTestClusterError && error.code === 'TIMEOUT') await report(cluster, error);
+    if (error instanceof RedisTestClusterError && error.code === 'TIMEOUT')
+      await report(cluster as Cluster, error);
     throw error;
   }
 }

@@ -1,5 +1,7 @@
 /** What attachCluster() is given, checked. */
+
 import type { ConnectionOptions } from 'node:tls';
+import type { Address, AttachSettings } from '../backends/attached/first-contact.js';
 import { permissionsOf } from '../backends/attached/permissions.js';
 import { checkOptions, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -49,20 +51,7 @@ export interface AttachOptions {
   readonly onLog?: LogListener;
 }
 
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
-export interface ResolvedAttachOptions {
-  readonly seeds: readonly Address[];
-  /** The arguments of AUTH; empty: no login. */
-  readonly login: readonly string[];
-  readonly tls: ConnectionOptions | null;
-  /** From what a node announces to where it is. */
-  translate(announced: Address): Address;
-  readonly allowed: ReadonlySet<AttachPermission>;
-  readonly host: string;
+export interface ResolvedAttachOptions extends AttachSettings {
   readonly onLog: LogListener | null;
 }
 

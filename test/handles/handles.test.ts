@@ -1,10 +1,13 @@
+import { methodOf } from '../../src/protocol/methods/index.js';
+import { CAPABILITIES, type Abilities } from '../../src/protocol/capabilities.js';
+import { assertAble } from '../../src/protocol/refusals.js';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { assertAllowed } from '../../src/backends/attached/permissions.js';
-import { assertPossible } from '../../src/backends/process/refusals.js';
 import { cellOf, PAGE, rowsOf } from './table.js';
 import { allTrials } from './trials.js';
 
+const ENGINE: Abilities = { kind: 'process', capabilities: new Set(CAPABILITIES.process), permissions: null };
+const ATTACHED: Abilities = { kind: 'attached', capabilities: new Set(), permissions: new Set() };
 const STALE = `${PAGE} is stale: node build/run.js test/handles/main.ts`;
 
 it('the table of verbs has all of them, with the refusals of today', () => {
@@ -15,12 +18,11 @@ it('the table of verbs has all of them, with the refusals of today', () => {
       .sort(),
   );
   for (const { name, cells } of rows) {
-    // Nodes name their calls as clusters do, but for what both have.
-    const call = name === 'node.pause()' ? name : name.replace('node.', '');
+    const method = methodOf(name.replace('()', '')) ?? {};
     const [, , engine, attached] = cells;
     for (const [cell, refuse] of [
-      [engine, () => assertPossible(call, true)],
-      [attached, () => assertAllowed(call, new Set())],
+      [engine, () => assertAble(name, ENGINE, method)],
+      [attached, () => assertAble(name, ATTACHED, method)],
     ] as const) {
       const refusal = refusalOf(refuse);
       if (refusal !== null) expect(cell, `${name}; ${STALE}`).toBe(refusal);

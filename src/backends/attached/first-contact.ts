@@ -1,10 +1,28 @@
 /** What the seeds of a cluster that runs already tell of it. */
+
+import type { ConnectionOptions } from 'node:tls';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import type { AttachPermission } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import type { Address, ResolvedAttachOptions } from '../../start/attach-options.js';
 import { releaseOf } from '../process/engine.js';
 import { ServerCommands, type ServerReply } from '../process/server-commands.js';
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface AttachSettings {
+  readonly seeds: readonly Address[];
+  /** The arguments of AUTH; empty: no login. */
+  readonly login: readonly string[];
+  readonly tls: ConnectionOptions | null;
+  /** From what a node announces to where it is. */
+  translate(announced: Address): Address;
+  readonly allowed: ReadonlySet<AttachPermission>;
+  readonly host: string;
+}
 
 export interface ListedNode extends Address {
   readonly id: string;
@@ -24,7 +42,7 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 const PATIENCE_MS = 3000;
 
 /** Asks one seed after the other. @throws RedisTestClusterError START_FAILED with what each said. */
-export async function firstContact(options: ResolvedAttachOptions): Promise<Listing> {
+export async function firstContact(options: AttachSettings): Promise<Listing> {
   const problems: string[] = [];
   for (const seed of options.seeds) {
     const commands = new ServerCommands({ ...seed, tls: options.tls }, PATIENCE_MS);
@@ -42,11 +60,7 @@ export async function firstContact(options: ResolvedAttachOptions): Promise<List
   );
 }
 
-async function ask(
-  commands: ServerCommands,
-  { login }: ResolvedAttachOptions,
-  seed: Address,
-): Promise<Listing> {
+async function ask(commands: ServerCommands, { login }: AttachSettings, seed: Address): Promise<Listing> {
   if (login.length > 0) textOf(await commands.run('AUTH', ...login));
   const nodes = textOf(await commands.run('CLUSTER', 'NODES'));
   const info = textOf(await commands.run('INFO', 'server'));

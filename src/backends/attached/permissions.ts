@@ -5,21 +5,6 @@ import type { AttachPermission } from '../../protocol/capabilities.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { NOT_ALLOWED } from '../../testkit/nodes/command-client.js';
-import { withoutBus } from '../process/refusals.js';
-
-const CALLS: Readonly<Record<string, AttachPermission | readonly AttachPermission[]>> = {
-  'flush()': 'flush',
-  'reset()': 'flush',
-  'restore()': 'flush',
-  'advance() of keys': 'expire',
-  'failover()': 'failover',
-  'migrateSlot()': 'move',
-  'reshard()': 'move',
-  'rebalance()': 'move',
-  'removeNode()': ['move', 'members', 'kill'],
-  'announce()': 'config',
-  'kill()': 'kill',
-};
 
 /** By the name of the command, with its subcommand where it has one. */
 const COMMANDS: Readonly<Record<AttachPermission, readonly string[]>> = {
@@ -64,19 +49,6 @@ const BY_COMMAND = new Map<string, AttachPermission>(
 );
 const ALL = Object.keys(COMMANDS) as AttachPermission[];
 
-/** What a cluster that runs already can do with nobody's permission, as it has no call for it. */
-const IMPOSSIBLE: Readonly<Record<string, string>> = {
-  'addNode()': 'start it by what runs the cluster: it is found by itself',
-  'rollingReplace()': 'replace its nodes by what runs the cluster: the new ones are found by themselves',
-  'changeAddress()': 'let what runs the cluster start the node elsewhere',
-  'restart()': 'let what runs the cluster start it again: it is found by itself',
-  'jumpClock()': 'it goes by the clocks of its machines',
-  'node.pause()': "pause it by what runs the cluster, or let its clients wait by inject({ hold: 'command' })",
-  'pause()': 'it goes by the time of its servers',
-  'next()': 'wait for what is to happen by waitFor()',
-  'lostWrites()': 'read the keys back',
-};
-
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function permissionsOf(allow: unknown): ReadonlySet<AttachPermission> {
   if (!Array.isArray(allow))
@@ -89,15 +61,6 @@ export function permissionsOf(allow: unknown): ReadonlySet<AttachPermission> {
 
 function fail(message: string): never {
   throw new RedisTestClusterError('INVALID_ARGUMENT', `attachCluster(): ${message}`);
-}
-
-/** @throws RedisTestClusterError UNSUPPORTED, NOT_ALLOWED */
-export function assertAllowed(call: string, allowed: ReadonlySet<AttachPermission>): void {
-  const instead = IMPOSSIBLE[call] ?? withoutBus(call);
-  if (instead !== null)
-    throw new RedisTestClusterError('UNSUPPORTED', `${call}: this cluster runs by itself; ${instead}`);
-  const missing = [CALLS[call] ?? []].flat().filter((permission) => !allowed.has(permission));
-  if (missing.length > 0) throw new RedisTestClusterError('NOT_ALLOWED', `${call}: ${wordsOf(missing)}`);
 }
 
 /** What a client is answered that sends a command which nobody allowed; null: it may. */

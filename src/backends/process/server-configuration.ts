@@ -1,13 +1,14 @@
 /** The configuration file of a server that the test kit starts. */
+
 import type { ConfigValue } from '../../config/config.js';
 import { linesOf } from '../../config/config-file.js';
 import type { Identity } from '../../io/certificate.js';
-import type { PlannedAddress } from '../../topologies/cluster/formation.js';
+import type { NodeAddress } from '../backend.js';
 import type { InnerPorts } from './machine.js';
 
 export interface ConfigurationOptions {
   /** What others are told. */
-  readonly announced: PlannedAddress;
+  readonly announced: NodeAddress;
   /** Else it learns its address from the first who meets it. */
   readonly tellsIp: boolean;
   /** Where it listens. */

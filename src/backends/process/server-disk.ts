@@ -1,21 +1,21 @@
 /** The folder of a real server, for those who delete what is in it. */
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { MemoryStorage } from '../../network/memory-storage.js';
+import type { Disk } from '../backend.js';
 
-export class ServerDisk extends MemoryStorage {
+export class ServerDisk implements Disk {
   readonly path: string;
 
   constructor(path: string) {
-    super();
     this.path = path;
   }
 
-  override get files(): readonly string[] {
+  get files(): readonly string[] {
     return readdirSync(this.path);
   }
 
-  override erase(file?: string): void {
+  erase(file?: string): void {
     for (const name of file === undefined ? this.files : [file])
       rmSync(join(this.path, name), { recursive: true, force: true });
   }

@@ -1,22 +1,25 @@
 /** A node of a cluster that is a real server: started, stopped and asked as one of our own. */
+
 import { escaped } from '../../base/arguments.js';
 import { redactText } from '../../base/secrets.js';
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
 import { Config, type ConfigValue } from '../../config/config.js';
 import { holdProcessFor, realNowMs } from '../../io/natives.js';
+import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { Network } from '../../network/network.js';
-import { NodeProcess, type ProcessObserver, type ProcessState } from '../../network/node-process.js';
+import type { ProcessState } from '../../network/node-process.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import type { ClientConnection } from '../../node/ports.js';
+import type { TopologyKind } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
-import type { AddressForNodes, NodeAccess } from '../../testkit/nodes/node-access.js';
 import type { Random } from '../../time/random.js';
 import { nodesConfOfNew } from '../attached/first-contact.js';
+import type { Disk, Instance, NodeAddress, NodeObserver } from '../backend.js';
+import { inertHost } from '../proxy/inert-host.js';
 import { type RelayHost, RelayNode } from '../proxy/relay-node.js';
 import { RuledPipe } from '../proxy/ruled-pipe.js';
 import { LastMemory } from './last-memory.js';
@@ -35,10 +38,12 @@ export interface ServerOptions {
   readonly runner: ServerRunner;
   readonly version: RedisVersion;
   /** Where clients find it. */
-  readonly host: string;
-  readonly port: number;
-  readonly busPort: number;
-  readonly storage: MemoryStorage;
+  readonly ports: NodePorts;
+  readonly disk: Disk;
+  readonly topology: TopologyKind;
+  /** Where other nodes reach it, when the backend knows that. */
+  readonly announced?: NodeAddress;
+  onStopped?(): void;
   readonly pump: RealTimePump;
   /** Its directives, of which the test kit looks at some. */
   readonly config: Readonly<Record<string, ConfigValue>>;
@@ -67,12 +72,21 @@ const PIECE = 1000;
 
 type Fate = 'put aside' | 'saved' | 'forgotten';
 
-export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess {
-  /** Whoever asks for more than commands asks the server. */
-  readonly access = this;
+export class ServerProcess implements Instance, RelayHost {
+  readonly builtIn = null;
+  readonly name: string;
+  readonly version: RedisVersion;
+  readonly ports: NodePorts;
+  readonly disk: Disk;
+  readonly network: Network;
+  gate: Instance['gate'] = null;
+  toldAddresses: Instance['toldAddresses'] = null;
+  busFilter: Instance['busFilter'] = null;
+  lastIdentity: Instance['lastIdentity'] = null;
+  readonly #random: Random;
   readonly #replicaAddresses = new Set<string>();
   readonly #server: ServerOptions;
-  readonly #observing: ProcessObserver;
+  readonly #observing: NodeObserver;
   #relay: RelayNode | null = null;
   #commands: ServerCommands | null = null;
   #view: ServerView | null = null;
@@ -88,28 +102,33 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
   #endedPaused = false;
   #lines: string[] = [];
 
-  constructor(network: Network, random: Random, server: ServerOptions, observer: ProcessObserver) {
-    const { host, port, busPort, version, storage } = server;
-    const name = `${host}:${port}`;
-    super(network, random, { name, ip: host, port, busPort, version, storage, config: {} }, observer);
+  constructor(network: Network, random: Random, server: ServerOptions, observer: NodeObserver) {
+    const { ports, disk } = server;
+    this.name = `${ports.host}:${ports.port}`;
+    this.version = server.version;
+    this.ports = ports;
+    this.disk = disk;
+    this.network = network;
+    this.#random = random;
+    ports.attach(this);
     this.#server = server;
     this.#observing = observer;
-    this.#memory = storage instanceof ServerDisk ? new LastMemory(storage) : null;
+    this.#memory = disk instanceof ServerDisk ? new LastMemory(disk) : null;
   }
 
   get runner(): ServerRunner {
     return this.#server.runner;
   }
 
-  override get state(): ProcessState {
+  get state(): ProcessState {
     return this.#processState;
   }
 
-  override get isRunning(): boolean {
+  get isRunning(): boolean {
     return this.#relay !== null;
   }
 
-  override get node(): RelayNode {
+  get node(): RelayNode {
     if (this.#relay === null) throw new Error(`${this.name} is not running`);
     return this.#relay;
   }
@@ -118,14 +137,14 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     return this.#server.login();
   }
 
-  get addressForNodes(): AddressForNodes {
-    const { options, runner } = this;
+  get addressForNodes(): NodeAddress {
+    const { runner } = this;
+    if (this.#server.announced !== undefined) return this.#server.announced;
     const myself = this.node.cluster?.state.myself;
-    if (runner.bus !== null || myself === undefined)
-      return { host: options.ip, port: options.port, busPort: options.busPort };
+    if (myself === undefined) return { ip: runner.place.host, port: runner.place.port, busPort: 0 };
     const { ip, port, tlsPort, busPort } = myself;
     return {
-      host: ip || runner.place.host,
+      ip: ip || runner.place.host,
       port: (runner.place.tls === null ? port : tlsPort) || port,
       busPort,
     };
@@ -153,15 +172,18 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     return this.#work;
   }
 
-  override start(loadingMs = 0): void {
+  start(loadingMs = 0): void {
     if (this.#relay !== null) return;
-    const { config, version, storage } = this.#server;
+    const { config, version, topology } = this.#server;
     const mirrored = Object.fromEntries(
       Object.entries(config).filter(([name]) => MIRRORED.includes(name.toLowerCase())),
     );
-    storage.write('nodes.conf', this.runner.identity(), false);
+    const host = inertHost(this, this.#random, this.runner.identity());
     this.#relay = this.#mirrored(
-      new RelayNode(this, { version, config: new Config({ ...mirrored, 'cluster-enabled': true }, version) }),
+      new RelayNode(this, host, {
+        version,
+        config: new Config({ ...mirrored, 'cluster-enabled': topology === 'cluster' }, version),
+      }),
     );
     this.#processState = 'running';
     const before = this.#work;
@@ -169,7 +191,7 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     this.#work.catch(() => undefined);
   }
 
-  override kill(): void {
+  kill(): void {
     const relay = this.#relay;
     if (relay === null) return;
     const myself = relay.cluster?.state.myself;
@@ -183,11 +205,12 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     const starting = this.#work.catch(() => undefined);
     this.#work = starting.then(() => this.#end(fate));
     this.#work.catch(() => undefined);
-    this.#observing.onStateChanged?.(this);
+    this.ports.close().catch(() => undefined);
+    this.#server.onStopped?.();
   }
 
   /** It saves when it is killed: until then there may be more to save. */
-  override saveData(): void {
+  saveData(): void {
     if (this.#processState === 'paused' || this.#endedPaused)
       throw unsupported('to keep the data of a paused node', 'resume() it before it ends');
     if (this.isRunning) this.#atEnd = 'saved';
@@ -195,11 +218,11 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
   }
 
   /** Its view is read from that file before it has made one itself, so it gets the one that it would make. */
-  override loseIdentity(): void {
-    const { storage, port, busPort } = this.#server;
-    const id = this.random.hex(NODE_ID_LENGTH);
-    if (storage instanceof ServerDisk)
-      storage.save('nodes.conf', nodesConfOfNew({ id, ip: '', port, busPort }));
+  loseIdentity(): void {
+    const { disk } = this;
+    const { port, busPort } = this.ports;
+    const id = this.#random.hex(NODE_ID_LENGTH);
+    if (disk instanceof ServerDisk) disk.save('nodes.conf', nodesConfOfNew({ id, ip: '', port, busPort }));
   }
 
   /** It ends with the whole cluster: nobody will ask for what it had. */
@@ -207,13 +230,13 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     if (this.isRunning) this.#atEnd = 'forgotten';
   }
 
-  override pause(): void {
+  pause(): void {
     if (this.#processState !== 'running') return;
     this.#after(this.runner.pause());
     this.#processState = 'paused';
   }
 
-  override resume(): void {
+  resume(): void {
     if (this.#processState !== 'paused') return;
     this.#after(this.runner.resume());
     this.#processState = 'running';
@@ -223,17 +246,21 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     if (work !== undefined) this.#work = this.#work.then(() => work);
   }
 
-  override deliver(run: () => void): void {
+  deliver(run: () => void): void {
     this.#relay?.handle(run);
   }
 
-  override acceptClient(connection: ClientConnection): ClientSession {
+  acceptClient(connection: ClientConnection): ClientSession {
     return this.node.acceptClient(connection);
   }
 
   async filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>> {
     const counts = await this.#ask(slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]));
     return new Set(slots.filter((_slot, index) => counts[index] !== 0));
+  }
+
+  keysInSlot(slot: number, most: number): ByteString[] {
+    return (this.#view?.keys.get(slot) ?? []).slice(0, most);
   }
 
   async keyNames(): Promise<readonly ByteString[]> {
@@ -277,7 +304,7 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
 
   // What its relay needs
 
-  override isPeer(address: string): boolean {
+  isPeer(address: string): boolean {
     const { peerSource } = this.#server;
     return peerSource === null ? this.#replicaAddresses.has(address) : address.startsWith(`${peerSource}:`);
   }
@@ -387,9 +414,6 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     }
     replication.offset = () => this.#view?.offset ?? 0;
     replication.isMasterLinkUp = () => this.#view?.isMasterLinkUp ?? false;
-    relay.keyspace.database(0).keysInSlot = (slot, count) => [
-      ...(this.#view?.keys.get(slot) ?? []).slice(0, count),
-    ];
     return relay;
   }
 
@@ -456,13 +480,17 @@ export class ServerProcess extends NodeProcess implements RelayHost, NodeAccess 
     }
   }
 
+  emit(event: NodeEvent): void {
+    this.#observing.onEvent({ atMs: Math.floor(realNowMs()), node: this.name, event });
+  }
+
   #onLine(logged: string): void {
     const line = escaped(redactText(logged));
     this.#lines = [...this.#lines.slice(1 - SHOWN_LINES), line];
     // `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
     const [, mark = '*', words = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];
     const level = ({ '.': 'debug', '-': 'verbose', '#': 'warning' } as const)[mark] ?? 'notice';
-    this.#observing.onLog(this, level, words);
+    this.#observing.onLog({ atMs: Math.floor(realNowMs()), node: this.name, level, text: words });
     const event = eventOfLog(words);
     if (event !== null) this.emit(event);
   }

@@ -1,9 +1,7 @@
 /** The time of real servers is that of the clock on the wall: it can be waited for, and not moved. Only lives of keys can. */
+
 import { nextLoopTurn, type RealTimer, realNowMs, startRealTimer } from '../../io/natives.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { TimersInStep } from '../../testkit/time/fake-timers.js';
-import { TimeControl } from '../../testkit/time/time-control.js';
-import type { UnderWay } from '../../testkit/time/under-way.js';
+import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
 import { unsupported } from './refusals.js';
 import type { ServerProcess } from './server-process.js';
 import { pause, whileAwake } from './while-awake.js';
@@ -15,9 +13,9 @@ const GROWTH = 1.1;
 /** What advance() waits for, at most, where more is under way than lives of keys. */
 const LONGEST_WAIT_MS = 10_000;
 
-export class ServerTime extends TimeControl {
+export class ServerTime implements BackendTime {
   /** Clients that go on when a failover is over wait for as long as that takes. */
-  override readonly patienceMs: number = 20_000;
+  readonly patienceMs: number = 20_000;
   readonly #processes: ReadonlySet<ServerProcess>;
   /** What takes its real time now; null: nothing but keys gets older. Set when the cluster is made. */
   underWay: () => UnderWay | null = () => null;
@@ -26,17 +24,16 @@ export class ServerTime extends TimeControl {
   /** After each look at all servers: who is there may have changed. */
   afterLook: () => Promise<void> = () => Promise.resolve();
 
-  constructor(pump: RealTimePump, processes: ReadonlySet<ServerProcess>) {
-    super(pump);
+  constructor(processes: ReadonlySet<ServerProcess>) {
     this.#processes = processes;
   }
 
-  override get nowMs(): number {
+  get nowMs(): number {
     return Math.floor(realNowMs());
   }
 
   /** Keys get older at once. Where more than that is under way, that takes its time: it is waited for, when it is short. */
-  override async advanceBy(durationMs: number, timers: TimersInStep | null = null): Promise<void> {
+  async advanceBy(durationMs: number, timers: SteppedTimers | null = null): Promise<void> {
     await this.settle();
     if (durationMs <= 0) return;
     if (durationMs > LONGEST_WAIT_MS && this.underWay()?.isPassing === true)
@@ -64,7 +61,10 @@ export class ServerTime extends TimeControl {
     let timer: RealTimer | null = null;
     const next = (): void => {
       timer = startRealTimer(intervalMs, () => {
-        this.#lookAtAll().then(next, next);
+        const again = (): void => {
+          if (timer !== null) next();
+        };
+        this.#lookAtAll().then(again, again);
       });
     };
     next();
@@ -74,10 +74,7 @@ export class ServerTime extends TimeControl {
     };
   }
 
-  override async advanceUntil(
-    condition: () => boolean | Promise<boolean>,
-    limitMs: number,
-  ): Promise<boolean> {
+  async advanceUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<boolean> {
     const endMs = realNowMs() + limitMs;
     for (let lookMs = FIRST_LOOK_MS; ; lookMs = Math.min(lookMs * GROWTH, LAST_LOOK_MS)) {
       await this.settle();
@@ -87,12 +84,8 @@ export class ServerTime extends TimeControl {
     }
   }
 
-  override next(): Promise<boolean> {
-    return Promise.reject(unsupported('next()', 'wait for what is to happen by waitFor()'));
-  }
-
   /** Until every server serves or has ended, and is known as it is now. */
-  override async settle(): Promise<void> {
+  async settle(): Promise<void> {
     await nextLoopTurn();
     await whileAwake(() => this.#lookAtAll());
   }

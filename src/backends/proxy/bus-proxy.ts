@@ -1,4 +1,5 @@
 /** The cluster bus of real servers: every link goes through here, so that faults between nodes strike its messages. */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { BusMessage } from '../../cluster/bus/message.js';
@@ -6,12 +7,11 @@ import { decodeMessage } from '../../cluster/wire/decode-message.js';
 import { encodeMessage } from '../../cluster/wire/encode-message.js';
 import { PacketReader } from '../../cluster/wire/packet-reader.js';
 import { onListening } from '../../io/listening.js';
-import { TcpConnector } from '../../io/outside-connector.js';
+import type { BusPorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { TlsSettings } from '../../io/tls-settings.js';
 import type { FrameInfo } from '../../network/network.js';
-import type { NodeProcess } from '../../network/node-process.js';
-import type { RedisVersion } from '../../releases/releases.js';
+import type { Instance } from '../backend.js';
 import { dial, type Place } from '../process/place.js';
 import { RuledPipe } from './ruled-pipe.js';
 
@@ -21,25 +21,21 @@ interface Listening {
 }
 
 /** Takes the place of the connector that lets our own nodes speak on their bus ports. */
-export class BusProxy extends TcpConnector {
+export class BusProxy implements BusPorts {
+  readonly pump: RealTimePump;
   readonly #listening = new Map<string, Listening>();
-  readonly #owners = new Map<string, NodeProcess>();
+  readonly #owners = new Map<string, Instance>();
   readonly #tls: TlsSettings | null;
-  readonly #busOf: (process: NodeProcess) => Place | null;
+  readonly #busOf: (process: Instance) => Place | null;
 
   /** @param busOf where the bus port of a server really is; null: it does not run. */
-  constructor(
-    pump: RealTimePump,
-    version: RedisVersion,
-    tls: TlsSettings | null,
-    busOf: (process: NodeProcess) => Place | null,
-  ) {
-    super(pump, version, true, tls);
+  constructor(pump: RealTimePump, tls: TlsSettings | null, busOf: (process: Instance) => Place | null) {
+    this.pump = pump;
     this.#tls = tls;
     this.#busOf = busOf;
   }
 
-  override async listen(host: string, port: number): Promise<number> {
+  async listen(host: string, port: number): Promise<number> {
     const sockets = new Set<Socket>();
     const key = `${host}:${port}`;
     const accept = (socket: Socket): void => this.#accept(key, socket, sockets);
@@ -56,11 +52,11 @@ export class BusProxy extends TcpConnector {
     return port;
   }
 
-  override attach(host: string, busPort: number, process: NodeProcess): void {
+  attach(host: string, busPort: number, process: Instance): void {
     this.#owners.set(`${host}:${busPort}`, process);
   }
 
-  override async closeBus(host: string, busPort: number): Promise<void> {
+  async closeBus(host: string, busPort: number): Promise<void> {
     const key = `${host}:${busPort}`;
     const listening = this.#listening.get(key);
     this.#listening.delete(key);
@@ -93,7 +89,7 @@ export class BusProxy extends TcpConnector {
     });
   }
 
-  processOf(name: string): NodeProcess | undefined {
+  processOf(name: string): Instance | undefined {
     for (const process of this.#owners.values()) if (process.name === name) return process;
     return undefined;
   }
@@ -112,7 +108,7 @@ class BusLinkProxy {
   readonly #bytes = new WeakMap<FrameInfo, Uint8Array>();
   #peer = '';
 
-  constructor(outer: Socket, inner: Socket, receiver: NodeProcess, proxy: BusProxy) {
+  constructor(outer: Socket, inner: Socket, receiver: Instance, proxy: BusProxy) {
     const { network, name } = receiver;
     const direction = (from: Socket, to: Socket, isInbound: boolean): void => {
       const reader = new PacketReader();
@@ -134,7 +130,7 @@ class BusLinkProxy {
             const filter = (isInbound ? receiver : proxy.processOf(this.#peer))?.busFilter ?? null;
             const heard = filter === null ? message : filter(message);
             if (heard === null) continue;
-            const bytes = heard === message ? packet : encodeMessage(heard, receiver.options.version);
+            const bytes = heard === message ? packet : encodeMessage(heard, receiver.version);
             pipe.push(this.#frame(isInbound ? [this.#peer, name] : [name, this.#peer], heard, bytes));
           }
           if (reader.broken) from.destroy();

@@ -18,7 +18,7 @@ import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 import { withToldAddresses } from './told-addresses.js';
 
 /** What a relay needs of the process of its server. */
-export interface RelayHost extends NodeHost {
+export interface RelayHost {
   readonly gate: ClientGate | null;
   /** It comes from another server of the cluster. */
   isPeer(address: string): boolean;
@@ -78,9 +78,9 @@ export class RelayNode extends Node {
   readonly #upstreams = new Map<ClientSession, Upstream>();
   readonly #fateHost: FateHost;
 
-  constructor(host: RelayHost, options: NodeOptions) {
+  constructor(relay: RelayHost, host: NodeHost, options: NodeOptions) {
     super(host, options);
-    this.#relay = host;
+    this.#relay = relay;
     Object.defineProperty(this.blockedOnKeys, 'waiters', { get: () => this.#waiters });
     this.#fateHost = {
       run: (session, argv) => this.#forward(session as ClientSession, argv),

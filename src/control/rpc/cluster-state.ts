@@ -46,15 +46,15 @@ function nodeState(cluster: Cluster, node: TestNode, keys: NodeKeys): NodeStateM
     master: master === null ? null : keys.keyOf(master),
     slots,
     assigned: node.isRunning ? [] : assignedTo(node, cluster),
-    configEpoch: node.isRunning ? (node.process.node.cluster?.state.myself.configEpoch ?? 0) : 0,
+    configEpoch: node.isRunning ? (node.instance.node.cluster?.state.myself.configEpoch ?? 0) : 0,
     connectionCount,
   };
 }
 
 /** The slots that others still hold for its own. */
 function assignedTo({ id }: TestNode, cluster: Cluster): SlotRanges {
-  for (const { isRunning, process } of cluster.nodes) {
-    const seen = isRunning ? process.node.cluster?.state.nodes.get(id) : undefined;
+  for (const { isRunning, instance } of cluster.nodes) {
+    const seen = isRunning ? instance.node.cluster?.state.nodes.get(id) : undefined;
     if (seen !== undefined) return seen.slots.ranges;
   }
   return [];

@@ -77,7 +77,7 @@ export interface ClientsOwner {
   readonly nodes: readonly TestNode[];
   /** By its id, `host:port` or port. */
   node(which: string | number): TestNode;
-  assertRunning(call?: string): void;
+  assertRunning(): void;
   waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
@@ -164,7 +164,7 @@ export class Clients {
     return this.#owner.nodes
       .filter(({ isRunning }) => isRunning)
       .flatMap((node) =>
-        node.process.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
+        node.instance.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
           node,
           client: { id: session.id, name: session.name, address: session.address },
           command: command.fullName.toUpperCase(),
@@ -191,7 +191,6 @@ export class Clients {
   }
 
   lostWrites(): readonly LostWrite[] {
-    this.#owner.assertRunning('lostWrites()');
     return this.#ledger.lost;
   }
 
@@ -206,7 +205,7 @@ export class Clients {
       this.#ledger.onWrite(node, session, command, argv, nowMs()),
     );
     this.#doors.set(node, door);
-    node.process.gate = door;
+    node.instance.gate = door;
   }
 
   /** Forgets counters and lost writes. */

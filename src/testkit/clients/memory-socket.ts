@@ -28,7 +28,7 @@ export class MemorySocket extends Duplex {
     this.#node = node;
     this.remoteAddress = node.host;
     this.remotePort = node.port;
-    this.localPort = node.process.network.nextEphemeralPort();
+    this.localPort = node.instance.network.nextEphemeralPort();
     // As late as a socket: who asked for it has to be able to listen.
     void nextLoopTurn().then(() => this.#connect());
   }
@@ -87,7 +87,7 @@ export class MemorySocket extends Duplex {
     }
     this.connecting = false;
     this.#pump.input(() => {
-      this.#link = ClientLink.accept(this.#node.process, {
+      this.#link = ClientLink.accept(this.#node.instance, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,
         localAddress: this.#node.name,
         pendingBytes: 0,

@@ -49,7 +49,7 @@ export interface PushesOwner {
   readonly pump: RealTimePump;
   readonly nodes: readonly TestNode[];
   readonly clients: ClientFaults;
-  assertRunning(call?: string): void;
+  assertRunning(): void;
 }
 
 interface Connection {
@@ -107,7 +107,7 @@ export class Pushes {
   #answerOf({ node, client, command, args }: CommandCall): HandlerReply | undefined {
     const [subcommand, state] = [...command.split(' ').slice(1), ...args].map((word) => word.toUpperCase());
     if (subcommand !== 'MAINT_NOTIFICATIONS' || (state !== 'ON' && state !== 'OFF')) return undefined;
-    const session = node.process.node.sessions.get(client.id);
+    const session = node.instance.node.sessions.get(client.id);
     if (session === undefined) return undefined;
     if (state === 'ON') this.#notified.add(session);
     else this.#notified.delete(session);
@@ -131,7 +131,7 @@ export class Pushes {
     return nodes
       .filter(({ isRunning }) => isRunning)
       .flatMap((node) =>
-        [...node.process.node.sessions.values()]
+        [...node.instance.node.sessions.values()]
           .filter((session) => session.isGated && !session.isReplica && isMeant(idle(session)))
           .map((session) => ({ node, session })),
       );
@@ -140,7 +140,7 @@ export class Pushes {
   /** A paused node does it when it goes on. */
   #each(connections: readonly Connection[], run: (session: ClientSession) => void): void {
     this.#owner.pump.input(() => {
-      for (const { node, session } of connections) node.process.deliver(() => run(session), session);
+      for (const { node, session } of connections) node.instance.deliver(() => run(session), session);
     });
   }
 }

@@ -4,7 +4,6 @@ import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { invalid, show } from '../faults/message-filter.js';
 import { type CommandArgument, CommandClient } from '../nodes/command-client.js';
-import { accessTo } from '../nodes/node-access.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /**
@@ -28,7 +27,6 @@ const PIECE = 1000;
 export interface DataOwner {
   readonly pump: RealTimePump;
   readonly nodes: readonly TestNode[];
-  assertUsable(call: string): void;
   nodeForSlot(slot: number): TestNode;
   /** Lets what was sent at this moment arrive: replicas get what their masters got. */
   deliverDue(): Promise<void>;
@@ -42,11 +40,10 @@ export class Data {
   }
 
   async snapshot(): Promise<ClusterSnapshot> {
-    this.#owner.assertUsable('snapshot()');
     const keys: (readonly [string, string, number | null])[] = [];
     let functions: string | null = null;
     for (const node of this.#masters) {
-      const names = (await accessTo(node.process).keyNames()).map((name) => Buffer.from(name, 'latin1'));
+      const names = (await node.instance.keyNames()).map((name) => Buffer.from(name, 'latin1'));
       const asked = names.flatMap((name) => [
         ['DUMP', name],
         ['PTTL', name],
@@ -70,7 +67,6 @@ export class Data {
   }
 
   async restore(saved: ClusterSnapshot): Promise<void> {
-    this.#owner.assertUsable('restore()');
     if (saved?.format !== FORMAT || !Array.isArray(saved.keys))
       invalid(
         'restore()',
@@ -100,7 +96,7 @@ export class Data {
   async #run(node: TestNode, commands: readonly (readonly CommandArgument[])[]): Promise<unknown[]> {
     if (node.state === 'paused')
       invalid('snapshot() and restore()', `${node.name} is paused and answers nothing; resume() it`);
-    const client = new CommandClient(node.process, this.#owner.pump, { isOperator: true });
+    const client = new CommandClient(node.instance, this.#owner.pump, { isOperator: true });
     const replies: unknown[] = [];
     try {
       for (let first = 0; first < commands.length; first += PIECE) {
@@ -115,7 +111,7 @@ export class Data {
 }
 
 function hasFunctions(node: TestNode): boolean {
-  return node.process.node.commands.get('function') !== undefined;
+  return node.instance.node.commands.get('function') !== undefined;
 }
 
 function functionsOf(node: TestNode, { functions }: ClusterSnapshot): CommandArgument[][] {

@@ -113,7 +113,7 @@ export class WriteLedger {
     this.#pending = [];
     for (const { atMs, node: name, event } of pending) {
       const node = this.#nodes().find((candidate) => candidate.name === name);
-      if (node === undefined) continue;
+      if (node === undefined || node.instance.builtIn === null) continue;
       if (event.kind === 'promoted') this.#onPromotion(node, event.formerMaster, atMs);
       else if (event.kind === 'became-replica') this.#onDemotion(node, atMs);
       else if (event.kind === 'started') this.#onStart(node, atMs);

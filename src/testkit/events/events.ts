@@ -34,7 +34,7 @@ export class Events {
     this.#timelineStartMs = owner.nowMs();
     const { nodes } = owner;
     this.names = {
-      nodeOfHost: (host) => nodes.find(({ process }) => process.name === host) ?? null,
+      nodeOfHost: (host) => nodes.find(({ name }) => name === host) ?? null,
       nameOfId: (id) => nodes.find((node) => node.id === id)?.name ?? id.slice(0, 8),
     };
   }

@@ -53,7 +53,7 @@ export class NodeDoor implements ClientDoor {
     if (!this.counters.countKnown(argv[0] ?? '')) this.#count(argv);
     this.latest.add(
       session,
-      redactArguments(argv, this.#node.process.node.commands.get(argv[0] ?? '')?.fullName),
+      redactArguments(argv, this.#node.instance.node.commands.get(argv[0] ?? '')?.fullName),
     );
     if (this.#watchers.size === 0 && this.#faults.isEmpty) return null;
     const command = this.#commandOf(argv);
@@ -93,11 +93,11 @@ export class NodeDoor implements ClientDoor {
   }
 
   #isContainer(word: ByteString): boolean {
-    const command = this.#node.process.node.commands.get(word);
+    const command = this.#node.instance.node.commands.get(word);
     return command !== undefined && command.declaration.run === undefined;
   }
 
   #commandOf(argv: readonly ByteString[]): KnownCommand | undefined {
-    return this.#node.process.node.commands.resolve(argv);
+    return this.#node.instance.node.commands.resolve(argv);
   }
 }

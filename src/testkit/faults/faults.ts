@@ -28,7 +28,7 @@ export interface FaultsOwner {
   readonly log: EventLog;
   readonly nodes: readonly TestNode[];
   readonly names: MessageNames;
-  assertRunning(call?: string): void;
+  assertRunning(): void;
   waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
@@ -66,7 +66,6 @@ export class Faults {
     othersOrOptions?: readonly TestNode[] | PartitionOptions,
     options?: PartitionOptions,
   ): Partition {
-    this.#owner.assertRunning('partition()');
     const isList = othersOrOptions === undefined || Array.isArray(othersOrOptions);
     const others = isList ? (othersOrOptions as readonly TestNode[] | undefined) : undefined;
     const chosen = isList ? options : (othersOrOptions as PartitionOptions);
@@ -74,27 +73,22 @@ export class Faults {
   }
 
   isolate(node: TestNode, options: PartitionOptions = {}): Partition {
-    this.#owner.assertRunning('isolate()');
     return this.links.partition('isolate()', [node], undefined, options);
   }
 
   delayMessages(by: Delay, filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    this.#owner.assertRunning('delayMessages()');
     return this.links.delay('delayMessages()', by, filter);
   }
 
   dropMessages(filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    this.#owner.assertRunning('dropMessages()');
     return this.links.drop('dropMessages()', filter);
   }
 
   holdMessages(filter: MessageFilter & HitOptions = {}): Hold {
-    this.#owner.assertRunning('holdMessages()');
     return this.links.hold('holdMessages()', filter);
   }
 
   inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
-    this.#owner.assertRunning('inFlight()');
     return this.links.inFlight('inFlight()', filter);
   }
 }

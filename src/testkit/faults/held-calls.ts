@@ -49,7 +49,7 @@ export class HeldCalls {
     return {
       kind: 'wait',
       start: (resume) => {
-        waiting.resume = () => call.node.process.deliver(resume);
+        waiting.resume = () => call.node.instance.deliver(resume);
       },
     };
   }

@@ -292,7 +292,7 @@ function sidesOf(
     if (group.includes(node) && rest.includes(node)) invalid(call, `${node.name} is on both sides`);
   }
   const here = hostsOf(call, 'the group', group, nodes) ?? new Set();
-  const there = new Set(rest.map(({ process }) => process.name));
+  const there = new Set(rest.map(({ name }) => name));
   if (scopes.has('clients')) there.add(CLIENTS);
   return { here, there };
 }

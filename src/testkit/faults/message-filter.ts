@@ -198,7 +198,7 @@ export function hostsOf(
     if (!nodes.includes(node))
       invalid(call, `${option} takes nodes of this cluster, such as cluster.masters[0]; got ${show(node)}`);
   }
-  return new Set(list.map(({ process }) => process.name));
+  return new Set(list.map(({ name }) => name));
 }
 
 export function listOf<T>(given: OneOrMore<T>): readonly T[] {

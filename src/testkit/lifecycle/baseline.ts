@@ -1,8 +1,12 @@
 /** What a cluster was when it was ready, and how it differs from that now: what reset() goes back to. */
+
+import type { Baseline, BaselineHost } from '../../backends/backend.js';
+import { RedisTestClusterError } from '../../base/error.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { DiskSnapshot } from '../../network/memory-storage.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { readinessProblem } from '../../topologies/cluster/readiness.js';
+import { CommandClient } from '../nodes/command-client.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 interface NodeBaseline {
@@ -14,14 +18,16 @@ interface NodeBaseline {
   readonly directive: (name: ByteString) => ByteString | undefined;
 }
 
-export class Baseline {
+export class BuiltInBaseline implements Baseline {
   readonly #nodes: readonly NodeBaseline[];
-
-  readonly #isFormed: boolean;
+  readonly #host: BaselineHost<TestNode>;
+  readonly #pump: RealTimePump;
 
   /** Takes down how all nodes are now; every one has to run. */
-  constructor(nodes: readonly TestNode[]) {
-    this.#isFormed = readinessProblem(nodes) === null;
+  constructor(host: BaselineHost<TestNode>, pump: RealTimePump) {
+    const { nodes } = host;
+    this.#host = host;
+    this.#pump = pump;
     let lastView = '';
     this.#nodes = nodes.map((node, index) => {
       // Nodes that agree keep one text between them: a thousand of them would have a hundred megabytes of it.
@@ -37,25 +43,58 @@ export class Baseline {
     });
   }
 
-  /** It was one healthy cluster, and not bare nodes. */
-  get isFormed(): boolean {
-    return this.#isFormed;
+  async restore(): Promise<void> {
+    this.#pump.input(() => this.#restoreSettings());
+    if (await this.#resetRunning()) return;
+    await Promise.all(this.#nodes.map(({ node }) => node.kill()));
+    for (const { node, files } of this.#nodes) {
+      node.process.restoreClock();
+      node.disk.restore(files);
+    }
+    await this.#host.startNodes();
+  }
+
+  /** @returns false when that does not make it as it was. */
+  async #resetRunning(): Promise<boolean> {
+    if (!this.#hasSameTopology() || !this.#host.nodes.every(({ process }) => process.hasTrueClock))
+      return false;
+    try {
+      await Promise.all(this.#host.nodes.map((node) => this.#clear(node)));
+      await this.#host.untilReady();
+    } catch (error) {
+      this.#host.assertRunning();
+      if (error instanceof RedisTestClusterError) return false;
+      throw error;
+    }
+    // What was under way may have gone on.
+    return this.#hasSameTopology();
+  }
+
+  async #clear(node: TestNode): Promise<void> {
+    const pump = this.#pump;
+    pump.input(() => node.process.node.pause.unpause('client-command'));
+    const client = new CommandClient(node.process, pump, { isOperator: true });
+    try {
+      if (node.role === 'master') {
+        await client.run(['FLUSHALL']);
+        if (node.process.node.commands.get('function') !== undefined) await client.run(['FUNCTION', 'FLUSH']);
+      }
+      await client.run(['SCRIPT', 'FLUSH']);
+      await client.run(['SLOWLOG', 'RESET']);
+    } finally {
+      client.close();
+    }
   }
 
   /** True when only data and settings can have changed: every node runs, and has its role, its slots, its epochs and its users. */
-  hasSameTopology(): boolean {
+  #hasSameTopology(): boolean {
     return this.#nodes.every(
       ({ node, view, users }) => node.isRunning && viewOf(node) === view && usersOf(node) === users,
     );
   }
 
-  /** Puts the disks of all nodes back; none may run. */
-  restoreDisks(): void {
-    for (const { node, files } of this.#nodes) node.disk.restore(files);
-  }
-
   /** What CONFIG SET changed on nodes that run is set back; files that BGSAVE left are gone. */
-  restoreSettings(): void {
+  #restoreSettings(): void {
     for (const { node, directive, files } of this.#nodes) {
       if (!node.isRunning) continue;
       for (const file of node.disk.files) {

@@ -15,7 +15,7 @@ export type AddressMap = Record<string, { host: string; port: number }>;
 export interface AddressesOwner {
   readonly pump: RealTimePump;
   readonly nodes: readonly TestNode[];
-  assertRunning(call?: string): void;
+  assertRunning(): void;
 }
 
 const CALL = 'mapAddresses()';

@@ -5,7 +5,7 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { redactText } from '../../base/secrets.js';
 import { holdProcessFor } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { NodeProcess } from '../../network/node-process.js';
+import type { ClientHost } from '../../network/client-link.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../resp/long-bytes.js';
@@ -37,7 +37,7 @@ class Refusal {
 }
 
 export class CommandClient {
-  readonly #process: NodeProcess;
+  readonly #process: ClientHost;
   readonly #pump: RealTimePump;
   readonly #tls: boolean;
   readonly #isOperator: boolean;
@@ -50,7 +50,7 @@ export class CommandClient {
    *   way, as it works for the test kit itself.
    */
   constructor(
-    process: NodeProcess,
+    process: ClientHost,
     pump: RealTimePump,
     { tls = false, isOperator = false }: { readonly tls?: boolean; readonly isOperator?: boolean } = {},
   ) {

@@ -1,10 +1,9 @@
 /** What a test holds of one node of its cluster. */
 
 import type { Duplex } from 'node:stream';
+import type { Instance } from '../../backends/backend.js';
 import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { ClusterState } from '../../cluster/cluster-state.js';
-import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
@@ -28,7 +27,6 @@ import {
   CommandClient,
   type CommandReply,
 } from './command-client.js';
-import { accessTo } from './node-access.js';
 import { ShownNode } from './shown.js';
 
 const DATA_FILES = /\.(?:rdb|aof|manifest)$/;
@@ -50,13 +48,21 @@ export interface RefuseOptions extends HitOptions {
   readonly how?: 'refuse' | 'reset' | 'stall';
 }
 
-/** What a node needs of its cluster. */
+/** The place of a node in its topology. */
+export interface NodeRoles {
+  idOf(node: TestNode): string;
+  isReplica(node: TestNode): boolean;
+  masterIdOf(node: TestNode): string | undefined;
+  slotsOf(node: TestNode): SlotRanges;
+}
+
+/** What a node needs of its deployment. */
 export interface NodeOwner {
   readonly pump: RealTimePump;
   readonly nodes: readonly TestNode[];
-  /** How the running nodes see this one; null when none knows it. */
-  seenByOthers(node: TestNode): ClusterNode | null;
-  assertRunning(call?: string): void;
+  readonly callTarget: CallTarget;
+  readonly roles: NodeRoles;
+  assertRunning(): void;
   settle(): Promise<void>;
   readonly clients: ClientFaults;
   readonly pushes: Pushes;
@@ -74,72 +80,71 @@ export interface NodeOwner {
  * await master.kill();
  */
 export class TestNode extends ShownNode {
+  static {
+ checkCalls(TestNode, 'node.', (node) => node.#owner.callTarget);
+}
+
   readonly #owner: NodeOwner;
-  #process: NodeProcess;
-  #ports: NodePorts;
+  #instance: Instance;
   #client: CommandClient;
 
   /** @internal A cluster makes its nodes. */
-  constructor(owner: NodeOwner, process: NodeProcess, ports: NodePorts) {
-    super(() => this.#ports);
+  constructor(owner: NodeOwner, instance: Instance) {
+    super(() => this.ports);
     this.#owner = owner;
-    this.#process = process;
-    this.#ports = ports;
-    this.#client = new CommandClient(process, owner.pump, { tls: ports.isSecure });
+    this.#instance = instance;
+    this.#client = new CommandClient(instance, owner.pump, { tls: instance.ports.isSecure });
   }
 
   /** Port of the cluster bus. */
   get busPort(): number {
-    return this.#ports.busPort;
+    return this.ports.busPort;
   }
 
   /** The node id: 40 hex digits. */
   get id(): string {
-    return this.#state?.myself.id ?? this.#process.lastIdentity?.id ?? '';
+    return this.#owner.roles.idOf(this);
   }
 
   /** `host:port`: how logs and timelines name the node. */
   get name(): string {
-    return this.#process.name;
+    return this.#instance.name;
   }
 
   /** `running`, `paused` (open sockets, no answers) or `stopped`. */
   get state(): ProcessState {
-    return this.#process.state;
+    return this.#instance.state;
   }
 
   /** The release it behaves as. */
   get version(): RedisVersion {
-    return this.#process.options.version;
+    return this.#instance.version;
   }
 
   get isRunning(): boolean {
-    return this.#process.isRunning;
+    return this.#instance.isRunning;
   }
 
   /** As the node itself sees it; of a stopped node, as the others see it. */
   get role(): 'master' | 'replica' {
-    const view = this.#view;
-    const isReplica = view?.isReplica ?? this.#process.lastIdentity?.isReplica ?? false;
-    return isReplica ? 'replica' : 'master';
+    return this.#owner.roles.isReplica(this) ? 'replica' : 'master';
   }
 
   /** The hash slots it serves as a master: inclusive, ascending ranges; none for a replica. */
   get slots(): SlotRanges {
-    const view = this.#view;
-    return view === null || view.isReplica ? [] : view.slots.ranges;
+    return this.#owner.roles.slotsOf(this);
   }
 
   /** Its master; null for a master. */
   get master(): TestNode | null {
-    const id = this.#view?.replicaOf?.id;
+    const id = this.#owner.roles.masterIdOf(this);
     return id === undefined ? null : (this.#owner.nodes.find((node) => node.id === id) ?? null);
   }
 
   /** Its replicas, as it sees them, running or not. */
   get replicas(): TestNode[] {
     const { id } = this;
-    return this.#owner.nodes.filter((node) => node !== this && node.#view?.replicaOf?.id === id);
+    return this.#owner.nodes.filter((node) => node !== this && this.#owner.roles.masterIdOf(node) === id);
   }
 
   /** What ioredis and valkey-glide take as the address of a node. */
@@ -150,7 +155,7 @@ export class TestNode extends ShownNode {
   /** `redis://host:port`, with TLS `rediss://host:port` */
   get uri(): string {
     const host = this.host.includes(':') ? `[${this.host}]` : this.host;
-    return `${this.#ports.isSecure ? 'rediss' : 'redis'}://${host}:${this.port}`;
+    return `${this.ports.isSecure ? 'rediss' : 'redis'}://${host}:${this.port}`;
   }
 
   /**
@@ -164,7 +169,6 @@ export class TestNode extends ShownNode {
    * await node.command('CLUSTER', 'INFO');
    */
   async command(...args: readonly CommandArgument[]): Promise<CommandReply> {
-    this.#owner.assertRunning();
     return await this.#client.run(args);
   }
 
@@ -176,7 +180,6 @@ export class TestNode extends ShownNode {
    * await node.command('RESTORE', 'copy', 0, dump);
    */
   async commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply> {
-    this.#owner.assertRunning();
     return await this.#client.runForBytes(args);
   }
 
@@ -186,11 +189,10 @@ export class TestNode extends ShownNode {
    * Killing a stopped node does nothing.
    */
   async kill(): Promise<void> {
-    this.#owner.assertRunning('kill()');
-    const ending = accessTo(this.#process).shutDown();
+    const ending = this.#instance.shutDown();
     if (ending !== null) await ending;
-    this.#owner.pump.input(() => this.#process.kill());
-    await this.#ports.close();
+    this.#owner.pump.input(() => this.#instance.kill());
+    await this.ports.close();
     await this.#owner.settle();
   }
 
@@ -208,25 +210,20 @@ export class TestNode extends ShownNode {
    * await master.restart({ nodesConf: 'lost' }); // CLUSTER MEET at another node brings it back, as a new one
    */
   async restart(options: RestartOptions = {}): Promise<void> {
-    this.#owner.assertRunning('restart()');
-    checkOptions('restart()', options, ['data', 'loadingFor', 'nodesConf']);
     const { data, nodesConf } = options;
-    for (const [name, value] of Object.entries({ data, nodesConf }))
-      if (value !== undefined && value !== 'kept' && value !== 'lost')
-        invalid('restart()', `${name} must be 'kept' or 'lost', got ${show(value)}`);
     const loadingMs = toMilliseconds(options.loadingFor ?? 0, 'loadingFor');
-    if (data === 'kept') this.#process.saveData();
+    if (data === 'kept') this.#instance.saveData();
     await this.kill();
     // The cluster may be stopped while this waits; its ports must not come back then.
     this.#owner.assertRunning();
     if (data === 'lost') this.#loseData();
-    if (nodesConf === 'lost') this.#process.loseIdentity();
-    await this.#ports.reopen();
+    if (nodesConf === 'lost') this.#instance.loseIdentity();
+    await this.ports.reopen();
     this.#owner.assertRunning();
     try {
-      this.#owner.pump.input(() => this.#process.start(loadingMs));
+      this.#owner.pump.input(() => this.#instance.start(loadingMs));
     } catch (error) {
-      await this.#ports.close();
+      await this.ports.close();
       throw startError(this.name, error);
     }
   }
@@ -242,7 +239,6 @@ export class TestNode extends ShownNode {
    * using loading = master.inject({ error: 'LOADING' }, { times: 3 });
    */
   inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
-    this.#owner.assertRunning();
     return this.#owner.clients.inject([this], fault, filter);
   }
 
@@ -266,15 +262,12 @@ export class TestNode extends ShownNode {
    *   reset at once; `'stall'`: accepted and never answered. The last two take `times`, `after` and `probability`.
    */
   refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnection> {
-    this.#owner.assertRunning();
-    checkOptions('refuseConnections()', options, ['how', 'times', 'after', 'probability']);
     const { how = 'refuse', ...hits } = options;
     return this.#owner.clients.refuse([this], how, hits);
   }
 
   /** The node vanishes from the network: nothing goes in or out, nobody is told. Clients and other nodes only notice that nothing comes. Heal the handle. */
   blackhole(): Partition {
-    this.#owner.assertRunning('blackhole()');
     return this.#owner.links.partition('blackhole()', [this], undefined, { scope: 'all' });
   }
 
@@ -284,14 +277,12 @@ export class TestNode extends ShownNode {
    * using lag = replica.lag('2s');
    */
   lag(by: Delay): Fault<Message> {
-    this.#owner.assertRunning('lag()');
     this.#assertReplica('lag()');
     return this.#owner.links.delay('lag()', by, { to: this, scope: 'replication' });
   }
 
   /** What its master sends does not arrive until the hold is released: a replica that falls behind, with its link still up. */
   pauseReplication(): Hold {
-    this.#owner.assertRunning('pauseReplication()');
     this.#assertReplica('pauseReplication()');
     return this.#owner.links.hold('pauseReplication()', { to: this, scope: 'replication' });
   }
@@ -301,7 +292,6 @@ export class TestNode extends ShownNode {
    * hold for it; what goes over it is in the order of the program, the same in every run.
    */
   createConnection(): Duplex {
-    this.#owner.assertRunning();
     return new MemorySocket(this.#owner.pump, this);
   }
 
@@ -312,19 +302,17 @@ export class TestNode extends ShownNode {
 
   /** As SIGSTOP: sockets stay open, nothing is read or answered, not even on the bus. */
   pause(): void {
-    this.#owner.assertRunning('node.pause()');
     this.#owner.pump.input(() => {
       if (this.state === 'running') this.#owner.recordEvent(this, { kind: 'process', step: 'paused' });
-      this.#process.pause();
+      this.#instance.pause();
     });
   }
 
   /** As SIGCONT: what arrived meanwhile is handled in order. */
   resume(): void {
-    this.#owner.assertRunning();
     this.#owner.pump.input(() => {
       if (this.state === 'paused') this.#owner.recordEvent(this, { kind: 'process', step: 'resumed' });
-      this.#process.resume();
+      this.#instance.resume();
     });
   }
 
@@ -340,44 +328,52 @@ export class TestNode extends ShownNode {
    * await node.command('GET', 'session'); // null
    */
   jumpClock(by: Duration): void {
-    this.#owner.assertRunning('jumpClock()');
     const byMs = toSignedMilliseconds(by, 'jumpClock(by)');
     this.#owner.pump.input(() => {
       this.#owner.recordEvent(this, { kind: 'clock-jumped', byMs });
-      this.#process.jumpClock(byMs);
+      this.process.jumpClock(byMs);
     });
   }
 
   /** @internal From now on it lives there. Its process must not run. */
-  moveTo(process: NodeProcess, ports: NodePorts): void {
-    process.gate = this.#process.gate;
-    process.busFilter = this.#process.busFilter;
-    process.toldAddresses = this.#process.toldAddresses;
-    process.lastIdentity ??= this.#process.lastIdentity;
+  moveTo(instance: Instance): void {
+    instance.gate = this.#instance.gate;
+    instance.busFilter = this.#instance.busFilter;
+    instance.toldAddresses = this.#instance.toldAddresses;
+    instance.lastIdentity ??= this.#instance.lastIdentity;
     this.#client.close();
-    this.#client = new CommandClient(process, this.#owner.pump, { tls: ports.isSecure });
-    this.#process = process;
-    this.#ports = ports;
+    this.#client = new CommandClient(instance, this.#owner.pump, { tls: instance.ports.isSecure });
+    this.#instance = instance;
   }
 
   /** @internal */
   get ports(): NodePorts {
-    return this.#ports;
+    return this.#instance.ports;
   }
 
-  /** @internal The process around the node. */
+  /** @internal The node on its backend. */
+  get instance(): Instance {
+    return this.#instance;
+  }
+
+  /** @internal Full access to a built-in node, for code that needs the capability `node-state`. */
   get process(): NodeProcess {
-    return this.#process;
+    const { builtIn } = this.#instance;
+    if (builtIn !== null) return builtIn;
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      `${this.name} is a real server, and this needs built-in nodes.`,
+    );
   }
 
   /** Real client sockets that are open now. */
   get connectionCount(): number {
-    return this.#ports.connectionCount;
+    return this.ports.connectionCount;
   }
 
-  /** @internal What is on its disk. */
+  /** @internal The disk of a built-in node. */
   get disk(): MemoryStorage {
-    return this.#process.storage as MemoryStorage;
+    return this.process.storage as MemoryStorage;
   }
 
   /** What a master's master sends is nothing. */
@@ -387,17 +383,9 @@ export class TestNode extends ShownNode {
   }
 
   #loseData(): void {
-    for (const file of this.disk.files) {
-      if (DATA_FILES.test(file)) this.disk.erase(file);
+    for (const file of this.#instance.disk.files) {
+      if (DATA_FILES.test(file)) this.#instance.disk.erase(file);
     }
-  }
-
-  get #state(): ClusterState | null {
-    return this.#process.isRunning ? (this.#process.node.cluster?.state ?? null) : null;
-  }
-
-  get #view(): ClusterNode | null {
-    return this.#state?.myself ?? this.#owner.seenByOthers(this);
   }
 }
 

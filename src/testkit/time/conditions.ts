@@ -1,7 +1,9 @@
 /** Conditions as values, for those who cannot send a function. */
-import type { Cluster } from '../../topologies/cluster/cluster.js';
+
 import { checkEventKind, type EventKind } from '../events/event-log.js';
+import type { Events } from '../events/events.js';
 import { checkOptions, invalid, show } from '../faults/message-filter.js';
+import type { NodeDirectory } from '../nodes/node-directory.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { WaitCondition } from './time.js';
 
@@ -59,6 +61,11 @@ export type NamedMoment<Node = TestNode> =
       readonly times?: number;
     };
 
+/** What a condition reads from a handle. */
+interface Observed {
+  readonly parts: { readonly nodes: NodeDirectory<TestNode>; readonly events: Events };
+}
+
 /** As it came in. */
 interface GivenMoment {
   readonly role?: string;
@@ -74,15 +81,15 @@ interface GivenMoment {
 export function momentOf<Condition>(
   call: string,
   given: Condition | NamedMoment,
-): Condition | ((cluster: Cluster) => boolean) {
+): Condition | ((handle: Observed) => boolean) {
   if (typeof given !== 'object' || given === null) return given as Condition;
-  return conditionOf(call, given) as (cluster: Cluster) => boolean;
+  return conditionOf(call, given) as (handle: Observed) => boolean;
 }
 
 type Named = Exclude<WaitCondition, (...args: never[]) => unknown>;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function conditionOf(call: string, given: unknown): Named | ((cluster: Cluster) => boolean) {
+export function conditionOf(call: string, given: unknown): Named | ((handle: Observed) => boolean) {
   if (given === 'ok' || given === 'converged' || given === 'in-sync') return given;
   if (typeof given !== 'object' || given === null)
     invalid(
@@ -101,8 +108,8 @@ export function conditionOf(call: string, given: unknown): Named | ((cluster: Cl
   }
   if (slot !== undefined) {
     what(['slot', 'node', 'not']);
-    return (cluster) => {
-      const owner = cluster.nodeForSlot(slot);
+    return ({ parts }) => {
+      const owner = parts.nodes.nodeForSlot(slot);
       return (
         owner.isRunning && owner.role === 'master' && owner !== not && (node === undefined || owner === node)
       );
@@ -111,8 +118,8 @@ export function conditionOf(call: string, given: unknown): Named | ((cluster: Cl
   what(['event', 'node', 'times']);
   checkEventKind(call, event);
   let since: number | null = null;
-  return (cluster) => {
-    const found = cluster.eventsWith({ kind: event, ...(node === undefined ? {} : { node }) }).length;
+  return ({ parts }) => {
+    const found = parts.events.eventsWith({ kind: event, ...(node === undefined ? {} : { node }) }).length;
     since ??= found;
     return found - since >= times;
   };

@@ -1,8 +1,8 @@
 /** Fast-forward: fires what is due in order, and lets sockets settle wherever something went over them. */
+import type { BackendTime, SteppedTimers } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { TimersInStep } from './fake-timers.js';
 import type { IdleTime } from './idle-time.js';
 
 /** Loop turns without traffic after which nothing is under way on loopback (measured: one is enough). */
@@ -23,7 +23,7 @@ const BLIND_STEPS = 1000;
 /** The last moment that a Date can be, in the year 275760. */
 const LAST_MS = 8.64e15;
 
-export class TimeControl {
+export class TimeControl implements BackendTime {
   /** Real time for which clients are waited for, unless the test says how long. */
   readonly patienceMs: number = 5000;
   /** Knows which stretches of time may be left out; null: every heartbeat is lived through. */
@@ -50,7 +50,7 @@ export class TimeControl {
    * @param skipsIdle heartbeats of long stretches in which nothing else happens are left out.
    * @throws RedisTestClusterError INVALID_ARGUMENT when that is after the end of time.
    */
-  async advanceBy(durationMs: number, timers: TimersInStep | null = null, skipsIdle = false): Promise<void> {
+  async advanceBy(durationMs: number, timers: SteppedTimers | null = null, skipsIdle = false): Promise<void> {
     assertBeforeTheEnd(Math.max(this.nowMs, this.#targetMs), durationMs);
     await this.#begin(timers);
     const idleTime = skipsIdle ? this.idleTime : null;
@@ -74,7 +74,7 @@ export class TimeControl {
   async advanceUntil(
     condition: () => boolean | Promise<boolean>,
     limitMs: number,
-    timers: TimersInStep | null = null,
+    timers: SteppedTimers | null = null,
   ): Promise<boolean> {
     await this.#begin(timers);
     if (await condition()) return true;
@@ -103,7 +103,7 @@ export class TimeControl {
   }
 
   /** Waits, in real time, until nothing moves on the sockets any more; also without any, for a client may be connecting. */
-  async settle(timers: TimersInStep | null = null): Promise<void> {
+  async settle(timers: SteppedTimers | null = null): Promise<void> {
     this.#sinceTurn = 0;
     let quietTurns = 0;
     let { traffic } = this.#pump;
@@ -120,7 +120,7 @@ export class TimeControl {
     this.#pump.sync();
   }
 
-  async #begin(timers: TimersInStep | null): Promise<void> {
+  async #begin(timers: SteppedTimers | null): Promise<void> {
     this.#mostTurns = MOST_TURNS;
     await this.settle(timers);
   }
@@ -131,7 +131,7 @@ export class TimeControl {
    */
   async #advanceInStep(
     targetMs: number,
-    timers: TimersInStep,
+    timers: SteppedTimers,
     condition?: () => boolean | Promise<boolean>,
     idleTime: IdleTime | null = null,
   ): Promise<boolean> {
@@ -194,7 +194,7 @@ function assertBeforeTheEnd(fromMs: number, durationMs: number): void {
 }
 
 /** A fake timer is due already, or they do not tell. */
-function isDueNow(timers: TimersInStep): boolean {
+function isDueNow(timers: SteppedTimers): boolean {
   const toNext = timers.msToNext();
   return toNext === 0 || toNext === undefined;
 }

@@ -1,13 +1,14 @@
 /** The time of a cluster, and waiting for what happens in it. */
+import type { BackendTime } from '../../backends/backend.js';
 import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import type { RedisTestClusterError } from '../../base/error.js';
 import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
 import type { ClockMode, RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
-import { convergenceProblem, readinessProblem, syncProblem } from '../../topologies/cluster/readiness.js';
 import { stopped } from '../nodes/running-state.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { HealthCondition } from '../topology.js';
 import { type FakeTimers, TimersInStep } from './fake-timers.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
@@ -61,8 +62,6 @@ const WHEN_OPTIONS: OptionNames<WhenOptions> = { ...LIMIT_OPTIONS, what: true };
 
 const DEFAULT_WAIT_MS = 120_000;
 
-/** What keeps a named condition from holding; null = it holds. */
-const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync': syncProblem } as const;
 const NAMED = {
   ok: 'the cluster to be ok',
   converged: 'all views to agree',
@@ -73,9 +72,11 @@ const NAMED = {
 export interface TimeOwner {
   readonly pump: RealTimePump;
   readonly control: TimeControl;
+  /** `control`, unless the nodes have a clock of their own. */
+  readonly backendTime: BackendTime;
+  problem(condition: HealthCondition): string | null;
   readonly nodes: readonly TestNode[];
-  assertRunning(call?: string): void;
-  assertUsable(call: string): void;
+  assertRunning(): void;
   /** The error of a wait that took too long. */
   failure(code: 'TIMEOUT', message: string): RedisTestClusterError;
 }
@@ -85,7 +86,7 @@ type Condition = Exclude<WaitCondition, (...args: never[]) => unknown> | (() => 
 
 export class Time {
   readonly #owner: TimeOwner;
-  readonly #control: TimeControl;
+  readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
   /** Time followed the test's Date when it was last asked. */
   #follows = false;
@@ -96,7 +97,7 @@ export class Time {
 
   constructor(owner: TimeOwner) {
     this.#owner = owner;
-    this.#control = owner.control;
+    this.#control = owner.backendTime;
     owner.pump.afterWork = () => {
       if (!this.#waits.isEmpty) this.#waits.check();
       this.#skipping?.look();
@@ -109,7 +110,6 @@ export class Time {
   }
 
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    this.#owner.assertUsable('advance()');
     checkOptions('advance()', options, ADVANCE_OPTIONS);
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     await this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
@@ -118,7 +118,6 @@ export class Time {
 
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
     const call = 'advanceTo()';
-    this.#owner.assertUsable(call);
     checkOptions(call, options, ADVANCE_OPTIONS);
     const nowMs = this.now();
     // What looks like seconds is before now, unless the cluster began in 1970.
@@ -133,9 +132,8 @@ export class Time {
   }
 
   async next(): Promise<number> {
-    this.#owner.assertUsable('next()');
     const startMs = this.now();
-    await this.#control.next();
+    await this.#owner.control.next();
     this.#owner.assertRunning();
     return this.#control.nowMs - startMs;
   }
@@ -146,7 +144,6 @@ export class Time {
   }
 
   pause(): void {
-    this.#owner.assertRunning('pause()');
     this.#firstMode ??= this.#owner.pump.mode;
     this.#skipping?.stop();
     this.#follows = this.#owner.pump.mode === 'follow';
@@ -166,7 +163,7 @@ export class Time {
   /** From now on time stands still but for what clients wait for. */
   skip(network: Network): void {
     const { pump, nodes } = this.#owner;
-    this.#skipping = new SkippingTime({ pump, network, nodes, control: this.#control });
+    this.#skipping = new SkippingTime({ pump, network, nodes, control: this.#owner.control });
   }
 
   /** Time flows as it did before the first pause() or resume(). */
@@ -178,8 +175,8 @@ export class Time {
     this.#skipping?.start();
   }
 
-  problem(condition: keyof typeof PROBLEMS): string | null {
-    return PROBLEMS[condition](this.#owner.nodes);
+  problem(condition: HealthCondition): string | null {
+    return this.#owner.problem(condition);
   }
 
   async waitFor(condition: Condition, options: WaitOptions = {}): Promise<number> {
@@ -223,14 +220,12 @@ export class Time {
     condition: Condition,
     options: WaitOptions,
   ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
-    const { nodes } = this.#owner;
-    this.#owner.assertUsable(call);
     checkOptions(call, options, WAIT_OPTIONS);
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const isNamed = typeof condition === 'string' && Object.hasOwn(PROBLEMS, condition);
+    const isNamed = typeof condition === 'string' && Object.hasOwn(NAMED, condition);
     if (typeof condition !== 'function' && !isNamed)
       invalid(call, `takes 'ok', 'converged', 'in-sync' or a function, got ${show(condition)}`);
-    const test = typeof condition === 'function' ? condition : () => PROBLEMS[condition](nodes) === null;
+    const test = typeof condition === 'function' ? condition : () => this.problem(condition) === null;
     const held = await this.#control.advanceUntil(test, limitMs, inStep(options));
     this.#owner.assertRunning();
     return { held, limitMs };
@@ -251,8 +246,8 @@ export class Time {
    * @returns a function that takes it back.
    */
   settleWith(turn: () => Promise<void>): () => void {
-    this.#control.turnsElsewhere.add(turn);
-    return () => void this.#control.turnsElsewhere.delete(turn);
+    this.#owner.control.turnsElsewhere.add(turn);
+    return () => void this.#owner.control.turnsElsewhere.delete(turn);
   }
 }
 

@@ -1,17 +1,12 @@
 /** What takes its time in a cluster beside keys that get older. */
 
+import type { UnderWay } from '../../backends/backend.js';
 import type { Network } from '../../network/network.js';
-import { readinessProblem } from '../../topologies/cluster/readiness.js';
 import type { BlockedClient } from '../clients/clients.js';
 import { ClientFault } from '../faults/client-fault.js';
 import type { Fault } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';
-
-export interface UnderWay {
-  readonly words: string;
-  /** It comes to its end by itself, and soon. */
-  readonly isPassing: boolean;
-}
+import type { Topology } from '../topology.js';
 
 /** Null: nothing does. */
 export function whatIsUnderWay(
@@ -19,10 +14,11 @@ export function whatIsUnderWay(
   faults: readonly Fault[],
   blocked: readonly BlockedClient[],
   network: Network,
+  topology: Topology,
 ): UnderWay | null {
   const lasting = whatLasts(nodes, faults, blocked, network);
   if (lasting !== null) return { words: lasting, isPassing: false };
-  const problem = readinessProblem(nodes);
+  const problem = topology.problem('ok');
   return problem === null ? null : { words: problem, isPassing: true };
 }
 

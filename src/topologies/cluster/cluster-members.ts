@@ -1,7 +1,6 @@
 /** The nodes of a cluster come and go, and slots are shared out anew. */
 
-import type { ProcessWithPorts } from '../../backends/built-in/process-with-ports.js';
-import type { NodePorts } from '../../io/node-ports.js';
+import type { Instance, NodePlan } from '../../backends/backend.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { isRedisVersion, REDIS_VERSIONS, type RedisVersion } from '../../releases/releases.js';
 import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';
@@ -50,8 +49,7 @@ export interface Replacement {
 /** What a node was when the cluster was ready. */
 interface FirstMember {
   readonly node: TestNode;
-  readonly process: TestNode['process'];
-  readonly ports: NodePorts;
+  readonly instance: Instance;
 }
 
 export interface AddNodeOptions {
@@ -67,14 +65,11 @@ export interface MembersOwner {
   /** All nodes, running or not: the list itself, which changes here. */
   readonly members: TestNode[];
   readonly slotMoveOwner: SlotMoveOwner;
-  assertRunning(call?: string): void;
-  assertUsable(call: string): void;
+  assertRunning(): void;
   /** Resolves when the move before this one has come to its end for all nodes. */
   untilCalm(): Promise<void>;
-  /** @param version default: that of the cluster. */
-  addProcess(version?: RedisVersion): Promise<ProcessWithPorts>;
-  /** The handle of a node that came. */
-  createNode(process: ProcessWithPorts): TestNode;
+  createInstance(plan: NodePlan): Promise<Instance>;
+  addNode(instance: Instance): TestNode;
   waitFor(
     condition: 'ok' | (() => boolean | Promise<boolean>),
     options?: { readonly what: string },
@@ -99,7 +94,6 @@ export class ClusterMembers {
 
   async addNode(options: AddNodeOptions = {}): Promise<TestNode> {
     const call = 'addNode()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, options, ['replicaOf', 'version']);
     const { replicaOf, version } = options;
@@ -107,18 +101,16 @@ export class ClusterMembers {
       invalid(call, `version must be one of ${REDIS_VERSIONS.join(', ')}, got ${show(version)}`);
     const master =
       replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf, this.#owner.members);
-    const process = await this.#owner.addProcess(version);
+    const instance = await this.#owner.createInstance({ version });
     this.#owner.assertRunning();
-    const node = this.#owner.createNode(process);
-    this.#owner.members.push(node);
-    this.#owner.pump.input(() => node.process.start());
+    const node = this.#owner.addNode(instance);
+    this.#owner.pump.input(() => instance.start());
     await join(this.#membershipOwner, node, master);
     return node;
   }
 
   async removeNode(node: TestNode): Promise<void> {
     const call = 'removeNode()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkNode(call, 'its argument', node, this.#owner.members);
     const others = this.#running('master').filter((master) => master !== node && master.state === 'running');
@@ -146,7 +138,6 @@ export class ClusterMembers {
 
   async reshard(options: ReshardOptions): Promise<{ readonly moved: number }> {
     const call = 'reshard()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, options, ['from', 'to', 'slots']);
     const to = checkMaster(call, 'to', options.to, this.#owner.members);
@@ -169,7 +160,6 @@ export class ClusterMembers {
 
   async rebalance(options: RebalanceOptions = {}): Promise<{ readonly moved: number }> {
     const call = 'rebalance()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, options, ['weights', 'threshold']);
     const { weights = new Map<TestNode, number>(), threshold = 2 } = options;
@@ -194,7 +184,6 @@ export class ClusterMembers {
     options: { readonly onStep?: (step: Replacement) => void | Promise<void> } = {},
   ): Promise<readonly Replacement[]> {
     const call = 'rollingReplace()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, options, ['onStep']);
     const { onStep } = options;
@@ -216,34 +205,25 @@ export class ClusterMembers {
     return steps;
   }
 
-  /** A node joined that somebody else started. */
-  adopt(process: ProcessWithPorts): void {
-    this.#owner.members.push(this.#owner.createNode(process));
-  }
-
   /** The other nodes have forgotten it. */
-  drop(process: TestNode['process']): void {
-    const index = this.#owner.members.findIndex((node) => node.process === process);
+  drop(instance: Instance): void {
+    const index = this.#owner.members.findIndex((node) => node.instance === instance);
     if (index >= 0) this.#owner.members.splice(index, 1);
   }
 
   /** Takes down who is there, for restore(). */
   remember(): void {
-    this.#firstMembers = this.#owner.members.map((node) => ({
-      node,
-      process: node.process,
-      ports: node.ports,
-    }));
+    this.#firstMembers = this.#owner.members.map((node) => ({ node, instance: node.instance }));
   }
 
   /** Nodes that came later end; those that left are back, not running; each is where it was. */
   async restore(): Promise<void> {
     const first = new Set(this.#firstMembers.map(({ node }) => node));
     for (const node of this.#owner.members) if (!first.has(node)) await node.kill();
-    for (const { node, process, ports } of this.#firstMembers) {
-      if (node.process === process) continue;
+    for (const { node, instance } of this.#firstMembers) {
+      if (node.instance === instance) continue;
       await node.kill();
-      node.moveTo(process, ports);
+      node.moveTo(instance);
     }
     this.#owner.members.splice(0, this.#owner.members.length, ...first);
   }

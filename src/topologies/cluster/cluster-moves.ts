@@ -52,8 +52,7 @@ export interface MovesOwner {
   readonly links: LinkFaults;
   readonly clients: ClientFaults;
   readonly time: MovesTime;
-  assertRunning(call?: string): void;
-  assertUsable(call: string): void;
+  assertRunning(): void;
   nodeForSlot(slot: number): TestNode;
   /** Resolves when the move before this one has come to its end for all nodes. */
   untilCalm(): Promise<void>;
@@ -91,7 +90,6 @@ export class ClusterMoves {
 
   async migrateSlotAtomically(options: AtomicMigrateOptions): Promise<AtomicMove> {
     const call = 'migrateSlot()';
-    this.#owner.assertUsable(call);
     checkOptions(call, options, ['how', 'slot', 'key', 'to', 'pauseAt']);
     if (options.how !== 'atomic') invalid(call, `how must be 'atomic' or left out, got ${show(options.how)}`);
     const move = new AtomicMove(this.slotMoveOwner, this.#owner.time, this.#endsOf(call, options));
@@ -106,7 +104,6 @@ export class ClusterMoves {
 
   async migrateSlot(options: MigrateSlotOptions): Promise<SlotMove> {
     const call = 'migrateSlot()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, options, ['slot', 'key', 'to', 'pauseAt', 'batch']);
     const { pauseAt, batch = DEFAULT_BATCH } = options;
@@ -128,7 +125,6 @@ export class ClusterMoves {
   }
 
   async failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
-    this.#owner.assertUsable('failover()');
     await this.#owner.untilCalm();
     const { pump, nodes, links, clients, time } = this.#owner;
     const plan = planFailover(target, options, nodes);

@@ -1,18 +1,17 @@
 /** Who is where and who believes what: addresses that change or are odd, views that stay stale, slots that two nodes claim. */
 
-import type { ProcessWithPorts } from '../../backends/built-in/process-with-ports.js';
+import type { Instance, NodePlan } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { MessageType } from '../../cluster/bus/message.js';
-import { type ClusterState, Todo } from '../../cluster/cluster-state.js';
+import { Todo } from '../../cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../cluster/constants.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { MemoryStorage } from '../../network/memory-storage.js';
-import type { RedisVersion } from '../../releases/releases.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import type { FaultBook } from '../../testkit/faults/fault-book.js';
 import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';
 import type { CommandArgument } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { stateOf } from './cluster-state-of.js';
 import { checkMaster, checkNode, runOn } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { readinessProblem } from './readiness.js';
@@ -64,12 +63,10 @@ export interface ViewsOwner {
   readonly book: FaultBook;
   /** Its clients speak TLS. */
   readonly isSecure: boolean;
-  assertRunning(call?: string): void;
-  assertUsable(call: string): void;
+  assertRunning(): void;
   /** Resolves when the move before this one has come to its end for all nodes. */
   untilCalm(): Promise<void>;
-  /** A process elsewhere, on the same disk. */
-  addProcess(disk: MemoryStorage, version: RedisVersion): Promise<ProcessWithPorts>;
+  createInstance(plan: NodePlan): Promise<Instance>;
   /** Lets what was sent at this moment arrive. */
   deliverDue(): Promise<void>;
   waitFor(condition: 'ok' | (() => boolean), options?: { readonly what: string }): Promise<number>;
@@ -86,7 +83,6 @@ export class ClusterViews {
 
   async announce(nodes: OneOrMore<TestNode>, how: Announcement): Promise<void> {
     const call = 'announce()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkOptions(call, how, ['ip', 'port', 'busPort', 'hostname', 'preferredEndpointType']);
     const { ip, port, busPort, hostname, preferredEndpointType: type } = how;
@@ -113,16 +109,15 @@ export class ClusterViews {
 
   async changeAddress(node: TestNode): Promise<void> {
     const call = 'changeAddress()';
-    this.#owner.assertUsable(call);
     await this.#owner.untilCalm();
     checkNode(call, 'its argument', node, this.#owner.nodes);
     const wasOk = readinessProblem(this.#owner.nodes) === null;
-    const { process, ports } = await this.#owner.addProcess(node.disk, node.version);
+    const instance = await this.#owner.createInstance({ disk: node.instance.disk, version: node.version });
     this.#owner.assertRunning();
-    if (node.isRunning) node.process.saveData();
+    if (node.isRunning) node.instance.saveData();
     await node.kill();
-    node.moveTo(process, ports);
-    this.#owner.pump.input(() => process.start());
+    node.moveTo(instance);
+    this.#owner.pump.input(() => instance.start());
     await this.#untilKnown(node);
     await this.#bringReplicasAlong(node);
     if (wasOk) await this.#owner.waitFor('ok');
@@ -133,7 +128,7 @@ export class ClusterViews {
     for (const replica of master.replicas) {
       if (
         replica.state !== 'running' ||
-        replica.process.node.replication.masterAddress()?.port === master.port
+        replica.instance.node.replication.masterAddress()?.port === master.port
       )
         continue;
       await runOn(replica, this.#owner.pump, 'CLUSTER', 'REPLICATE', master.id);
@@ -141,16 +136,15 @@ export class ClusterViews {
   }
 
   staleView(node: TestNode): Fault<MissedNews> {
-    this.#owner.assertUsable('staleView()');
     checkNode('staleView()', 'its argument', node, this.#owner.nodes);
     const faults = this.#staleViews.get(node) ?? new Set();
     this.#staleViews.set(node, faults);
     const fault: Fault<MissedNews> = new Fault(this.#owner.book, `${node.name} keeps its view`, () => {
       faults.delete(fault);
-      if (faults.size === 0) node.process.busFilter = null;
+      if (faults.size === 0) node.instance.busFilter = null;
     });
     faults.add(fault);
-    node.process.busFilter = (message) => {
+    node.instance.busFilter = (message) => {
       const state = stateOf(node);
       if (state === null) return null;
       if (isNews(message, state)) {
@@ -169,7 +163,6 @@ export class ClusterViews {
     options: DisputeOptions = {},
   ): Promise<Fault<MissedNews>> {
     const call = 'disputeSlot()';
-    this.#owner.assertUsable(call);
     checkOptions(call, options, ['epochs']);
     if (!(Number.isInteger(slot) && slot >= 0 && slot < SLOT_COUNT))
       throw new RedisTestClusterError(
@@ -185,7 +178,6 @@ export class ClusterViews {
       !(epochs.length === 2 && epochs.every((epoch) => Number.isInteger(epoch) && epoch >= 1))
     )
       invalid(call, `epochs takes two whole numbers from 1 on, got ${show(epochs)}`);
-    if (epochs !== undefined) this.#owner.assertRunning('disputeSlot() with epochs');
     const stale = nodes.map((node) => this.staleView(node));
     try {
       for (const [index, node] of nodes.entries()) await this.#claim(node, slot, epochs?.[index]);
@@ -241,8 +233,4 @@ export class ClusterViews {
       { what: `all nodes to know where ${node.name} is` },
     );
   }
-}
-
-function stateOf(node: TestNode): ClusterState | null {
-  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
 }

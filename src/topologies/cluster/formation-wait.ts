@@ -1,14 +1,14 @@
 /** Waiting for nodes that were just started with their nodes.conf to be one healthy cluster. */
+
 import { RedisTestClusterError } from '../../base/error.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { TimeControl } from '../../testkit/time/time-control.js';
+import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 import { everyReplicaIsListed } from './readiness.js';
 
 /** Up to so many nodes every replica tells all others of itself; beyond, that would be a million messages. */
 const MOST_ANNOUNCED = 200;
-/** Virtual time after which a cluster that is not ready never will be. */
-export const FORMATION_LIMIT_MS = 60_000;
 
 /**
  * Redis lists a replica in CLUSTER SLOTS once it has heard of an offset other than 0 from it, which begins with the

@@ -1,5 +1,6 @@
 /** The nodes.conf files of a formed cluster, as redis-cli --cluster create leaves them: nodes started with these need no handshakes. */
 
+import type { NodeAddress } from '../../backends/backend.js';
 import { SLOT_COUNT } from '../../cluster/constants.js';
 import { FormedView } from '../../cluster/membership/formed-view.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -22,15 +23,9 @@ export interface PlannedNode {
   readonly configEpoch: number;
 }
 
-export interface PlannedAddress {
-  readonly ip: string;
-  readonly port: number;
-  readonly busPort: number;
-}
-
 /** Masters first, then the replicas, shard by shard in turn; slots and epochs as redis-cli gives them. */
 export function planCluster(
-  addresses: readonly PlannedAddress[],
+  addresses: readonly NodeAddress[],
   masters: number,
   random: Random,
 ): PlannedNode[] {

@@ -5,32 +5,21 @@ import { SLOT_COUNT } from '../../cluster/constants.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotSet } from '../../cluster/slots/slot-bitmap.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { isOnline } from '../replication.js';
 
 /** What keeps the running nodes from having one view, in words; null when nothing does. */
 export function convergenceProblem(nodes: readonly TestNode[]): string | null {
   const running = nodes.filter(({ state }) => state === 'running');
   const problem = disagreement(running);
   if (problem !== null) return problem;
-  const epochs = new Set(running.map((node) => node.process.node.cluster?.state.currentEpoch));
+  const epochs = new Set(running.map((node) => node.instance.node.cluster?.state.currentEpoch));
   if (epochs.size > 1) return `the nodes are at different epochs: ${[...epochs].join(', ')}`;
   for (const viewer of running) {
     for (const subject of running) {
-      const seen = viewer.process.node.cluster?.state.nodes.get(subject.id);
+      const seen = viewer.instance.node.cluster?.state.nodes.get(subject.id);
       if (seen?.isPossiblyFailing === true || seen?.isFailing === true)
         return `${viewer.name} takes ${subject.name} for failing`;
     }
-  }
-  return null;
-}
-
-/** Which replica is not in sync with its running master, in words; null when all are. */
-export function syncProblem(nodes: readonly TestNode[]): string | null {
-  for (const node of nodes) {
-    if (node.state !== 'running' || node.role !== 'replica') continue;
-    const { master } = node;
-    if (master?.isRunning !== true) continue;
-    if (!node.process.node.replication.isMasterLinkUp() || !isOnline(master, node))
-      return `${node.name} is not in sync with ${master.name}`;
   }
   return null;
 }
@@ -40,7 +29,7 @@ export function readinessProblem(nodes: readonly TestNode[]): string | null {
   const running = nodes.filter(({ state }) => state === 'running');
   let served = 0;
   for (const node of running) {
-    const { cluster, replication } = node.process.node;
+    const { cluster, replication } = node.instance.node;
     if (cluster === null) continue;
     const { state } = cluster;
     if (!state.ok) return `${node.name} says cluster_state:fail`;
@@ -64,7 +53,7 @@ export function readinessProblem(nodes: readonly TestNode[]): string | null {
 export function everyReplicaIsListed(nodes: readonly TestNode[]): boolean {
   const running = nodes.filter(({ state }) => state === 'running');
   const replicas = running
-    .map((node) => node.process.node.cluster?.state.myself)
+    .map((node) => node.instance.node.cluster?.state.myself)
     .filter((own) => own?.isReplica === true) as ClusterNode[];
   return running.every((viewer) => replicas.every((replica) => listsReplica(viewer, replica)));
 }
@@ -87,7 +76,7 @@ const agreements = new WeakMap<ClusterState, Agreement>();
 
 /** After a cut both sides may be ok, each by its own view: a node is taken for what it takes itself for, or all is not well. */
 export function disagreement(running: readonly TestNode[]): string | null {
-  const states = running.map((node) => node.process.node.cluster?.state);
+  const states = running.map((node) => node.instance.node.cluster?.state);
   let selves = states.map((state) => (state === undefined ? null : selfOf(state.myself)));
   for (const [place, state] of states.entries()) {
     if (state === undefined) continue;
@@ -139,11 +128,6 @@ function agree(seen: ClusterNode, self: Self): boolean {
 
 /** Redis lists a replica in CLUSTER SLOTS once it has heard of a replication offset other than 0 from it. */
 function listsReplica(viewer: TestNode, replica: ClusterNode): boolean {
-  const seen = viewer.process.node.cluster?.state.nodes.counterpart(replica);
+  const seen = viewer.instance.node.cluster?.state.nodes.counterpart(replica);
   return seen !== undefined && (seen === replica || seen.replicationOffset !== 0);
-}
-
-/** The master streams to the replica, and both are at the same offset. */
-function isOnline(master: TestNode, replica: TestNode): boolean {
-  return master.process.node.replication.offset() === replica.process.node.replication.offset();
 }

@@ -133,7 +133,7 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
   it('leaves no process, no port and no directory', async () => {
     const cluster = await start({ masters: 1, replicas: 1 });
     const [first] = cluster.nodes as [TestNode];
-    const { path } = first.disk as ServerDisk;
+    const { path } = first.instance.disk as ServerDisk;
     const ports = cluster.nodes.map(({ port }) => port);
     await cluster.stop();
     expect(existsSync(path)).toBe(false);

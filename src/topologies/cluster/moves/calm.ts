@@ -2,10 +2,13 @@
  * What a move has to wait for before it begins: the end of the one before it. Redis tells its news by heartbeats, elects
  * nobody twice within some node timeouts, and forgets a manual failover after five seconds.
  */
+
+import { syncProblem } from '../../replication.js';
 import type { ClusterState } from '../../../cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../cluster/constants.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { disagreement, syncProblem } from '../readiness.js';
+import { stateOf } from '../cluster-state-of.js';
+import { disagreement } from '../readiness.js';
 
 export interface CalmOwner {
   readonly nodes: readonly TestNode[];
@@ -19,7 +22,7 @@ const PATIENCE_MS = 60_000;
 
 /** Resolves when the running nodes agree on who is what, and replicas have what their masters sent. At once where they do. */
 export async function untilCalm({ nodes, links, runUntil }: CalmOwner): Promise<void> {
-  if (isCalm(nodes) || links.isCutting || nodes.some(({ process }) => process.busFilter !== null)) return;
+  if (isCalm(nodes) || links.isCutting || nodes.some(({ instance }) => instance.busFilter !== null)) return;
   await runUntil(() => isCalm(nodes), PATIENCE_MS);
 }
 
@@ -85,10 +88,6 @@ export function followsWell(replica: TestNode, master: TestNode): boolean {
     seen?.replicaOf?.id === master.id &&
     seen.hasLink &&
     stateOf(replica)?.nodes.get(master.id)?.hasLink === true &&
-    replica.process.node.replication.isMasterLinkUp()
+    replica.instance.node.replication.isMasterLinkUp()
   );
-}
-
-function stateOf(node: TestNode): ClusterState | null {
-  return node.isRunning ? (node.process.node.cluster?.state ?? null) : null;
 }

@@ -109,6 +109,6 @@ function candidateOf(node: TestNode, master: TestNode, mode: FailoverMode): Test
     return running.includes(node) ? node : invalid(CALL, `${node.name} is ${node.state}`);
   }
   if (mode === 'crash') return null;
-  const offset = (replica: TestNode): number => replica.process.node.replication.offset();
+  const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
   return running.reduce((best, replica) => (offset(replica) > offset(best) ? replica : best));
 }

@@ -3,7 +3,6 @@ import type { RealTimePump } from '../../../io/real-time-pump.js';
 import type { ClientFault } from '../../../testkit/faults/client-fault.js';
 import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
 import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
-import { accessTo } from '../../../testkit/nodes/node-access.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { electableAtMs, followsWell } from './calm.js';
 import type { FailoverPlan } from './failover-plan.js';
@@ -90,7 +89,7 @@ export class Failover {
     );
     try {
       await this.#owner.waitInRealTime(
-        () => seen() >= commands && accessTo(master.process).hasAnswered,
+        () => seen() >= commands && master.instance.hasAnswered,
         () => `${commands} command(s) at ${master.name} before its failover, saw ${seen()}`,
         limitMs,
       );
@@ -114,7 +113,7 @@ export class Failover {
       { node: candidate, directive: 'cluster-allow-replica-migration', meanwhile: false } as const,
     ].filter(
       ({ node, directive, meanwhile }) =>
-        node.state === 'running' && node.process.node.config.values[directive] !== meanwhile,
+        node.state === 'running' && node.instance.node.config.values[directive] !== meanwhile,
     );
     const set = async (value: (meanwhile: boolean) => boolean): Promise<void> => {
       for (const { node, directive, meanwhile } of changes) {
@@ -158,7 +157,7 @@ export class Failover {
   #askAgain(): void {
     const { mode, candidate } = this.#plan;
     if (candidate?.state !== 'running' || (mode !== 'graceful' && mode !== 'force')) return;
-    const state = candidate.process.node.cluster?.state;
+    const state = candidate.instance.node.cluster?.state;
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
     this.#isAsking = true;
@@ -196,11 +195,11 @@ export class Failover {
 
   #isSeenByAll(): boolean {
     const promoted = this.#promoted as TestNode;
-    const own = promoted.process.node.cluster?.state.myself;
+    const own = promoted.instance.node.cluster?.state.myself;
     return this.#owner.nodes.every((viewer) => {
       if (viewer.state !== 'running' || (this.#partition?.isActive === true && viewer === this.#plan.master))
         return true;
-      const seen = viewer.process.node.cluster?.state.nodes.get(promoted.id);
+      const seen = viewer.instance.node.cluster?.state.nodes.get(promoted.id);
       return (
         own !== undefined &&
         seen?.isMaster === true &&
@@ -216,6 +215,6 @@ export class Failover {
 
   get #nodeTimeoutMs(): number {
     const [candidate] = this.#candidates;
-    return candidate?.isRunning === true ? candidate.process.node.config.values['cluster-node-timeout'] : 0;
+    return candidate?.isRunning === true ? candidate.instance.node.config.values['cluster-node-timeout'] : 0;
   }
 }

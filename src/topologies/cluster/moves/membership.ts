@@ -1,6 +1,5 @@
 /** Nodes that join and leave, as redis-cli --cluster add-node and del-node let them. */
 import type { RealTimePump } from '../../../io/real-time-pump.js';
-import { accessTo } from '../../../testkit/nodes/node-access.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { assertAdmitted } from '../formation-wait.js';
 import { runOn } from './node-commands.js';
@@ -23,7 +22,7 @@ export async function join(owner: MembershipOwner, node: TestNode, master: TestN
   let metAtMs = 0;
   const meet = async (): Promise<void> => {
     metAtMs = owner.pump.clock.nowMs();
-    const { host, port, busPort } = accessTo(contact.process).addressForNodes;
+    const { ip: host, port, busPort } = contact.instance.addressForNodes;
     await runOn(node, owner.pump, 'CLUSTER', 'MEET', host, port, busPort);
   };
   await meet();
@@ -52,13 +51,13 @@ export async function leave(owner: MembershipOwner, node: TestNode, heir: TestNo
   const { id } = node;
   const others = runningBeside(owner, node);
   const replicates = (other: TestNode): boolean =>
-    other.process.node.cluster?.state.myself.replicaOf?.id === id;
+    other.instance.node.cluster?.state.myself.replicaOf?.id === id;
   for (const other of others) {
     if (heir !== null && other !== heir && replicates(other))
       await runOn(other, owner.pump, 'CLUSTER', 'REPLICATE', heir.id);
   }
   for (const other of others) {
-    if (other.process.node.cluster?.state.nodes.get(id) === undefined) continue;
+    if (other.instance.node.cluster?.state.nodes.get(id) === undefined) continue;
     await runOn(other, owner.pump, 'CLUSTER', 'FORGET', id);
   }
 }
@@ -68,25 +67,25 @@ function runningBeside({ nodes }: MembershipOwner, node: TestNode): TestNode[] {
 }
 
 function isOk(node: TestNode): boolean {
-  return node.process.node.cluster?.state.ok === true;
+  return node.instance.node.cluster?.state.ok === true;
 }
 
 function knows(viewer: TestNode, subject: TestNode): boolean {
-  const seen = viewer.process.node.cluster?.state.nodes.get(subject.id);
+  const seen = viewer.instance.node.cluster?.state.nodes.get(subject.id);
   return seen !== undefined && !seen.inHandshake;
 }
 
 function seesAsMaster(viewer: TestNode, subject: TestNode): boolean {
-  return viewer.process.node.cluster?.state.nodes.get(subject.id)?.isMaster === true;
+  return viewer.instance.node.cluster?.state.nodes.get(subject.id)?.isMaster === true;
 }
 
 function isInSync(replica: TestNode, master: TestNode): boolean {
-  const { replication } = replica.process.node;
-  return replication.isMasterLinkUp() && replication.offset() === master.process.node.replication.offset();
+  const { replication } = replica.instance.node;
+  return replication.isMasterLinkUp() && replication.offset() === master.instance.node.replication.offset();
 }
 
 /** Redis lists a replica in CLUSTER SLOTS once it has heard of an offset other than 0 from it. */
 function lists(viewer: TestNode, replica: TestNode, master: TestNode): boolean {
-  const seen = viewer.process.node.cluster?.state.nodes.get(replica.id);
+  const seen = viewer.instance.node.cluster?.state.nodes.get(replica.id);
   return seen?.replicaOf?.id === master.id && seen.replicationOffset > 0;
 }

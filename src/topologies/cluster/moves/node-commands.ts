@@ -10,7 +10,6 @@ import {
   CommandClient,
   type CommandReply,
 } from '../../../testkit/nodes/command-client.js';
-import { accessTo } from '../../../testkit/nodes/node-access.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 
 /** That of redis-cli, ms. */
@@ -40,7 +39,7 @@ export async function pipelineOn(
       'COMMAND_FAILED',
       `${node.name} is paused and answers nothing; resume() it`,
     );
-  const client = new CommandClient(node.process, pump, { isOperator: true });
+  const client = new CommandClient(node.instance, pump, { isOperator: true });
   try {
     return await client.runAll(commands);
   } finally {
@@ -56,7 +55,7 @@ export async function migrateKeys(
   keys: readonly ByteString[],
   ...options: readonly string[]
 ): Promise<void> {
-  const { host, port } = accessTo(to.process).addressForNodes;
+  const { ip: host, port } = to.instance.addressForNodes;
   const names = keys.map((key) => Buffer.from(key, 'latin1'));
   const migrate = (dbIndex: number): CommandArgument[] => [
     ...['MIGRATE', host, port, '', dbIndex, MIGRATE_TIMEOUT_MS],
@@ -77,14 +76,11 @@ export function keysOfSlot(
   slot: number,
   most: number = Number.POSITIVE_INFINITY,
 ): ByteString[] {
-  return [...new Set(databasesOf(node).flatMap((database) => database.keysInSlot(slot, most)))].slice(
-    0,
-    most,
-  );
+  return node.isRunning ? node.instance.keysInSlot(slot, most) : [];
 }
 
 function databasesOf(node: TestNode): readonly Database[] {
-  return node.isRunning ? node.process.node.keyspace.databases : [];
+  return node.isRunning ? (node.instance.builtIn?.node.keyspace.databases ?? []) : [];
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT unless it is one of the cluster's nodes. */
@@ -115,6 +111,6 @@ export function checkMaster(
 
 /** The arguments with which MIGRATE logs in where the node wants a password; none where it does not. */
 function loginOf(node: TestNode): readonly CommandArgument[] {
-  const login = accessTo(node.process).login.map((word) => Buffer.from(word, 'latin1'));
+  const login = node.instance.login.map((word) => Buffer.from(word, 'latin1'));
   return login.length === 0 ? [] : [login.length === 1 ? 'AUTH' : 'AUTH2', ...login];
 }

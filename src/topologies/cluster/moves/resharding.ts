@@ -1,7 +1,6 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
 import { SLOT_COUNT } from '../../../cluster/constants.js';
 import { nextLoopTurn } from '../../../io/natives.js';
-import { accessTo } from '../../../testkit/nodes/node-access.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { keysOfSlot, migrateKeys, pipelineOn } from './node-commands.js';
 import type { SlotMoveOwner } from './slot-move.js';
@@ -33,7 +32,7 @@ export async function moveSlots(owner: SlotMoveOwner, moves: readonly PlannedMov
       candidates.push(next.slot);
     }
     // Asked anew for each group: clients go on writing.
-    const filled = await accessTo(from.process).filledSlots(candidates);
+    const filled = await from.instance.filledSlots(candidates);
     const isEmpty = !filled.has(slot);
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
     const slots = candidates.slice(0, Math.min(end < 0 ? candidates.length : end, mostOf(isEmpty)));
@@ -111,7 +110,7 @@ async function tellOthers(
   for (const node of [from, ...owner.nodes.filter((other) => other !== from && other !== to)]) {
     // Who has just lost its last slot is a replica by now.
     if (node.state !== 'running' || node.role !== 'master') continue;
-    const known = node.process.node.cluster?.state.slots;
+    const known = node.instance.node.cluster?.state.slots;
     const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id);
     if (news.length > 0) await setSlots(owner, node, news, 'NODE', to);
   }

@@ -1,21 +1,19 @@
 /** The certificate of a cluster that speaks TLS, and what its nodes are told of it. */
+
 import { RedisTestClusterError } from '../base/error.js';
 import { Config, type ConfigValue } from '../config/config.js';
 import { createCertificate, type Identity } from '../io/certificate.js';
 import { realNowMs } from '../io/natives.js';
 import { type TlsSettings, tlsSettingsOf } from '../io/tls-settings.js';
-import type { ResolvedClusterOptions } from './cluster-options.js';
+import type { BackendOptions } from './backend.js';
 
 /** Null without TLS. */
-export function identityFor({ tls, host }: Pick<ResolvedClusterOptions, 'tls' | 'host'>): Identity | null {
+export function identityFor({ tls, host }: Pick<BackendOptions, 'tls' | 'host'>): Identity | null {
   return tls ? createCertificate([host, 'localhost'], realNowMs()) : null;
 }
 
 /** A client needs no certificate of its own, unless the test says so. */
-export function tlsDirectives(
-  config: ResolvedClusterOptions['config'],
-  port: number,
-): Record<string, ConfigValue> {
+export function tlsDirectives(config: BackendOptions['config'], port: number): Record<string, ConfigValue> {
   return {
     'tls-auth-clients': 'no',
     ...config,
@@ -28,7 +26,7 @@ export function tlsDirectives(
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT when `config` names files that are not to be had. */
 export function tlsFor(
-  { config, version }: Pick<ResolvedClusterOptions, 'config' | 'version'>,
+  { config, version }: Pick<BackendOptions, 'config' | 'version'>,
   identity: Identity | null,
 ): TlsSettings | null {
   if (identity === null) return null;

@@ -1,0 +1,211 @@
+/** Where nodes run: in this process, as processes of a real server, in a container, or elsewhere. The test kit sees only this file. */
+
+import type { BusMessage } from '../cluster/bus/message.js';
+import type { ClusterState } from '../cluster/cluster-state.js';
+import type { ToldAddresses } from '../cluster/describe/endpoint.js';
+import type { BornState } from '../cluster/membership/formed-view.js';
+import type { KnownCommand } from '../commands/known-command.js';
+import type { Session } from '../commands/session.js';
+import type { CommandTable } from '../commands/table.js';
+import type { Config, ConfigValue } from '../config/config.js';
+import type { Identity } from '../io/certificate.js';
+import type { NodePorts } from '../io/node-ports.js';
+import type { RealTimePump } from '../io/real-time-pump.js';
+import type { ClientHost } from '../network/client-link.js';
+import type { Network } from '../network/network.js';
+import type { ClientDoor, NodeProcess, ProcessState } from '../network/node-process.js';
+import type { ClientSession } from '../node/clients/client-session.js';
+import type { LogLevel, NodeEvent } from '../node/ports.js';
+import type { Abilities, TopologyKind } from '../protocol/capabilities.js';
+import type { RedisVersion } from '../releases/releases.js';
+import type { ByteString } from '../resp/byte-string.js';
+import type { Random } from '../time/random.js';
+
+export interface Backend extends Abilities {
+  /** The default release of its nodes. */
+  readonly version: RedisVersion;
+  readonly pump: RealTimePump;
+  readonly network: Network;
+  readonly random: Random;
+  /** Null without TLS. */
+  readonly identity: Identity | null;
+  /** Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach each other. */
+  createNodes(
+    count: number,
+    plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+  ): Promise<Instance[]>;
+  /** Absent when the nodes run on the virtual clock of `pump`. */
+  createTime?(underWay: () => UnderWay | null): BackendTime;
+  /** Absent when the nodes are built in, so that the test kit can reset them directly. */
+  captureBaseline?(host: BaselineHost): Promise<Baseline>;
+  /** Stops the nodes that it started and releases all ports, processes and files. */
+  close(): Promise<void>;
+}
+
+/** What a backend that starts nodes is created with. */
+export interface BackendOptions {
+  readonly topology: TopologyKind;
+  readonly host: string;
+  /** Of the first node; null: free ports. */
+  readonly port: number | null;
+  readonly seed: number;
+  readonly tls: boolean;
+  readonly version: RedisVersion;
+  readonly config: Readonly<Record<string, ConfigValue>>;
+  readonly files: Readonly<Record<string, Uint8Array>>;
+  /** False: the nodes do not know each other at first. */
+  readonly formed: boolean;
+}
+
+/** Receives what nodes report. `node` is `host:port`. */
+export interface NodeObserver {
+  onEvent(entry: { readonly atMs: number; readonly node: string; readonly event: NodeEvent }): void;
+  onLog(line: {
+    readonly atMs: number;
+    readonly node: string;
+    readonly level: LogLevel;
+    readonly text: string;
+  }): void;
+}
+
+export interface NodeAddress {
+  readonly ip: string;
+  readonly port: number;
+  /** 0 without cluster mode. */
+  readonly busPort: number;
+}
+
+/** What distinguishes a new node from the others. */
+export interface NodePlan {
+  readonly version?: RedisVersion | undefined;
+  /** Directives of this node alone. Those of the user take precedence. */
+  readonly config?: Readonly<Record<string, ConfigValue>>;
+  /** Renders its nodes.conf. */
+  readonly nodesConf?: () => string;
+  /** The content of `nodesConf` as state, which saves a built-in node the parsing. */
+  readonly born?: BornState | undefined;
+  /** The disk of another instance of this backend. Default: a new one. */
+  readonly disk?: Disk | undefined;
+}
+
+export interface Disk {
+  readonly files: readonly string[];
+  erase(file: string): void;
+}
+
+/** One node on a backend. It keeps its ports and its disk across restarts. */
+export interface Instance extends ClientHost {
+  readonly version: RedisVersion;
+  readonly state: ProcessState;
+  readonly ports: NodePorts;
+  readonly disk: Disk;
+  /** Throws while it is stopped. */
+  readonly node: NodeView;
+  /** Full access to a node in this process; null for a real server. */
+  readonly builtIn: NodeProcess | null;
+  gate: ClientDoor | null;
+  /** Addresses that only clients are given. */
+  toldAddresses: ToldAddresses | null;
+  /** Changes or drops bus messages before the node receives them. */
+  busFilter: ((message: BusMessage) => BusMessage | null) | null;
+  /** Its cluster identity when it last stopped. */
+  lastIdentity: { readonly id: string; readonly isReplica: boolean } | null;
+  /** Where other nodes reach it. */
+  readonly addressForNodes: NodeAddress;
+  /** The arguments of AUTH for the test kit and other nodes; empty without a password. */
+  readonly login: readonly ByteString[];
+  /** Every command received has been answered, except blocked ones. */
+  readonly hasAnswered: boolean;
+  /** @param loadingMs the minimum time for which it answers LOADING. */
+  start(loadingMs?: number): void;
+  kill(): void;
+  /** Asks a server that this process did not start to exit. @returns null when kill() is enough. */
+  shutDown(): Promise<void> | null;
+  pause(): void;
+  resume(): void;
+  /** Makes the next start load the data that it has now, or had when it stopped. */
+  saveData(): void;
+  /** Deletes its nodes.conf. It must be stopped. */
+  loseIdentity(): void;
+  /** Those of the slots in which it has keys. */
+  filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>>;
+  /** Up to `most` keys of a slot that is being migrated. */
+  keysInSlot(slot: number, most: number): ByteString[];
+  /** The keys of database 0. */
+  keyNames(): Promise<readonly ByteString[]>;
+}
+
+/** What can be read synchronously from a running node. For a real server it is the state at the last poll. */
+export interface NodeView {
+  readonly isReplica: boolean;
+  /** Null without cluster mode. */
+  readonly cluster: { readonly state: ClusterState } | null;
+  readonly replication: {
+    offset(): number;
+    isMasterLinkUp(): boolean;
+    masterAddress(): { readonly host: string; readonly port: number } | null;
+  };
+  readonly config: Pick<Config, 'values'>;
+  readonly commands: Pick<CommandTable, 'get' | 'resolve'>;
+  readonly sessions: ReadonlyMap<number, ClientSession>;
+  readonly blockedOnKeys: {
+    readonly waiters: readonly {
+      readonly session: Session;
+      readonly command: KnownCommand;
+      readonly wait: { readonly keys: readonly ByteString[] };
+    }[];
+  };
+}
+
+/** How time passes for the nodes. */
+export interface BackendTime {
+  readonly nowMs: number;
+  /** The default timeout of waits for clients, in real time. */
+  readonly patienceMs: number;
+  advanceBy(durationMs: number, timers: SteppedTimers | null, skipsIdle: boolean): Promise<void>;
+  /** @returns whether the condition held within the limit. */
+  advanceUntil(
+    condition: () => boolean | Promise<boolean>,
+    limitMs: number,
+    timers: SteppedTimers | null,
+  ): Promise<boolean>;
+  /** Resolves when the sockets are quiet and the views of the nodes are current. */
+  settle(): Promise<void>;
+}
+
+/** The test's fake timers, which advance together with the nodes. */
+export interface SteppedTimers {
+  advance(ms: number): Promise<void>;
+  /** Null: none is pending. Undefined: unknown. */
+  msToNext(): number | null | undefined;
+}
+
+/** Something in progress that depends on time, other than TTLs. */
+export interface UnderWay {
+  readonly words: string;
+  /** It ends soon without help. */
+  readonly isPassing: boolean;
+}
+
+/** The state of the nodes after the start, to which reset() returns. */
+export interface Baseline {
+  /** Called after all faults have ended and the original members are back. */
+  restore(): Promise<void>;
+}
+
+export interface BaselineNode {
+  readonly instance: Instance;
+  readonly role: 'master' | 'replica';
+  command(...args: readonly string[]): Promise<unknown>;
+  kill(): Promise<void>;
+}
+
+export interface BaselineHost<Node extends BaselineNode = BaselineNode> {
+  readonly nodes: readonly Node[];
+  assertRunning(): void;
+  settle(): Promise<void>;
+  /** Reopens the ports of the stopped nodes, starts them and waits until they are ready. */
+  startNodes(): Promise<void>;
+  /** Waits until the nodes are as healthy as they were after the start. */
+  untilReady(): Promise<void>;
+}

@@ -1,0 +1,63 @@
+/** A node in this process, as an instance of its backend. */
+
+import type { NodePorts } from '../../io/node-ports.js';
+import type { MemoryStorage } from '../../network/memory-storage.js';
+import type { Network } from '../../network/network.js';
+import type { NodeProcessOptions, ProcessObserver } from '../../network/node-process.js';
+import { NodeProcess } from '../../network/node-process.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import type { Random } from '../../time/random.js';
+import type { Instance, NodeAddress } from '../backend.js';
+
+export class BuiltInProcess extends NodeProcess implements Instance {
+  readonly builtIn = this;
+  readonly hasAnswered = true;
+  readonly ports: NodePorts;
+  readonly disk: MemoryStorage;
+
+  constructor(
+    network: Network,
+    random: Random,
+    options: NodeProcessOptions & { readonly storage: MemoryStorage; readonly ports: NodePorts },
+    observer: ProcessObserver,
+  ) {
+    super(network, random, options, observer);
+    this.ports = options.ports;
+    this.disk = options.storage;
+  }
+
+  get version(): RedisVersion {
+    return this.options.version;
+  }
+
+  get addressForNodes(): NodeAddress {
+    return this.options;
+  }
+
+  get login(): readonly ByteString[] {
+    const { requirepass } = this.node.config.values;
+    return requirepass === '' ? [] : [requirepass];
+  }
+
+  keysInSlot(slot: number, most: number): ByteString[] {
+    const keys = this.node.keyspace.databases.flatMap((database) => database.keysInSlot(slot, most));
+    return [...new Set(keys)].slice(0, most);
+  }
+
+  shutDown(): null {
+    return null;
+  }
+
+  filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>> {
+    const { databases } = this.node.keyspace;
+    return Promise.resolve(
+      new Set(slots.filter((slot) => databases.some((each) => each.countInSlot(slot) > 0))),
+    );
+  }
+
+  keyNames(): Promise<readonly ByteString[]> {
+    const { keyspace } = this.node;
+    return Promise.resolve([...keyspace.database(0).keys()].filter((key) => !keyspace.hidden.hides(key)));
+  }
+}

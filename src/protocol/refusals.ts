@@ -1,0 +1,50 @@
+/** Refuses what a backend cannot do or may not do, and says what to do instead. */
+
+import { RedisTestClusterError } from '../base/error.js';
+import type { Abilities, AttachPermission, BackendKind, Capability } from './capabilities.js';
+
+const BACKENDS: Readonly<Record<BackendKind, string>> = {
+  'built-in': 'built-in nodes',
+  process: 'real servers',
+  container: 'real servers in a container',
+  attached: 'an attached cluster',
+};
+
+const REMEDIES: Readonly<Record<Capability, string>> = {
+  'virtual-time':
+    'Their clock cannot be stopped or stepped. Use waitFor(), or skip the test with test.skipIf(!cluster.hasVirtualTime).',
+  'node-state':
+    "It needs direct access to the nodes' memory. Use commands instead, or start with engine: 'built-in'.",
+  'mixed-releases': 'All nodes run the release of the engine. Omit the version.',
+  'node-links':
+    'Traffic between the nodes does not pass through this process. Use inject() or refuseConnections() on their clients.',
+  'start-nodes': 'Start the node with your orchestrator. It is discovered automatically.',
+  'pause-nodes':
+    "Pause the node with your orchestrator, or make its clients wait with inject({ hold: 'command' }).",
+};
+
+export function lacking(call: string, kind: BackendKind, capability: Capability): RedisTestClusterError {
+  return new RedisTestClusterError(
+    'UNSUPPORTED',
+    `${call}: not supported on ${BACKENDS[kind]}. ${REMEDIES[capability]}`,
+  );
+}
+
+/** @param call appears in the message only. @throws RedisTestClusterError UNSUPPORTED, NOT_ALLOWED */
+export function assertAble(
+  call: string,
+  { kind, capabilities, permissions }: Abilities,
+  {
+    needs = [],
+    allow = [],
+  }: { readonly needs?: readonly Capability[]; readonly allow?: readonly AttachPermission[] },
+): void {
+  for (const capability of needs) if (!capabilities.has(capability)) throw lacking(call, kind, capability);
+  const missing = allow.filter((permission) => permissions?.has(permission) === false);
+  if (missing.length === 0) return;
+  const list = missing.map((permission) => `'${permission}'`).join(', ');
+  throw new RedisTestClusterError(
+    'NOT_ALLOWED',
+    `${call}: this would change the attached cluster. To permit it, use attachCluster(seeds, { allow: [${list}] })`,
+  );
+}

@@ -1,0 +1,122 @@
+/** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
+
+import { reported } from '../report/reported.js';
+import type { Backend, NodeObserver } from '../backends/backend.js';
+import { BuiltInBackend } from '../backends/built-in/built-in-backend.js';
+import { configProblem } from '../backends/tls.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { ConfigError } from '../config/config-error.js';
+import { currentNowMs, realNowMs } from '../io/natives.js';
+import type { TopologyKind } from '../protocol/capabilities.js';
+import { EventLog } from '../testkit/events/event-log.js';
+import type { LogListener } from '../testkit/events/logging.js';
+import { logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
+import type { Foundation, Kit } from '../testkit/kit.js';
+import { Random } from '../time/random.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment, Services } from '../topologies/deployment.js';
+import type { ResolvedClusterOptions } from './cluster-options.js';
+import { EARLIEST_START_MS } from './cluster-options.js';
+
+export interface Launch<Handle extends Deployment> {
+  readonly topology: TopologyKind;
+  readonly hasSockets: boolean;
+  /** Creates the handle and its nodes, and waits until they are healthy. */
+  form(foundation: Foundation, startTimeMs: () => number): Promise<Handle>;
+}
+
+/** What a handle needs from the layers above it. */
+export const SERVICES: Services = {
+  reported,
+  openControl: async (handle, options) => {
+    const { openControl } = await import('../control/http/open-control.js');
+    return await openControl(handle as Cluster, options);
+  },
+};
+
+export async function launch<Handle extends Deployment>(
+  options: ResolvedClusterOptions,
+  how: Launch<Handle>,
+): Promise<Handle> {
+  const { seed, report: reportFolder } = options;
+  const log = new EventLog();
+  const backend = await openBackend(options, how, observerOf(log, options.onLog));
+  try {
+    const handle = await how.form({ seed, log, backend, reportFolder }, () => startTimeOf(options));
+    const { time, life, events, clients } = handle.parts;
+    const earlyMs = startTimeOf(options) - time.now();
+    if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
+    await life.rememberBaseline();
+    clients.reset();
+    events.beginTimeline();
+    if (backend.kind === 'built-in') startClock(handle.parts, options);
+    return handle;
+  } catch (error) {
+    await backend.close();
+    throw explained(error, how.topology, seed);
+  }
+}
+
+export function observerOf(log: EventLog, given: LogListener | null): NodeObserver {
+  const onLog = given ?? logListenerOfEnvironment();
+  return {
+    onEvent: (entry) => log.record(entry),
+    onLog: (line) => onLog?.({ ...line, text: logText(line.text) }),
+  };
+}
+
+async function openBackend(
+  options: ResolvedClusterOptions,
+  { topology, hasSockets }: Launch<Deployment>,
+  observer: NodeObserver,
+): Promise<Backend> {
+  const { engine, masters, replicas, config } = options;
+  if (engine === null || !hasSockets) {
+    const nowMs = startTimeOf(options) - formationMs(config);
+    return new BuiltInBackend({ ...options, topology, hasSockets, nowMs }, observer);
+  }
+  const { openProcessBackend } = await import('../backends/process/process-backend.js');
+  return await openProcessBackend({ ...options, topology }, engine, masters * (1 + replicas), observer);
+}
+
+function startClock({ pump, time, network }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
+  if (clock === 'skipping') time.skip(network);
+  // Exactly on the wall clock: clients compute the deadlines of EXPIREAT from their own Date.now().
+  else if (clock === 'flowing' && startTimeMs === null) pump.flowWithRealTime();
+  else if (clock !== 'manual') pump.setMode(clock);
+}
+
+/** Without the option `startTime` the nodes are ready now, however long forming took. */
+function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
+  return (
+    startTimeMs ?? Math.max(EARLIEST_START_MS, Math.floor(clock === 'follow' ? currentNowMs() : realNowMs()))
+  );
+}
+
+/**
+ * How far before its start time a cluster begins to live. Forming takes virtual time: a replica gets its copy after
+ * repl-diskless-sync-delay and an offset with the next ping of its master; it ends where the start time is.
+ */
+function formationMs(config: ResolvedClusterOptions['config']): number {
+  const seconds = (directive: string, otherwise: number): number => {
+    const given = Object.entries(config).find(([name]) => name.toLowerCase() === directive)?.[1];
+    return given === undefined || Number.isNaN(Number(given)) ? otherwise : Number(given);
+  };
+  return (
+    1000 * (1 + Math.max(seconds('repl-ping-replica-period', 10), seconds('repl-diskless-sync-delay', 5)))
+  );
+}
+
+export function randomSeed(): number {
+  const mixed = realNowMs() * 1000 + process.pid * 7919;
+  return new Random(Math.floor(mixed % 0x1_0000_0000)).nextUint32();
+}
+
+function explained(cause: unknown, topology: TopologyKind, seed: number): unknown {
+  if (cause instanceof ConfigError) return configProblem(cause);
+  if (cause instanceof RedisTestClusterError && cause.code !== 'TIMEOUT') return cause;
+  const what = topology === 'cluster' ? 'the cluster did not form' : 'the server did not start';
+  return new RedisTestClusterError('START_FAILED', `${what} (seed ${seed}): ${(cause as Error).message}`, {
+    cause,
+  });
+}
