@@ -1,6 +1,5 @@
 /** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
 
-import { reported } from '../report/reported.js';
 import type { Backend, NodeObserver } from '../backends/backend.js';
 import { BuiltInBackend } from '../backends/built-in/built-in-backend.js';
 import { configProblem } from '../backends/tls.js';
@@ -8,6 +7,7 @@ import { RedisTestClusterError } from '../base/error.js';
 import { ConfigError } from '../config/config-error.js';
 import { currentNowMs, realNowMs } from '../io/natives.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
+import { reported } from '../report/reported.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import type { LogListener } from '../testkit/events/logging.js';
 import { logListenerOfEnvironment, logText } from '../testkit/events/logging.js';

@@ -3,6 +3,8 @@
 import type { Backend, Instance, UnderWay } from '../backends/backend.js';
 import type { RealTimePump } from '../io/real-time-pump.js';
 import type { Network } from '../network/network.js';
+import type { CallTarget } from '../protocol/check-calls.js';
+import { assertAble } from '../protocol/refusals.js';
 import { Clients } from './clients/clients.js';
 import { Pushes } from './clients/pushes.js';
 import { Data } from './data/data.js';
@@ -15,6 +17,7 @@ import { NodeDirectory } from './nodes/node-directory.js';
 import { RunningState } from './nodes/running-state.js';
 import type { NodeOwner } from './nodes/test-node.js';
 import { TestNode } from './nodes/test-node.js';
+import { assertSocketsCanWork } from './time/fake-timers.js';
 import { IdleTime } from './time/idle-time.js';
 import { Time } from './time/time.js';
 import { TimeControl } from './time/time-control.js';

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { Duration } from '../base/duration.js';
 import type { Control, ControlOptions } from '../control/http/open-control.js';
 import { type TlsMaterial, tlsMaterialOf } from '../io/tls-material.js';
+import { checkCalls } from '../protocol/check-calls.js';
 import type {
   BlockedClient,
   RecordOptions,
@@ -46,9 +47,9 @@ export interface Services {
 
 /** The base class of `Cluster` and `Server`: nodes, time, faults, clients, events and data. */
 export abstract class Deployment extends ShownCluster implements AsyncDisposable {
- static {
- checkCalls(Deployment, '', ({ parts }) => parts.callTarget);
-}
+  static {
+    checkCalls(Deployment, '', ({ parts }) => parts.callTarget);
+  }
 
   /** The seed of all randomness. Pass it as the option `seed` to repeat a run. */
   readonly seed: number;
@@ -65,37 +66,40 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     Object.defineProperty(this, 'parts', { value: new Kit(foundation, createTopology) });
   }
 
-  // Who is there
+  // Nodes
 
-  /** All nodes, running or not: the first masters, then their replicas, then those that were added, in an order that never changes. */
+  /** All nodes, running or not, in a stable order: the initial masters, their replicas, then nodes added later. */
   get nodes(): readonly TestNode[] {
     return this.parts.nodes.nodes;
   }
 
-  /** Running nodes that are replicas by their own view. */
+  /** The running nodes that consider themselves replicas. */
   get replicas(): TestNode[] {
     return this.parts.nodes.replicas;
   }
 
-  /** The node with that id, `host:port` or port. Throws NO_SUCH_NODE. */
+  /**
+   * Finds a node by id, `host:port` or port.
+   * @throws RedisTestClusterError NO_SUCH_NODE
+   */
   node(which: string | number): TestNode {
     return this.parts.nodes.node(which);
   }
 
-  // What clients are given
+  // Connecting
 
   /**
-   * For clients of a cluster that speaks TLS: `redisOptions: { tls: { ca: cluster.tls.ca } }` of ioredis,
-   * `defaults: { socket: { tls: true, ca: cluster.tls.ca } }` of node-redis. Null without the option `tls`. Where
-   * `config` names files of your own, those are what clients need.
+   * The certificate for clients, or null without the option `tls`. Pass `tls.ca` as `tls: { ca }` to ioredis, or as
+   * `socket: { tls: true, ca }` to node-redis. If `config` names your own certificate files, use those instead.
    */
   get tls(): TlsMaterial | null {
     return tlsMaterialOf(this.parts.backend.identity);
   }
 
   /**
-   * The `Connector` option of ioredis, so that it reaches the nodes without sockets: in the same order in every run (but
-   * for what ioredis itself draws by Math.random: which node it asks first). Typed to fit without ioredis being known here.
+   * A value for ioredis's `Connector` option that connects without sockets. Commands then arrive in the same order
+   * in every run, except that ioredis picks its first node at random. It is typed `never` so that it fits without
+   * ioredis's types.
    * @example
    * const redis = new Cluster(cluster.seeds, { redisOptions: { Connector: cluster.Connector } });
    */
@@ -103,7 +107,10 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.clients.Connector;
   }
 
-  /** A client's connection to a node without a socket: node.createConnection(). @param node default: the first master. */
+  /**
+   * Opens a client connection without a socket.
+   * @param node default: the first running master.
+   */
   connect(node?: TestNode): Duplex {
     return this.parts.clients.connect(node);
   }
@@ -111,8 +118,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   // Time
 
   /**
-   * False when the nodes are processes of a real server (see the option `engine`): advance() and whatever else moves time is
-   * refused then, and waitFor() waits in real time.
+   * False when the nodes are real servers (see the option `engine`). Then waitFor() waits in real time, advance()
+   * expires keys, and next(), pause() and jumpClock() are refused.
    * @example
    * it.skipIf(!cluster.hasVirtualTime)('forgets the session after a day', async () => { ... });
    */
@@ -120,19 +127,17 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.backend.capabilities.has('virtual-time');
   }
 
-  /** Virtual time, Unix milliseconds: what TIME and every expiry of the nodes go by. */
+  /** The virtual time in Unix milliseconds, which TIME and all TTLs use. */
   now(): number {
     return this.parts.time.now();
   }
 
   /**
-   * Moves virtual time forward. Every timer on the way fires in order, each as often as it is due; wherever bytes moved on
-   * a client's socket, they are let through before time goes on. Waits first for what clients have sent already: beside a
-   * client that never stops sending, for some tens of milliseconds at most.
-   * @param duration milliseconds, or a text such as '15s'.
-   * @param options `timers`: fake timers (`vi`, `jest`, a sinon clock, `mock.timers`) that go along in step, each of their
-   *   timers at its moment among those of the nodes. `skipIdle`: see there; with `timers` nothing is skipped.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED, FAKED_TIMERS when process.nextTick is faked.
+   * Moves virtual time forward and fires every timer on the way, in order. Commands that clients have already sent
+   * run first, and replies are delivered before time moves on.
+   * @param duration milliseconds, or a string such as '15s'.
+   * @param options `timers`: fake timers to advance in step. `skipIdle`: whether to skip idle heartbeats.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED; FAKED_TIMERS when process.nextTick is faked.
    * @example
    * await cluster.advance('20s');
    * await cluster.advance('30d');
@@ -143,7 +148,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Moves virtual time forward to a moment; see advance().
+   * Moves virtual time forward to a given time, like advance().
    * @param time Unix milliseconds or a Date, not before now().
    */
   advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
@@ -151,26 +156,25 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Moves to the next moment at which something is due on a node or on a link, and lets it happen.
-   * @returns the virtual time that it took, ms.
+   * Advances to the next timer or message delivery and runs it.
+   * @returns the elapsed virtual time in milliseconds.
    */
   next(): Promise<number> {
     return this.parts.time.next();
   }
 
   /**
-   * Fast-forwards until a condition holds. It is tried before, and after every instant at which something happened.
+   * Fast-forwards until a condition holds. It is checked at once, and again whenever something happens.
    *
-   * - `'ok'`: every running node says cluster_state:ok, every slot is served by a running master, all agree on that, and
-   *   every running replica is in sync with its master.
-   * - `'converged'`: all running nodes have one view: roles, slots, epochs, and nobody suspects another one.
-   * - `'in-sync'`: every running replica has all that its running master has sent.
-   * - a moment that has a name, such as `{ role: 'master', node }` or `{ event: 'promoted' }`: see NamedMoment.
-   * - a function of the cluster.
+   * - `'ok'`: every key has a running master, all running nodes agree on it, and every running replica is in sync.
+   * - `'converged'`: all running nodes agree on roles, slots and epochs, and none suspects another of failing.
+   * - `'in-sync'`: every running replica has received everything that its running master has sent.
+   * - An object such as `{ role: 'master', node }` or `{ event: 'promoted' }`: see NamedMoment.
+   * - A function of this handle.
    *
-   * For what clients do, which takes real time, there are whenCommand(), whenBlocked() and when().
-   * @returns the virtual time that it took, ms.
-   * @throws RedisTestClusterError TIMEOUT with the cluster's last events and its seed; STOPPED; INVALID_ARGUMENT.
+   * Clients run in real time: wait for them with whenCommand(), whenBlocked() or when().
+   * @returns the elapsed virtual time in milliseconds.
+   * @throws RedisTestClusterError TIMEOUT, with the last events and the seed; STOPPED; INVALID_ARGUMENT.
    * @example
    * await master.kill();
    * await cluster.waitFor(() => replica.role === 'master');
@@ -183,10 +187,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Fast-forwards until a condition holds, as waitFor(); but a condition that never holds is no failure.
-   * @param condition as waitFor() takes it.
-   * @param options `timeout`: the virtual time that it may take, default '120s'.
-   * @returns whether it held.
+   * Like waitFor(), but returns false instead of throwing on a timeout.
+   * @param options `timeout`: in virtual time, default '120s'.
+   * @returns whether the condition held.
    * @example
    * const failedOver = await cluster.runUntil(() => replica.role === 'master', { timeout: '10s' });
    */
@@ -195,9 +198,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Resolves when a condition holds, in real time: for what clients do by themselves. It is tried after everything that
-   * comes in, and every 10 ms; virtual time is not moved.
-   * @throws RedisTestClusterError TIMEOUT after `timeout` of real time (default '5s'), with the last events; STOPPED.
+   * Waits in real time until a condition holds, without fast-forwarding. The condition is checked after every input
+   * from a client, and every 10 ms.
+   * @throws RedisTestClusterError TIMEOUT after `timeout` (default '5s'), with the last events; STOPPED.
    * @example
    * await cluster.when(() => master.connectionCount === 0);
    */
@@ -206,42 +209,45 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * What keeps a condition of waitFor() from holding now, in words.
+   * Explains why a condition of waitFor() does not hold.
    * @returns null when it holds.
    */
   problem(condition: 'ok' | 'converged' | 'in-sync'): string | null {
     return this.parts.time.problem(condition);
   }
 
-  /** Stops the flow of time: from now on it moves only by advance() and its relatives. (A node alone: `node.pause()`.) */
+  /** Stops the clock, so that only advance() and the waits move it. To suspend one node, use `node.pause()`. */
   pause(): void {
     this.parts.time.pause();
   }
 
-  /** Lets time flow with real time from where it stands; or follow the test's Date and timers again, if it did. */
+  /** Restarts the clock from its current time. */
   resume(): void {
     this.parts.time.resume();
   }
 
   // Faults between nodes
 
-  /** The faults that are in force, oldest first. */
+  /** The active faults, oldest first. */
   get faults(): readonly Fault[] {
     return this.parts.faults.faults;
   }
 
-  /** Ends every fault: cuts heal, what was held goes on. Nodes that were killed or paused stay so: see reset(). */
+  /**
+   * Ends every fault: partitions heal and held messages are delivered. Killed and paused nodes stay so until
+   * reset().
+   */
   heal(): void {
     this.parts.faults.heal();
   }
 
   /**
-   * Cuts a group of nodes off from others. By default the bus and the replication links are cut, both ways, and clients
-   * still reach every node; `scope` and `oneWay` say otherwise. What was sent waits, as on a cable that is pulled out,
-   * and arrives when the cut heals, unless TCP gave up first.
-   * @param others the nodes on the other side; all that are not in the group unless given.
-   * @returns a handle: heal() or dispose it.
-   * @throws RedisTestClusterError INVALID_ARGUMENT unless both are groups of this cluster's nodes; STOPPED.
+   * Creates a network partition around a group of nodes. By default it cuts bus and replication links in both
+   * directions, and clients still reach every node. Data sent meanwhile arrives when it heals, unless the connection
+   * has timed out.
+   * @param others the nodes on the other side. Default: all that are not in the group.
+   * @returns the partition: call heal() or dispose it.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
    * using cut = cluster.partition([master]);
    * await cluster.waitFor(() => cluster.nodeForSlot(0) !== master);
@@ -256,16 +262,16 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.faults.partition(group, othersOrOptions, options);
   }
 
-  /** Cuts one node off from all others: partition([node], options). */
+  /** Partitions one node from all others. */
   isolate(node: TestNode, options: PartitionOptions = {}): Partition {
     return this.parts.faults.isolate(node, options);
   }
 
   /**
-   * Delays messages between nodes, by virtual time. Each arrives that much later than it would; none overtakes another
-   * one of its connection, as on TCP. When the fault ends, what it delays arrives at once.
-   * @param by a time, or a range that each message draws from by the cluster's seed.
-   * @param filter default: every message of the bus. `scope: 'replication'` delays the streams of the masters.
+   * Delays messages between nodes in virtual time. As on TCP, the messages of a connection stay in order. When the
+   * fault ends, delayed messages arrive at once.
+   * @param by a duration, or a range from which each delay is drawn with the seed.
+   * @param filter default: all bus messages of a cluster, or the replication streams of a standalone server.
    * @example
    * cluster.delayMessages({ min: 10, max: 200 }, { from: master });
    */
@@ -274,8 +280,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Holds messages on their way until release(), and with each what is sent later on the same connection: TCP keeps the
-   * order. What is held can be seen, delivered and dropped one by one: `hold.held`.
+   * Holds messages until release(). Later messages on the same connection wait behind them. Use `hold.held` to
+   * inspect, deliver or drop them one by one.
    * @example
    * const hold = cluster.holdMessages({ type: 'FAILOVER_AUTH_ACK', from: voter });
    * await cluster.waitFor(() => hold.held.length > 0);
@@ -285,19 +291,19 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.faults.holdMessages(filter);
   }
 
-  /** Messages between nodes that were sent and have not arrived: held by a fault, cut off, or on a slow way. */
+  /** The messages between nodes that have been sent but not delivered: held, delayed or partitioned. */
   inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
     return this.parts.faults.inFlight(filter);
   }
 
-  // What clients do, and what is done to them
+  // Clients
 
   /**
-   * Injects a fault into what clients do. Commands of `node.command()` are not touched. Of several faults that are about a
-   * command the latest decides.
+   * Injects a fault into the commands of clients. `node.command()` is not affected. If several faults match a
+   * command, the newest applies.
    * @param fault what happens: see ClientFaultSpec.
-   * @param filter to which commands, which clients, how often. Default: to all.
-   * @returns a handle that counts and lists what it hit; dispose it, or let `using` or reset() do so.
+   * @param filter which commands and clients, and how often. Default: all.
+   * @returns a handle that counts and lists its hits. It ends with dispose(), `using` or reset().
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
    * cluster.inject({ error: 'TRYAGAIN' }, { command: 'MGET', times: 2 });
@@ -310,11 +316,11 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Pushes a message to clients that speak RESP3, without being asked: any list of items, or a maintenance notice of Redis
-   * Enterprise by its name, which goes to those who asked for notices (see offerMaintenanceNotices).
-   * @param filter `client`: to which connections, as for inject(). Default: to all.
-   * @returns how many connections get it.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, also when none of the clients that are meant can take it; STOPPED.
+   * Sends a RESP3 push message: an array of items, or a Redis Enterprise maintenance notice. Notices go only to
+   * clients that asked for them (see offerMaintenanceNotices()).
+   * @param filter `client`: which connections, as for inject(). Default: all.
+   * @returns the number of connections that receive it.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, also when no selected client can receive it; STOPPED.
    * @example
    * cluster.push(['invalidate', ['cart']], { client: { name: 'worker' } });
    * cluster.push({ notice: 'SMIGRATED', moves: [{ from: a, to: b, slots: '0-99,200' }] });
@@ -324,8 +330,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * From now on nodes answer CLIENT MAINT_NOTIFICATIONS with OK, as Redis Enterprise does and Redis does not, until the handle
-   * is disposed. Clients ask when they connect.
+   * Makes nodes accept CLIENT MAINT_NOTIFICATIONS, as Redis Enterprise does, until the handle is disposed. Call it
+   * before the clients connect.
    * @example
    * using _offer = cluster.offerMaintenanceNotices();
    * await client.connect();
@@ -336,9 +342,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Resets open connections of clients at once, those over which nothing goes too; who comes again is let in.
-   * @param filter `client`: which, as for inject(). Default: all.
-   * @returns how many.
+   * Resets open client connections, including idle ones. Clients can reconnect.
+   * @param filter `client`: which connections, as for inject(). Default: all.
+   * @returns the number of connections.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
    * cluster.resetConnections({ client: { name: /^pool-/ } });
@@ -348,9 +354,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Resolves when clients have sent a command that often from now on, with what they sent. Waits in real time and does not
-   * move virtual time; call it before the client sends.
-   * @throws RedisTestClusterError TIMEOUT with the last events; INVALID_ARGUMENT; STOPPED.
+   * Waits in real time until clients send a command, and returns the calls. Call it before the client sends.
+   * @throws RedisTestClusterError TIMEOUT, with the last events; INVALID_ARGUMENT; STOPPED.
    * @example
    * const seen = cluster.whenCommand('GET', { key: 'session', times: 3 });
    */
@@ -359,9 +364,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Resolves when a client waits for that key in a blocking command (BLPOP, XREAD BLOCK...), with all who do. Waits in real
-   * time.
-   * @param key default: any.
+   * Waits in real time until a client blocks on a key (BLPOP, XREAD BLOCK), and returns the blocked clients.
+   * @param key default: any key.
    * @example
    * const job = redis.blpop('queue', 0);
    * await cluster.whenBlocked('queue');
@@ -371,19 +375,19 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.#services.reported(this, this.parts.clients.whenBlocked(key, options));
   }
 
-  /** The clients that wait for keys in blocking commands now, in the order of nodes. */
+  /** The clients that are blocked on keys now. */
   get blockedClients(): readonly BlockedClient[] {
     return this.parts.clients.blockedClients;
   }
 
-  /** What clients did to all nodes, counted. */
+  /** Counts of the commands, connections and redirects of clients, over all nodes. */
   get counters(): Counters {
     return this.parts.clients.counters;
   }
 
   /**
-   * The acknowledged writes that are gone, although nobody overwrote or deleted them: what a failover or a restart lost,
-   * when, and why that was possible. Looks back over the last 50000 writes, those of `node.command()` included.
+   * The acknowledged writes that a failover or a restart has lost, each with the time and the reason. It covers the
+   * last 50,000 writes, including those of `node.command()`.
    * @example
    * expect(cluster.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'not-replicated' }]);
    */
@@ -391,33 +395,35 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.clients.lostWrites();
   }
 
-  // What happened
+  // Events
 
-  /** Everything the nodes reported, oldest first: failure detection, elections, roles, slots, replication; and the faults. */
+  /** The event log, oldest first: failure detection, elections, role and slot changes, replication and faults. */
   get events(): readonly ClusterLogEntry[] {
     return this.parts.events.events;
   }
 
   /**
-   * The events that a filter lets through, oldest first.
+   * The events that match a filter, oldest first.
    * @example
-   * const votes = cluster.eventsWith({ kind: 'vote-granted', since: cluster.now() });
+   * const since = cluster.now();
+   * await cluster.failover(master);
+   * const votes = cluster.eventsWith({ kind: 'vote-granted', since });
    */
   eventsWith(filter: EventFilter): readonly ClusterLogEntry[] {
     return this.parts.events.eventsWith(filter);
   }
 
   /**
-   * The events as text, a line each with virtual times.
-   * @param options any filter of eventsWith(); `since` (default: when the cluster was ready) counts as zero.
+   * Formats the events as text, one per line.
+   * @param options a filter as for eventsWith(). Times are relative to `since`, by default the start or the last
+   *   reset().
    */
   timeline(options: EventFilter = {}): string {
     return this.parts.events.timeline(options);
   }
 
   /**
-   * Records more into the event log than it has by itself, until the handle is disposed: what clients send, the messages
-   * between nodes.
+   * Adds the commands of clients, or the messages between nodes, to the event log until the handle is disposed.
    * @example
    * using _recording = cluster.record({ commands: { command: 'SET' }, messages: { type: 'FAILOVER_AUTH_REQUEST' } });
    */
@@ -425,13 +431,12 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.clients.record(options);
   }
 
-  // Its life
+  // Data and lifecycle
 
   /**
-   * Opens an HTTP API and a page that shows the cluster, for this machine alone: `POST /v1/advance` with
-   * `{"duration": "15s"}` does what advance() does, and so for every method; `/openapi.json` describes them. Ends with the
-   * cluster, and keeps no process alive.
-   * @param options `port`: default any that is free.
+   * Starts an HTTP API and a web UI on localhost. For example, `POST /v1/advance` with `{"duration": "15s"}` calls
+   * advance(); `/openapi.json` lists the endpoints. It closes on stop() and does not keep the process alive.
+   * @param options `port`: default a free one.
    * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, STOPPED.
    * @example
    * const { address } = await cluster.openControl();
@@ -442,7 +447,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Deletes all data on every running master (FLUSHALL), and with that on their replicas.
+   * Runs FLUSHALL on every running master.
    * @throws RedisTestClusterError COMMAND_FAILED when a master is paused or refuses; STOPPED.
    */
   flush(): Promise<void> {
@@ -450,7 +455,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Takes down all data: keys of every type with what is left of their lives, and functions. It is plain JSON, for a file too.
+   * Saves all keys, their remaining TTLs and all function libraries. The result is plain JSON.
    * @throws RedisTestClusterError INVALID_ARGUMENT when a master is paused; STOPPED.
    * @example
    * const saved = await cluster.snapshot();
@@ -461,22 +466,21 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Puts data in place of those that are there: what snapshot() took, here or in another cluster. Each key goes to the master
-   * that has its slot now, and lives as long from now on as it had to live then. Topology, clients and time stay as they are.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; NO_SUCH_NODE when nobody serves a slot; COMMAND_FAILED; STOPPED.
+   * Replaces all data with a snapshot, which may come from another cluster or server. Each key goes to its current
+   * master, with the TTL that it had left. Topology, clients and time do not change.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; NO_SUCH_NODE when a slot is unassigned; COMMAND_FAILED; STOPPED.
    */
   restore(saved: ClusterSnapshot): Promise<void> {
     return this.parts.data.restore(saved);
   }
 
   /**
-   * Makes the cluster as it was when it was started, so that tests can share it: ends all faults, resumes and restarts
-   * nodes, deletes data, scripts and functions, sets back what CONFIG SET changed, forgets events, counters and lost
-   * writes, and restores roles, slots, epochs and addresses; nodes that were added end, those that were removed are back.
-   * Clients stay connected, unless the topology had changed or a node did not run: then all nodes are started anew. Takes
-   * milliseconds; virtual time does not go back, but goes on by some seconds where nodes have to be started.
-   * What it cannot bring back: a port that another process took meanwhile.
-   * @throws RedisTestClusterError STOPPED; PORT_IN_USE when another process took the port of a node that did not run.
+   * Returns to the state after the start, so that tests can share the nodes. It ends faults, restores members,
+   * roles, slots and configuration, and clears data, scripts, functions, events and counters.
+   *
+   * Clients stay connected, unless the topology had changed or a node was stopped: then the nodes restart. Virtual
+   * time never goes back.
+   * @throws RedisTestClusterError STOPPED; PORT_IN_USE when the port of a stopped node has been taken.
    * @example
    * afterEach(() => cluster.reset());
    */
@@ -484,7 +488,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.life.reset();
   }
 
-  /** Ends every node and closes every port and socket. Nothing of the cluster stays behind. Calling it again does nothing more. */
+  /** Stops all nodes and closes their ports and sockets. Calling it again has no effect. */
   stop(): Promise<void> {
     return this.parts.life.stop();
   }

@@ -1,8 +1,8 @@
-import { methodOf } from '../../src/protocol/methods/index.js';
-import { CAPABILITIES, type Abilities } from '../../src/protocol/capabilities.js';
-import { assertAble } from '../../src/protocol/refusals.js';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { type Abilities, CAPABILITIES } from '../../src/protocol/capabilities.js';
+import { methodOf } from '../../src/protocol/methods/index.js';
+import { assertAble } from '../../src/protocol/refusals.js';
 import { cellOf, PAGE, rowsOf } from './table.js';
 import { allTrials } from './trials.js';
 

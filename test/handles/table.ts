@@ -20,9 +20,7 @@ export function cellOf(error: unknown): string | null {
   const { code, message } = error as RedisTestClusterError;
   const [, permissions] = /allow: \[(.*)\]/.exec(message) ?? [];
   if (code === 'NOT_ALLOWED' && permissions !== undefined) return `allow ${permissions.replaceAll("'", '`')}`;
-  // `next(): a real server cannot do that; wait for what is to happen by waitFor(). Skip the test with ...`
-  const [, instead] = /^[^;]*; (.*?)(?:\. Skip the test .*)?$/.exec(message) ?? [];
-  if (code === 'UNSUPPORTED' && instead !== undefined) return `no: ${instead}`;
+  if (code === 'UNSUPPORTED') return 'no';
   return null;
 }
 

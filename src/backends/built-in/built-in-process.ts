@@ -3,8 +3,9 @@
 import type { NodePorts } from '../../io/node-ports.js';
 import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { Network } from '../../network/network.js';
-import type { NodeProcessOptions, ProcessObserver } from '../../network/node-process.js';
+import type { ProcessObserver } from '../../network/node-process.js';
 import { NodeProcess } from '../../network/node-process.js';
+import type { NodeProcessOptions } from '../../network/process-options.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Random } from '../../time/random.js';

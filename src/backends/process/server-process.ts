@@ -11,7 +11,7 @@ import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
 import type { ProcessState } from '../../network/node-process.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
-import type { ClientConnection } from '../../node/ports.js';
+import type { ClientConnection, NodeEvent } from '../../node/ports.js';
 import type { TopologyKind } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';

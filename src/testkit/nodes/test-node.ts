@@ -9,6 +9,8 @@ import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { NodeProcess, ProcessState } from '../../network/node-process.js';
+import type { CallTarget } from '../../protocol/check-calls.js';
+import { checkCalls } from '../../protocol/check-calls.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
@@ -20,7 +22,7 @@ import type { ClientFaults } from '../faults/client-faults.js';
 import type { Fault } from '../faults/fault.js';
 import type { Delay, Hold, LinkFaults, Partition } from '../faults/link-faults.js';
 import type { Message } from '../faults/message.js';
-import { checkOptions, type HitOptions, invalid, show } from '../faults/message-filter.js';
+import { type HitOptions, invalid } from '../faults/message-filter.js';
 import {
   type BufferReply,
   type CommandArgument,
@@ -72,8 +74,7 @@ export interface NodeOwner {
 }
 
 /**
- * One node of a test cluster: a real Redis server as far as clients can tell, on `host:port`.
- *
+ * One node of a cluster or of a standalone server. To clients it is a Redis server on `host:port`.
  * @example
  * const [master] = cluster.masters;
  * await master.command('SET', keyForNode(master), 'value');
@@ -81,8 +82,8 @@ export interface NodeOwner {
  */
 export class TestNode extends ShownNode {
   static {
- checkCalls(TestNode, 'node.', (node) => node.#owner.callTarget);
-}
+    checkCalls(TestNode, 'node.', (node) => node.#owner.callTarget);
+  }
 
   readonly #owner: NodeOwner;
   #instance: Instance;
@@ -96,7 +97,7 @@ export class TestNode extends ShownNode {
     this.#client = new CommandClient(instance, owner.pump, { tls: instance.ports.isSecure });
   }
 
-  /** Port of the cluster bus. */
+  /** The port of the cluster bus; 0 without cluster mode. */
   get busPort(): number {
     return this.ports.busPort;
   }
@@ -125,12 +126,12 @@ export class TestNode extends ShownNode {
     return this.#instance.isRunning;
   }
 
-  /** As the node itself sees it; of a stopped node, as the others see it. */
+  /** Its role in its own view or, while it is stopped, in that of the other nodes. */
   get role(): 'master' | 'replica' {
     return this.#owner.roles.isReplica(this) ? 'replica' : 'master';
   }
 
-  /** The hash slots it serves as a master: inclusive, ascending ranges; none for a replica. */
+  /** The hash slots that it serves, as ascending inclusive ranges. Empty for a replica and without cluster mode. */
   get slots(): SlotRanges {
     return this.#owner.roles.slotsOf(this);
   }
@@ -141,13 +142,13 @@ export class TestNode extends ShownNode {
     return id === undefined ? null : (this.#owner.nodes.find((node) => node.id === id) ?? null);
   }
 
-  /** Its replicas, as it sees them, running or not. */
+  /** Its replicas, running or not. */
   get replicas(): TestNode[] {
     const { id } = this;
     return this.#owner.nodes.filter((node) => node !== this && this.#owner.roles.masterIdOf(node) === id);
   }
 
-  /** What ioredis and valkey-glide take as the address of a node. */
+  /** Its address in the form that ioredis and valkey-glide take. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
@@ -159,12 +160,11 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Runs a command on this node without a socket, on one connection that keeps its state (READONLY, MULTI, ASKING...)
-   * and needs no password.
-   * @returns the reply in RESP2: strings (UTF-8), integers, null, arrays. A blocking command resolves when it is served.
-   * @throws RedisTestClusterError COMMAND_FAILED with Redis's own text when the reply is an error (MOVED and the like too);
-   *   also when the node closes the connection instead of answering, as at SHUTDOWN; STOPPED when the node does not run;
-   *   INVALID_ARGUMENT for what is no command with one reply.
+   * Runs a command on this node. All calls share one connection, which keeps its state (READONLY, MULTI, SELECT) and
+   * needs no password.
+   * @returns the RESP2 reply, with strings decoded as UTF-8. A blocking command resolves when it is served.
+   * @throws RedisTestClusterError COMMAND_FAILED for an error reply (including MOVED) or a closed connection; STOPPED; INVALID_ARGUMENT
+   *   for commands without exactly one reply, such as SUBSCRIBE.
    * @example
    * await node.command('CLUSTER', 'INFO');
    */
@@ -173,8 +173,7 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * As command(), with the bytes of the reply as they are: a DUMP can be restored.
-   * @returns Buffers where command() gives texts.
+   * Like command(), but returns strings as Buffers.
    * @example
    * const dump = await node.commandBuffer('DUMP', 'cart');
    * await node.command('RESTORE', 'copy', 0, dump);
@@ -184,9 +183,8 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Ends the node's process at once, as SIGKILL would: its connections break, its port refuses, its memory is lost; its
-   * disk stays: nodes.conf, and what the directives `save` and `appendonly` have written. The other nodes find out by themselves: fast-forward with `cluster.advance()` or `waitFor()`.
-   * Killing a stopped node does nothing.
+   * Kills the node, as SIGKILL does: connections break, the port closes and memory is lost. Its disk is kept. The
+   * other nodes notice as time passes, so call advance() or waitFor(). Killing a stopped node has no effect.
    */
   async kill(): Promise<void> {
     const ending = this.#instance.shutDown();
@@ -197,14 +195,10 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Starts the process again, on the same ports and with its nodes.conf, as a crashed redis-server would be. A running
-   * node is killed first.
-   * @param options `data`: default what its disk has, which is nothing unless persistence is configured; `'kept'` = all
-   *   that it had when it ended; `'lost'` = not even what is on its disk. `loadingFor`: virtual time for which it answers
-   *   LOADING and takes no part in the cluster; who asks for a key is told CLUSTERDOWN instead, as Redis does then.
-   *   `nodesConf: 'lost'`: it comes back as another node that belongs to no cluster.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; PORT_IN_USE when another process took a port in between; START_FAILED
-   *   when its nodes.conf is one that Redis refuses to start with. The node stays stopped then.
+   * Starts the node again on the same ports and disk. A running node is killed first. Unless persistence is
+   * configured or `data` is `'kept'`, it starts empty.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; PORT_IN_USE when its port has been taken; START_FAILED when its files are invalid. The
+   *   node then stays stopped.
    * @example
    * await master.restart({ data: 'kept', loadingFor: '5s' });
    * await master.restart({ nodesConf: 'lost' }); // CLUSTER MEET at another node brings it back, as a new one
@@ -234,7 +228,7 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Injects a fault into what clients do with this node: see `cluster.inject()`.
+   * Injects a fault into the commands that clients send to this node: see `cluster.inject()`.
    * @example
    * using loading = master.inject({ error: 'LOADING' }, { times: 3 });
    */
@@ -257,22 +251,22 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Lets no client in until the fault ends; open connections stay.
-   * @param options `how`: `'refuse'` (default): its port is closed (ECONNREFUSED); `'reset'`: connections are accepted and
-   *   reset at once; `'stall'`: accepted and never answered. The last two take `times`, `after` and `probability`.
+   * Refuses new client connections until the fault ends. Open connections are kept.
+   * @param options `how`: `'refuse'` (default) closes the port; `'reset'` accepts and resets; `'stall'` accepts and
+   *   never replies. The last two take `times`, `after` and `probability`.
    */
   refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnection> {
     const { how = 'refuse', ...hits } = options;
     return this.#owner.clients.refuse([this], how, hits);
   }
 
-  /** The node vanishes from the network: nothing goes in or out, nobody is told. Clients and other nodes only notice that nothing comes. Heal the handle. */
+  /** Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. */
   blackhole(): Partition {
     return this.#owner.links.partition('blackhole()', [this], undefined, { scope: 'all' });
   }
 
   /**
-   * What its master sends arrives so much later, by virtual time: a replica that lags.
+   * Delays the replication stream to this replica, in virtual time.
    * @example
    * using lag = replica.lag('2s');
    */
@@ -281,26 +275,23 @@ export class TestNode extends ShownNode {
     return this.#owner.links.delay('lag()', by, { to: this, scope: 'replication' });
   }
 
-  /** What its master sends does not arrive until the hold is released: a replica that falls behind, with its link still up. */
+  /** Holds the replication stream to this replica until it is released. The link stays up. */
   pauseReplication(): Hold {
     this.#assertReplica('pauseReplication()');
     return this.#owner.links.hold('pauseReplication()', { to: this, scope: 'replication' });
   }
 
-  /**
-   * A client's connection to this node without a socket: a Duplex stream for anything that takes one. Faults on clients
-   * hold for it; what goes over it is in the order of the program, the same in every run.
-   */
+  /** Opens a client connection without a socket. Client faults apply, and commands arrive in program order. */
   createConnection(): Duplex {
     return new MemorySocket(this.#owner.pump, this);
   }
 
-  /** What clients did to this node, counted. */
+  /** Counts of the commands, connections and redirects of this node's clients. */
   get counters(): Counters {
     return this.#owner.countersOf(this);
   }
 
-  /** As SIGSTOP: sockets stay open, nothing is read or answered, not even on the bus. */
+  /** Suspends the node, as SIGSTOP does: sockets stay open, but nothing is read or answered. */
   pause(): void {
     this.#owner.pump.input(() => {
       if (this.state === 'running') this.#owner.recordEvent(this, { kind: 'process', step: 'paused' });
@@ -308,7 +299,7 @@ export class TestNode extends ShownNode {
     });
   }
 
-  /** As SIGCONT: what arrived meanwhile is handled in order. */
+  /** Resumes the node, as SIGCONT does. It handles what arrived meanwhile, in order. */
   resume(): void {
     this.#owner.pump.input(() => {
       if (this.state === 'paused') this.#owner.recordEvent(this, { kind: 'process', step: 'resumed' });
@@ -317,11 +308,10 @@ export class TestNode extends ShownNode {
   }
 
   /**
-   * Sets the clock of the node's machine while the others go on: it jumps, as when a virtual machine wakes or somebody corrects
-   * it, and stays so far ahead or behind, also after a restart. Keys expire and clients that wait time out by it, and so does
-   * everything that the node knows of the cluster: after a jump forward it takes the others for silent.
-   * @param by forward, or back with a minus: `'1h'`, `'-30s'`.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED where nodes are real servers, which have the clock of this machine.
+   * Skews this node's clock. The offset persists across restarts and affects TTLs, blocking timeouts and failure
+   * detection.
+   * @param by forward, or backward with a minus: `'1h'`, `'-30s'`.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
    * @example
    * await node.command('SET', 'session', 'open', 'EX', 60);
    * node.jumpClock('2m');
@@ -366,7 +356,7 @@ export class TestNode extends ShownNode {
     );
   }
 
-  /** Real client sockets that are open now. */
+  /** The number of open client sockets. */
   get connectionCount(): number {
     return this.ports.connectionCount;
   }
@@ -376,10 +366,9 @@ export class TestNode extends ShownNode {
     return this.process.storage as MemoryStorage;
   }
 
-  /** What a master's master sends is nothing. */
   #assertReplica(call: string): void {
     if (this.role === 'master')
-      invalid(call, `${this.name} is a master, and nobody replicates to it: take one of its replicas`);
+      invalid(call, `${this.name} is a master. Call ${call} on one of its replicas.`);
   }
 
   #loseData(): void {

@@ -1,6 +1,7 @@
 /** The handle that startCluster() returns. The methods that do not depend on cluster mode are in ../deployment.ts. */
 
 import { acrossBuilds } from '../../base/realms.js';
+import { checkCalls } from '../../protocol/check-calls.js';
 import type { Fault } from '../../testkit/faults/fault.js';
 import type { Message } from '../../testkit/faults/message.js';
 import type { HitOptions, MessageFilter, OneOrMore } from '../../testkit/faults/message-filter.js';
@@ -26,8 +27,7 @@ import type { FailoverOptions } from './moves/failover-plan.js';
 import type { SlotMove } from './moves/slot-move.js';
 
 /**
- * A Redis Cluster for tests: its nodes, their time, what is done to them and what they did.
- *
+ * A Redis Cluster for tests. It inherits the methods for time, faults, clients, events and data from Deployment.
  * @example
  * await using cluster = await startCluster(3, 1);
  * await cluster.nodeForKey('cart').kill();
@@ -36,7 +36,7 @@ import type { SlotMove } from './moves/slot-move.js';
 export class Cluster extends Deployment {
   static {
     acrossBuilds(Cluster, 'Cluster');
- checkCalls(Cluster, '', ({ parts }) => parts.callTarget);
+    checkCalls(Cluster, '', ({ parts }) => parts.callTarget);
   }
 
   /** @internal */
@@ -51,12 +51,15 @@ export class Cluster extends Deployment {
     super(foundation, services, (kit) => new ClusterTopology(kit, shape));
   }
 
-  /** Running nodes that are masters by their own view, in the order of `nodes`. */
+  /** The running nodes that consider themselves masters, in the order of `nodes`. */
   get masters(): TestNode[] {
     return this.parts.nodes.masters;
   }
 
-  /** The running master that serves the slot; when there is none, the node that the others still hold for its owner. Throws NO_SUCH_NODE for an unassigned slot, INVALID_SLOT for no slot. */
+  /**
+   * The running master that serves a slot or, if there is none, the node that the others still list as its owner.
+   * @throws RedisTestClusterError NO_SUCH_NODE for an unassigned slot; INVALID_SLOT.
+   */
   nodeForSlot(slot: number): TestNode {
     return this.parts.nodes.nodeForSlot(slot);
   }
@@ -66,19 +69,18 @@ export class Cluster extends Deployment {
     return this.parts.nodes.nodeForKey(key);
   }
 
-  /** `[{ host, port }]` of all nodes: takes the place of start-up nodes in ioredis, iovalkey and valkey-glide. */
+  /** `{ host, port }` of all nodes: the startup nodes for ioredis, iovalkey and valkey-glide. */
   get seeds(): { host: string; port: number }[] {
     return this.parts.nodes.seeds;
   }
 
-  /** `[{ url }]` of all nodes, for createCluster() of node-redis. */
+  /** `{ url }` of all nodes, for node-redis's createCluster(). */
   get rootNodes(): { url: string }[] {
     return this.parts.nodes.rootNodes;
   }
 
   /**
-   * Loses messages of the bus, as if their receiver had never got them. (TCP itself loses, repeats and reorders nothing
-   * within a connection; two nodes have two connections, one opened by each.)
+   * Drops cluster bus messages before their receiver handles them.
    * @example
    * cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', probability: 0.5 });
    */
@@ -86,15 +88,14 @@ export class Cluster extends Deployment {
     return this.parts.faults.dropMessages(filter);
   }
 
-  // Moves of an operator
+  // Topology changes
 
   /**
-   * Fails a shard over, and resolves when everybody who can has seen it: nodes that a cut keeps away are waited for no
-   * longer than the node timeout.
-   * @param target the shard's master, or the replica that shall take its place.
-   * @param options see FailoverOptions.
-   * @returns who was promoted and who was demoted, the virtual time that it took, and the cut of `partitioned`.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; TIMEOUT when no replica becomes master; STOPPED.
+   * Fails a shard over and waits until all nodes know. It waits at most the node timeout for partitioned nodes.
+   * @param target the shard's master, or the replica to promote.
+   * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster:
+   *   'partitioned'`.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; TIMEOUT when no replica is promoted; STOPPED.
    * @example
    * const { promoted, demoted, ms } = await cluster.failover(cluster.nodeForKey('cart'), { mode: 'crash' });
    * const pending = cluster.failover(master, { mode: 'crash', after: { commands: 37 } }); // in the middle of a pipeline
@@ -104,10 +105,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Moves a hash slot to another master as redis-cli does: SETSLOT IMPORTING, SETSLOT MIGRATING, MIGRATE in batches, SETSLOT
-   * NODE at the target, at the source, at the other masters. Stops where `pauseAt` says, so that clients meet ASK,
-   * TRYAGAIN and MOVED for as long as the test wants.
-   * @returns the move: `step()`, `continue()` or `abort()` it; without `pauseAt` it is done.
+   * Migrates a hash slot as redis-cli does: SETSLOT IMPORTING, SETSLOT MIGRATING, MIGRATE in batches, then SETSLOT
+   * NODE. With `pauseAt` it stops partway, so that clients get ASK, TRYAGAIN and MOVED.
+   * @returns the migration, with step(), continue() and abort(). Without `pauseAt` it is complete.
    * @throws RedisTestClusterError INVALID_ARGUMENT, INVALID_SLOT, NO_SUCH_NODE; COMMAND_FAILED when a node refuses.
    * @example
    * await using move = await cluster.migrateSlot({ key: 'cart', to: cluster.masters[1], pauseAt: 'migrating' });
@@ -116,9 +116,9 @@ export class Cluster extends Deployment {
    */
   migrateSlot(options: MigrateSlotOptions): Promise<SlotMove>;
   /**
-   * Moves a hash slot at once with all its keys, as Valkey 9 (CLUSTER MIGRATESLOTS) and Redis 8.4 and later (CLUSTER MIGRATION)
-   * do: clients never meet ASK. `pauseAt` holds it in one of its states.
-   * @throws RedisTestClusterError as above; COMMAND_FAILED also when the slot did not move.
+   * Migrates a hash slot atomically, so that clients never get ASK. It needs a release with CLUSTER MIGRATION or
+   * CLUSTER MIGRATESLOTS, such as `'8.6'` or `'valkey-9.1'`. `pauseAt` holds it in one of its states.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, INVALID_SLOT, NO_SUCH_NODE; COMMAND_FAILED when the slot did not move.
    * @example
    * await cluster.migrateSlot({ how: 'atomic', key: 'cart', to: cluster.masters[1] });
    */
@@ -129,10 +129,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Starts one more node and lets it join by CLUSTER MEET: a master without slots, or a replica. Resolves when all running
-   * nodes know it, and list it when it is a replica; with flowing time too, that takes virtual seconds and real milliseconds.
-   * @param options `replicaOf`: its master. `version`: the release it behaves as, when it is not that of the cluster.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED; TIMEOUT when a cut keeps it out.
+   * Starts a node and joins it with CLUSTER MEET, as a replica or as a master without slots. It fast-forwards until
+   * all running nodes know it.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED; TIMEOUT when a partition keeps it out.
    * @example
    * const node = await cluster.addNode();
    * await cluster.rebalance();
@@ -142,9 +141,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Takes a node out of the cluster: a master's slots go to the other masters, each replica that is left to one of them; all
-   * others forget it (CLUSTER FORGET); its process ends. It is no longer in `nodes`.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, also for the last master and for a stopped one that still has slots.
+   * Removes a node: its slots and replicas go to other masters, all nodes forget it, and it stops and leaves
+   * `nodes`.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, also for the last master and for a stopped master with slots.
    * @example
    * await cluster.removeNode(cluster.masters[2]);
    */
@@ -153,9 +152,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Moves slots with their keys to a master, chosen as redis-cli --cluster reshard does. Clients can go on meanwhile.
-   * @returns how many moved.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; COMMAND_FAILED when a node refuses: what moved until then stays moved.
+   * Migrates slots to a master, like `redis-cli --cluster reshard`. Clients can keep working meanwhile.
+   * @returns the number of slots moved.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; COMMAND_FAILED when a node refuses. Completed migrations are not undone.
    * @example
    * await cluster.reshard({ to: await cluster.addNode(), slots: 1000 });
    */
@@ -164,9 +163,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Gives every running master its share of the slots, those without slots too, as redis-cli --cluster rebalance
-   * --cluster-use-empty-masters does.
-   * @returns how many slots moved.
+   * Distributes the slots over all running masters, like `redis-cli --cluster rebalance
+   * --cluster-use-empty-masters`.
+   * @returns the number of slots moved.
    * @throws RedisTestClusterError INVALID_ARGUMENT, COMMAND_FAILED.
    * @example
    * await cluster.rebalance({ weights: new Map([[master, 2]]) });
@@ -176,11 +175,11 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Replaces every node by a new one in turn, replicas first, as an operator upgrades a managed cluster: a new replica joins
-   * and gets the data, takes over by CLUSTER FAILOVER where it follows a master, and the old node leaves. In the end no
-   * address is one that was known at the start.
-   * @param options `onStep`: called after each replacement, and waited for.
-   * @returns who replaced whom.
+   * Replaces every node in turn, replicas first, as a managed service does in an upgrade. Each new node joins as a
+   * replica, takes over if it replaces a master, and the old node leaves. Afterwards none of the original addresses
+   * is in use.
+   * @param options `onStep`: awaited after each replacement.
+   * @returns the replacements.
    * @example
    * await cluster.rollingReplace({ onStep: async () => void (await redis.incr('counter')) });
    */
@@ -188,12 +187,12 @@ export class Cluster extends Deployment {
     return this.parts.topology.members.rollingReplace(options);
   }
 
-  // Addresses, and who believes what
+  // Addresses and views
 
   /**
-   * Changes how nodes are announced, by CONFIG SET, and resolves when the other running nodes know. cluster.reset() takes it back.
-   * @param nodes one, or several that get the same.
-   * @throws RedisTestClusterError INVALID_ARGUMENT; COMMAND_FAILED when the node refuses a value.
+   * Changes the address that nodes announce, with CONFIG SET, and waits until the other nodes know. reset() undoes
+   * it.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; COMMAND_FAILED when a node refuses a value.
    * @example
    * await cluster.announce(node, { hostname: 'nowhere.invalid' });
    * await cluster.announce(cluster.nodes, { preferredEndpointType: 'hostname' });
@@ -203,10 +202,11 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Tells clients other addresses than those at which the nodes are, as behind a NAT, in Docker or in Kubernetes: in redirections
-   * and in CLUSTER SLOTS, SHARDS and NODES. Nodes go on reaching each other, so that replicas and failover work.
-   * @param addresses `host:port` for each node: a list, or a function of a node and its place in `nodes`; null = as they are.
-   * @returns what clients translate by: see natMap.
+   * Gives clients other addresses in redirects and in CLUSTER SLOTS, SHARDS and NODES, as behind a NAT, in Docker or
+   * in Kubernetes. Replication and failover keep working.
+   * @param addresses `host:port` for each node, as an array or as a function of the node and its index. Null ends
+   *   the mapping.
+   * @returns the new `natMap`.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
    * const natMap = cluster.mapAddresses((_node, index) => `10.0.0.${index + 1}:6379`);
@@ -216,15 +216,15 @@ export class Cluster extends Deployment {
     return this.parts.addresses.map(addresses);
   }
 
-  /** Where the addresses lead that mapAddresses() has clients told: `natMap` of ioredis, `nodeAddressMap` of node-redis. Empty without any. */
+  /** Maps the addresses of mapAddresses() to the real ones, for ioredis's `natMap` and node-redis's `nodeAddressMap`. */
   get natMap(): AddressMap {
     return this.parts.addresses.natMap;
   }
 
   /**
-   * Starts a node anew on other ports, with its nodes.conf and its data, as a container that comes back elsewhere. Resolves
-   * when the other running nodes know, and when all is well again if it was before. Clients find nobody at the old place.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED; TIMEOUT when a cut keeps the news away.
+   * Restarts a node on other ports with its nodes.conf and its data, like a rescheduled container. It waits until
+   * the other nodes know, and until the cluster is ok again if it was before.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED; TIMEOUT during a partition.
    * @example
    * await cluster.changeAddress(cluster.masters[0]);
    */
@@ -233,9 +233,8 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Keeps a node's view of the cluster as it is: it hears that the others are alive, but no news of roles, slots, epochs and
-   * failures, and gives no votes. It serves and redirects by that view until the handle is disposed. Its hits are the
-   * messages that had news.
+   * Freezes a node's view of the cluster until the handle is disposed. The node still gets heartbeats, but ignores
+   * updates to roles, slots, epochs and failures, and does not vote. The fault's hits are the ignored updates.
    * @example
    * using stale = cluster.staleView(node);
    * await cluster.migrateSlot({ slot: 42, to: other, pauseAt: 'node-src' }); // which node does not learn
@@ -245,9 +244,9 @@ export class Cluster extends Deployment {
   }
 
   /**
-   * Two masters claim a slot, and neither learns of the other's claim until the handle is disposed; then the greater config
-   * epoch wins, as it does for the other nodes at once.
-   * @param options `epochs`: their config epochs; equal ones are possible too. Default: as they are.
+   * Makes two masters claim a slot, unaware of each other until the handle is disposed. The higher config epoch
+   * wins: on the other nodes at once, and on these two afterwards.
+   * @param options `epochs`: their config epochs, which may be equal. Default: unchanged.
    * @throws RedisTestClusterError INVALID_ARGUMENT, INVALID_SLOT, COMMAND_FAILED.
    * @example
    * using dispute = await cluster.disputeSlot(42, [a, b], { epochs: [8, 9] });

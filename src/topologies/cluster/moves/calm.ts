@@ -3,10 +3,10 @@
  * nobody twice within some node timeouts, and forgets a manual failover after five seconds.
  */
 
-import { syncProblem } from '../../replication.js';
 import type { ClusterState } from '../../../cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../cluster/constants.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { syncProblem } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import { disagreement } from '../readiness.js';
 
