@@ -15,11 +15,41 @@ export {
 } from '../fixtures/index.js';
 export type { Duration } from './base/duration.js';
 export type { LimitOptions } from './base/limit.js';
-export type { Control, ControlOptions } from './control/http/open-control.js';
 export { type SharedCluster, type ShareOptions, shareCluster } from './control/rpc/control-server.js';
 export type { NodeEvent } from './node/ports.js';
 export { ADDRESS_VARIABLE } from './protocol/address.js';
 export type { AttachPermission } from './protocol/capabilities.js';
+export type { ClusterSummary, NodeSummary } from './protocol/shown.js';
+export type { HandlerReply, RefuseOptions } from './protocol/types/client-faults.js';
+export type { CallingClient, ClientFilter, ConnectionFilter, LossReason } from './protocol/types/clients.js';
+export type { Control, ControlOptions } from './protocol/types/control.js';
+export type { ClusterLogEntry, EventFilter, EventKind, KitEvent } from './protocol/types/events.js';
+export type { Delay, HitOptions, LinkScope, MessageType, PartitionOptions } from './protocol/types/faults.js';
+export type {
+  AddressMap,
+  BufferReply,
+  CommandArgument,
+  CommandReply,
+  RestartOptions,
+} from './protocol/types/nodes.js';
+export type { MaintenanceNotice, NoticeSlots, PushItem } from './protocol/types/pushes.js';
+export type {
+  AdvanceOptions,
+  FakeTimers,
+  StepOptions,
+  WaitCondition,
+  WaitOptions,
+  WhenOptions,
+} from './protocol/types/time.js';
+export type {
+  Announcement,
+  AtomicMovePoint,
+  DisputeOptions,
+  FailoverMode,
+  FailoverOptions,
+  SlotMovePoint,
+  SlotMoveState,
+} from './protocol/types/topology.js';
 export { REDIS_VERSIONS, type RedisVersion } from './releases/releases.js';
 export {
   type ClusterLease,
@@ -71,46 +101,26 @@ export type {
   WhenCommandOptions,
 } from './testkit/clients/clients.js';
 export type { Counters } from './testkit/clients/counters.js';
-export type { MaintenanceNotice, NoticeSlots } from './testkit/clients/maintenance-notices.js';
-export type { ConnectionFilter, PushItem, PushMessage } from './testkit/clients/pushes.js';
+export type { PushMessage } from './testkit/clients/pushes.js';
 export type { ClusterSnapshot } from './testkit/data/data.js';
-export type { LossReason, LostWrite } from './testkit/data/write-ledger.js';
-export type { ClusterLogEntry, EventFilter, EventKind } from './testkit/events/event-log.js';
-export type { KitEvent } from './testkit/events/kit-events.js';
+export type { LostWrite } from './testkit/data/write-ledger.js';
 export type { LogLine, LogListener } from './testkit/events/logging.js';
-export type { CallFilter, ClientFilter } from './testkit/faults/call-filter.js';
+export type { CallFilter } from './testkit/faults/call-filter.js';
 export type {
   ClientFault,
   ClientFaultSpec,
   CommandHandler,
-  HandlerReply,
   HeldCall,
   RefusedConnection,
 } from './testkit/faults/client-fault.js';
-export type { CallingClient, CommandCall } from './testkit/faults/command-call.js';
+export type { CommandCall } from './testkit/faults/command-call.js';
 export { Fault } from './testkit/faults/fault.js';
-export type {
-  Delay,
-  Hold,
-  InFlightMessage,
-  Partition,
-  PartitionOptions,
-} from './testkit/faults/link-faults.js';
-export type { Message, MessageType } from './testkit/faults/message.js';
-export type { HitOptions, LinkScope, MessageFilter } from './testkit/faults/message-filter.js';
-export type { AddressMap, ClientAddresses } from './testkit/nodes/addresses.js';
-export type { BufferReply, CommandArgument, CommandReply } from './testkit/nodes/command-client.js';
-export type { ClusterSummary, NodeSummary } from './testkit/nodes/shown.js';
-export type { RefuseOptions, RestartOptions, TestNode } from './testkit/nodes/test-node.js';
+export type { Hold, InFlightMessage, Partition } from './testkit/faults/link-faults.js';
+export type { Message } from './testkit/faults/message.js';
+export type { MessageFilter } from './testkit/faults/message-filter.js';
+export type { ClientAddresses } from './testkit/nodes/addresses.js';
+export type { TestNode } from './testkit/nodes/test-node.js';
 export type { NamedMoment } from './testkit/time/conditions.js';
-export type { FakeTimers } from './testkit/time/fake-timers.js';
-export type {
-  AdvanceOptions,
-  StepOptions,
-  WaitCondition,
-  WaitOptions,
-  WhenOptions,
-} from './testkit/time/time.js';
 export type { Random } from './time/random.js';
 export { Cluster, type Cluster as TestCluster } from './topologies/cluster/cluster.js';
 export type {
@@ -121,8 +131,7 @@ export type {
   RollingReplaceOptions,
 } from './topologies/cluster/cluster-members.js';
 export type { AtomicMigrateOptions, MigrateSlotOptions } from './topologies/cluster/cluster-moves.js';
-export type { Announcement, DisputeOptions, MissedNews } from './topologies/cluster/cluster-views.js';
-export type { AtomicMove, AtomicMovePoint } from './topologies/cluster/moves/atomic-move.js';
+export type { MissedNews } from './topologies/cluster/cluster-views.js';
+export type { AtomicMove } from './topologies/cluster/moves/atomic-move.js';
 export type { FailoverResult } from './topologies/cluster/moves/failover.js';
-export type { FailoverMode, FailoverOptions } from './topologies/cluster/moves/failover-plan.js';
-export type { SlotMove, SlotMovePoint, SlotMoveState } from './topologies/cluster/moves/slot-move.js';
+export type { SlotMove } from './topologies/cluster/moves/slot-move.js';

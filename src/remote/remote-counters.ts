@@ -1,5 +1,5 @@
 /** What clients did to the nodes of a cluster in another process, counted. */
-import type { ConnectionCounts, RedirectCounts } from '../testkit/clients/counters.js';
+import type { ConnectionCounts, RedirectCounts } from '../protocol/types/clients.js';
 import type { Call } from './remote-handles.js';
 import type { RemoteNode } from './remote-node.js';
 

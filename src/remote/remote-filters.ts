@@ -1,12 +1,13 @@
 /** Options of the test kit as another process can give them: with its own nodes, and without functions. */
 
 import type { LimitOptions } from '../base/limit.js';
-import type { EventFilter } from '../testkit/events/event-log.js';
+import type { RedirectSpec, WireFaultSpec } from '../protocol/types/client-faults.js';
+import type { EventFilter } from '../protocol/types/events.js';
+import type { OneOrMore } from '../protocol/types/nodes.js';
+import type { StepOptions, WaitOptions } from '../protocol/types/time.js';
 import type { CallFilter } from '../testkit/faults/call-filter.js';
-import type { RedirectSpec, WireFaultSpec } from '../testkit/faults/client-fault.js';
-import type { MessageFilter, OneOrMore } from '../testkit/faults/message-filter.js';
+import type { MessageFilter } from '../testkit/faults/message-filter.js';
 import type { NamedMoment } from '../testkit/time/conditions.js';
-import type { StepOptions, WaitOptions } from '../testkit/time/time.js';
 import type {
   AddNodeOptions,
   RebalanceOptions,

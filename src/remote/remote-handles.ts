@@ -1,10 +1,10 @@
 /** Faults, moves and messages of a cluster in another process. */
 
 import type { LimitOptions } from '../base/limit.js';
+import type { SlotMovePoint, SlotMoveState } from '../protocol/types/topology.js';
 import type { RefusedConnection } from '../testkit/faults/client-fault.js';
 import type { CommandCall } from '../testkit/faults/command-call.js';
 import type { Message } from '../testkit/faults/message.js';
-import type { SlotMovePoint, SlotMoveState } from '../topologies/cluster/moves/slot-move.js';
 import type { RemoteNode } from './remote-node.js';
 
 /** Something of the other process, where every node is one of here. */

@@ -2,15 +2,15 @@
 
 import type { Duration } from '../base/duration.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
+import { ShownNode } from '../protocol/shown.js';
+import type { RefuseOptions } from '../protocol/types/client-faults.js';
+import type { ConnectionFilter } from '../protocol/types/clients.js';
+import type { Delay, HitOptions } from '../protocol/types/faults.js';
+import type { BufferReply, CommandArgument, CommandReply, RestartOptions } from '../protocol/types/nodes.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { asBuffer } from '../resp/byte-string.js';
-import type { ConnectionFilter, PushMessage } from '../testkit/clients/pushes.js';
-import type { Delay } from '../testkit/faults/link-faults.js';
+import type { PushMessage } from '../testkit/clients/pushes.js';
 import type { Message } from '../testkit/faults/message.js';
-import type { HitOptions } from '../testkit/faults/message-filter.js';
-import type { BufferReply, CommandArgument, CommandReply } from '../testkit/nodes/command-client.js';
-import { ShownNode } from '../testkit/nodes/shown.js';
-import type { RefuseOptions, RestartOptions } from '../testkit/nodes/test-node.js';
 import { RemoteCounters } from './remote-counters.js';
 import type { RemoteCallFilter, RemoteClientFaultSpec } from './remote-filters.js';
 import type {

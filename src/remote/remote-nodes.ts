@@ -1,9 +1,9 @@
 /** The nodes of a cluster in another process, as of its last answer. */
 import { RedisTestClusterError } from '../base/error.js';
+import { NodeDirectory } from '../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../protocol/protocol.js';
 import { fromJson, toJson } from '../protocol/value-codec.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
-import { NodeDirectory } from '../testkit/nodes/node-directory.js';
 import type { ControlConnection } from './control-connection.js';
 import {
   type Call,

@@ -3,9 +3,9 @@ import { checkOptions, type OptionNames } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { LIMIT_OPTIONS, limitOf } from '../base/limit.js';
+import { assertSocketsCanWork, TimersInStep } from '../io/fake-timers.js';
 import { realNowMs } from '../io/natives.js';
-import { assertSocketsCanWork, TimersInStep } from '../testkit/time/fake-timers.js';
-import type { AdvanceOptions, WhenOptions } from '../testkit/time/time.js';
+import type { AdvanceOptions, WhenOptions } from '../protocol/types/time.js';
 import type { RemoteCondition, RemoteRunOptions, RemoteWaitOptions } from './remote-filters.js';
 import type { Call } from './remote-handles.js';
 

@@ -1,9 +1,10 @@
 /** A client of a simulated cluster, without sockets: it follows redirections, and virtual time passes while it waits. */
 
+import { checkOptions } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
-import { checkOptions } from '../testkit/faults/message-filter.js';
-import { type CommandArgument, CommandClient, type CommandReply } from '../testkit/nodes/command-client.js';
+import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
+import { CommandClient } from '../testkit/nodes/command-client.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Random } from '../time/random.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';

@@ -6,8 +6,8 @@ import { permissionsOf } from '../backends/attached/permissions.js';
 import { checkOptions, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { AttachPermission } from '../protocol/capabilities.js';
+import type { AddressMap } from '../protocol/types/nodes.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
-import type { AddressMap } from '../testkit/nodes/addresses.js';
 
 /** Where a cluster is found: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }`, `{ url }`, or several of these. */
 export type ClusterSeed =

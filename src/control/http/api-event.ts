@@ -1,6 +1,6 @@
 /** Events of the timeline for callers that have nothing but JSON, with their words. */
 
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { describeEvent } from '../../testkit/events/timeline.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 

@@ -1,28 +1,17 @@
 /** The control address of a cluster: its HTTP API, and the page that shows it. */
+
 import type { ServerResponse } from 'node:http';
+import { checkOptions, invalid } from '../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../base/error.js';
 import { BodyTooLarge, LocalHttpServer, type LocalRequest, sendJson } from '../../io/local-http-server.js';
 import { packageFile, packageVersion } from '../../io/package-files.js';
-import { checkOptions, invalid } from '../../testkit/faults/message-filter.js';
+import type { Control, ControlOptions } from '../../protocol/types/control.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Takes } from '../rpc/schemas.js';
 import { ApiSession } from './api-session.js';
 import { openApi } from './open-api.js';
 import { textValue } from './text-value.js';
 import { VERBS } from './verbs.js';
-
-/** The open door to a cluster for programs in any language, and for people. */
-export interface Control extends AsyncDisposable {
-  /** `http://127.0.0.1:41234/?token=...`: a browser shows the cluster there; whoever has it can do all with the cluster. */
-  readonly address: string;
-  /** Nobody can come in any more, and the faults made from there end. The cluster goes on. */
-  close(): Promise<void>;
-}
-
-export interface ControlOptions {
-  /** Default: any that is free. */
-  readonly port?: number;
-}
 
 /** What is wrong with the call, not with the cluster. */
 const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLOT', 'NO_SUCH_NODE']);

@@ -3,9 +3,9 @@
  * one, what the call is about tells them apart: `pause` stops time, and with `node` that node.
  */
 
+import { checkOptions, invalid } from '../../base/arguments.js';
 import { pictureOf, viewOf } from '../../report/picture.js';
 import { changesOf } from '../../report/picture-changes.js';
-import { checkOptions, invalid } from '../../testkit/faults/message-filter.js';
 import { type Method, reads } from '../rpc/method.js';
 import { METHODS } from '../rpc/methods.js';
 import { COUNT, NODE } from '../rpc/schemas.js';

@@ -1,7 +1,7 @@
 /** What clients of the control server are told of the nodes, each time something of it is new. */
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
+import { noSuchNode } from '../../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage } from '../../protocol/protocol.js';
-import { noSuchNode } from '../../testkit/nodes/node-directory.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 

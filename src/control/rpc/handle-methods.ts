@@ -1,8 +1,9 @@
 /** What a control server can be asked about faults, moves and messages that the client has handles of. */
+
+import { invalid } from '../../base/arguments.js';
 import { ClientFault } from '../../testkit/faults/client-fault.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import { Hold, type InFlightMessage } from '../../testkit/faults/link-faults.js';
-import { invalid } from '../../testkit/faults/message-filter.js';
 import { SlotMove } from '../../topologies/cluster/moves/slot-move.js';
 import { endOf, progressOf } from './handles.js';
 import { acts, ends, type Method, reads } from './method.js';

@@ -1,6 +1,6 @@
 /** What a method of the control protocol is: declared once, for shared clusters, the HTTP API, its description and the command line. */
 
-import { checkOptions } from '../../testkit/faults/message-filter.js';
+import { checkOptions } from '../../base/arguments.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Handles } from './handles.js';
 import type { Takes } from './schemas.js';

@@ -1,8 +1,8 @@
 /** What a control server can be asked about its cluster: the methods of Cluster by their names, options beside the other parameters. */
 
+import { invalid } from '../../base/arguments.js';
 import { LIMIT_OPTIONS } from '../../base/limit.js';
 import { writeReport } from '../../report/reported.js';
-import { invalid } from '../../testkit/faults/message-filter.js';
 import { conditionOf } from '../../testkit/time/conditions.js';
 import { handleMethods } from './handle-methods.js';
 import { acts, type CallContext, ends, forCopies, type Method, only, type Params, reads } from './method.js';

@@ -1,5 +1,5 @@
 /** What a control server can be asked about one node; the parameter `node` says which. */
-import { invalid } from '../../testkit/faults/message-filter.js';
+import { invalid } from '../../base/arguments.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import { acts, type Method, only, type Params } from './method.js';
 import {

@@ -1,6 +1,6 @@
 /** Failure detection and what follows: S8 FAIL takes a majority, S10 no writes in a minority, S11 no master is back too soon. */
 import { NodeFlag } from '../../cluster/membership/node-flags.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
 

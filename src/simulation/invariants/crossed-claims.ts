@@ -4,7 +4,7 @@
  * the slot back from the target: each has given way to the other, and deleted the keys.
  */
 import { SlotBitmap } from '../../cluster/slots/slot-bitmap.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 

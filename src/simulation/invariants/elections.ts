@@ -1,7 +1,7 @@
 /** Elections: S1 one vote an epoch, S2 a majority, S3 one winner, S4 who may vote for whom, S15 no winner with old data. */
 import type { BusMessage } from '../../cluster/bus/message.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { until } from '../../releases/since.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
 

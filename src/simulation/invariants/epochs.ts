@@ -1,6 +1,6 @@
 /** S5: epochs never go back, and no config epoch is ahead of the current one. */
 import type { BusMessage } from '../../cluster/bus/message.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 

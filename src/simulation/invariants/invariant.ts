@@ -3,7 +3,7 @@
 import type { BusMessage } from '../../cluster/bus/message.js';
 import type { ClusterState } from '../../cluster/cluster-state.js';
 import type { SlotSet } from '../../cluster/slots/slot-bitmap.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Report } from './violations.js';

@@ -1,7 +1,7 @@
 /** All invariants of a running cluster: hands them its events, its messages and its instants. */
 
 import type { BusMessage } from '../../cluster/bus/message.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { Availability } from './availability.js';
 import { BorrowedEpochs } from './borrowed-epochs.js';

@@ -1,5 +1,5 @@
 /** Who owns a slot: S6 newer claims win, S7 one owner for each slot and epoch, S16 nobody keeps foreign keys. */
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, stateOf, type Watched } from './invariant.js';
 

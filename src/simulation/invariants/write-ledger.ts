@@ -8,7 +8,7 @@
  */
 
 import { slotForKey } from '../../../fixtures/keys.js';
-import type { ClusterLogEntry } from '../../testkit/events/event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { BorrowedEpochs } from './borrowed-epochs.js';

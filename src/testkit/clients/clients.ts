@@ -1,9 +1,18 @@
 /** The clients of a cluster: faults on their connections, what they send and wait for, and how much of it. */
+
 import type { Duplex } from 'node:stream';
 import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
+import { LIMIT_OPTIONS, limitOf } from '../../base/limit.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
+import { noSuchNode } from '../../protocol/node-directory.js';
+import type {
+  BlockedClientOf,
+  RecordOptionsOf,
+  WhenBlockedOptionsOf,
+  WhenCommandOptionsOf,
+} from '../../protocol/types/clients.js';
+import type { HitOptions } from '../../protocol/types/faults.js';
 import { checkNode } from '../../topologies/cluster/moves/node-commands.js';
 import { type LostWrite, WriteLedger } from '../data/write-ledger.js';
 import type { EventLog } from '../events/event-log.js';
@@ -11,43 +20,23 @@ import { CALL_OPTIONS, type CallFilter, callPredicate } from '../faults/call-fil
 import { type CallWatcher, NodeDoor } from '../faults/client-door.js';
 import type { ClientFault, ClientFaultSpec } from '../faults/client-fault.js';
 import { ClientFaults } from '../faults/client-faults.js';
-import { type CallingClient, type CommandCall, shownArguments } from '../faults/command-call.js';
+import { type CommandCall, shownArguments } from '../faults/command-call.js';
 import type { FaultBook } from '../faults/fault-book.js';
 import type { LatestCommand } from '../faults/latest-commands.js';
 import { type MessageNames, messageOf } from '../faults/message.js';
-import { framePredicate, type HitOptions, type MessageFilter } from '../faults/message-filter.js';
-import { noSuchNode } from '../nodes/node-directory.js';
+import { framePredicate, type MessageFilter } from '../faults/message-filter.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { type ClientCounters, Counters } from './counters.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-export interface WhenCommandOptions extends Omit<CallFilter, 'command'>, LimitOptions {
-  /** Sent to this node alone. */
-  readonly node?: TestNode;
-  /** How often. Default 1. */
-  readonly times?: number;
-}
+/** Options of `whenCommand()`. */
+export type WhenCommandOptions = WhenCommandOptionsOf<TestNode>;
 
-export interface WhenBlockedOptions extends LimitOptions {
-  /** At this node alone. */
-  readonly node?: TestNode;
-}
+/** Options of `whenBlocked()`. */
+export type WhenBlockedOptions = WhenBlockedOptionsOf<TestNode>;
 
-/** What the event log gets on request. */
-export interface RecordOptions {
-  /**
-   * What clients send: everything, or what a filter lets through.
-   * @example
-   * using _recording = cluster.record({ commands: { command: 'SET' } });
-   */
-  readonly commands?: true | CallFilter;
-  /**
-   * What goes between nodes: all of the bus, or what a filter lets through.
-   * @example
-   * using _recording = cluster.record({ messages: { type: 'FAILOVER_AUTH_REQUEST' } });
-   */
-  readonly messages?: true | MessageFilter;
-}
+/** What `record()` adds to the event log. */
+export type RecordOptions = RecordOptionsOf<TestNode>;
 
 const RECORD_OPTIONS: OptionNames<RecordOptions> = { commands: true, messages: true };
 const WHEN_COMMAND_OPTIONS: Readonly<Record<string, true>> = {
@@ -58,14 +47,8 @@ const WHEN_COMMAND_OPTIONS: Readonly<Record<string, true>> = {
 };
 const BLOCKED_OPTIONS: OptionNames<WhenBlockedOptions> = { ...LIMIT_OPTIONS, node: true };
 
-/** A client that waits in a blocking command. */
-export interface BlockedClient {
-  readonly node: TestNode;
-  readonly client: CallingClient;
-  /** In capitals: `BLPOP`. */
-  readonly command: string;
-  readonly keys: readonly string[];
-}
+/** A client that is waiting in a blocking command. */
+export type BlockedClient = BlockedClientOf<TestNode>;
 
 /** What the clients' part needs of its cluster. */
 export interface ClientsOwner {

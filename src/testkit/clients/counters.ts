@@ -1,19 +1,5 @@
 /** What clients did to a node, counted: commands, connections, redirections. Restarts of the node do not reset them. */
-
-export interface ConnectionCounts {
-  /** Accepted since the start. */
-  readonly opened: number;
-  readonly closed: number;
-  /** Not let in by a fault. */
-  readonly refused: number;
-  /** Open now. */
-  readonly open: number;
-}
-
-export interface RedirectCounts {
-  readonly moved: number;
-  readonly ask: number;
-}
+import type { ConnectionCounts, RedirectCounts } from '../../protocol/types/clients.js';
 
 interface CommandCount {
   readonly name: string;

@@ -1,77 +1,11 @@
 /** The maintenance notices of Redis Enterprise and Redis Cloud, as clients get them: what a test says, turned into the items of a push. */
+
 import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
+import type { MaintenanceNotice, NoticeSlots, Place } from '../../protocol/types/pushes.js';
 import { toByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
-
-/** What of a node an address is made of. */
-interface Place {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Hash slots: one, inclusive ranges as `node.slots` has them, or as the notice has them: `'0-99,200'`. */
-export type NoticeSlots = number | string | SlotRanges;
-
-/** What all notices have. */
-interface Numbered {
-  /** By which clients know a notice that they had on another connection. Default: counts up with each push. */
-  readonly sequence?: number;
-}
-
-/** A notice of Redis Enterprise and Redis Cloud. `Node` is a node of the cluster; an address can be any `host:port`. */
-export type MaintenanceNotice<Node extends Place = Place> =
-  /** This connection's endpoint moves `to` another place `within` that time. Without `to` the client shall come back to where it was. */
-  | (Numbered & {
-      /** This connection's endpoint moves. */
-      readonly notice: 'MOVING';
-      /** Where to: a node, or any `host:port`. Left out, the client shall come back to where it was. */
-      readonly to?: Node | string;
-      /** In whole seconds, such as `'30s'`. Default 15 s. */
-      readonly within?: Duration;
-    })
-  /** A shard begins to move, or to fail over, `within` that time (whole seconds, default 15 s). `shards`: their ids, default `'1'`. */
-  | (Numbered & {
-      /** A shard begins to move, or to fail over. */
-      readonly notice: 'MIGRATING' | 'FAILING_OVER';
-      /** In whole seconds, such as `'30s'`. Default 15 s. */
-      readonly within?: Duration;
-      /** Ids of the shards, as the notice has them. Default `'1'`. */
-      readonly shards?: string;
-    })
-  /** It is done. */
-  | (Numbered & {
-      /** A shard has moved, or has failed over. */
-      readonly notice: 'MIGRATED' | 'FAILED_OVER';
-      /** Ids of the shards, as the notice has them. Default `'1'`. */
-      readonly shards?: string;
-    })
-  /** Hash slots begin to move to other nodes. */
-  | (Numbered & {
-      /** Hash slots begin to move to other nodes. */
-      readonly notice: 'SMIGRATING';
-      /** Which: `42`, `'0-99,200'` or `node.slots`. */
-      readonly slots: NoticeSlots;
-    })
-  /** Hash slots have moved. */
-  | (Numbered & {
-      /** Hash slots have moved. */
-      readonly notice: 'SMIGRATED';
-      /**
-       * From where to where.
-       * @example
-       * cluster.push({ notice: 'SMIGRATED', moves: [{ from: cluster.masters[0], to: cluster.masters[1], slots: '0-99' }] });
-       */
-      readonly moves: readonly {
-        /** The node that had them, or any `host:port`. */
-        readonly from: Node | string;
-        /** The node that has them now, or any `host:port`. */
-        readonly to: Node | string;
-        /** Which: `42`, `'0-99,200'` or `node.slots`. */
-        readonly slots: NoticeSlots;
-      }[];
-    });
 
 type Word = MaintenanceNotice['notice'];
 

@@ -1,7 +1,11 @@
 /** What a cluster tells its clients without being asked, and connections that it ends while nothing goes over them. */
+
 import { checkOptions, invalid, show } from '../../base/arguments.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
+import type { HandlerReply } from '../../protocol/types/client-faults.js';
+import type { ConnectionFilter } from '../../protocol/types/clients.js';
+import type { MaintenanceNotice, Place, PushItem, PushMessageOf } from '../../protocol/types/pushes.js';
 import { bytesToByteString, toByteString } from '../../resp/byte-string.js';
 import {
   BooleanReply,
@@ -11,38 +15,15 @@ import {
   type Reply,
   SimpleString,
 } from '../../resp/reply.js';
-import { type CallPredicate, type ClientFilter, callPredicate } from '../faults/call-filter.js';
-import type { ClientFault, HandlerReply } from '../faults/client-fault.js';
+import { type CallPredicate, callPredicate } from '../faults/call-filter.js';
+import type { ClientFault } from '../faults/client-fault.js';
 import type { ClientFaults } from '../faults/client-faults.js';
 import type { CommandCall } from '../faults/command-call.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { itemsOfNotice, type MaintenanceNotice } from './maintenance-notices.js';
+import { itemsOfNotice } from './maintenance-notices.js';
 
-/** An item of a push: text and bytes are bulk strings, `{ status: 'OK' }` is a simple one. */
-export type PushItem =
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | Uint8Array
-  | {
-      /** A simple string, such as `'OK'`. */
-      readonly status: string;
-    }
-  | ReadonlyMap<PushItem, PushItem>
-  | readonly PushItem[];
-
-/** What is pushed: any message, item by item, or a maintenance notice by its name. */
-export type PushMessage<Node extends { readonly host: string; readonly port: number } = TestNode> =
-  | readonly [kind: string, ...items: PushItem[]]
-  | MaintenanceNotice<Node>;
-
-/** Which connections; left out: all. */
-export interface ConnectionFilter {
-  /** As for inject(). */
-  readonly client?: ClientFilter;
-}
+/** The items of any push message, or a maintenance notice. */
+export type PushMessage<Node extends Place = TestNode> = PushMessageOf<Node>;
 
 /** What the pushes need of their cluster. */
 export interface PushesOwner {

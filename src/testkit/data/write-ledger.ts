@@ -11,33 +11,16 @@ import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import { slotOfCommand } from '../../node/execution/slot-of-command.js';
+import type { LossReason, LostWriteOf } from '../../protocol/types/clients.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { type ByteString, detached } from '../../resp/byte-string.js';
-import type { ClusterLogEntry } from '../events/event-log.js';
 import { truncateFields } from '../events/truncation.js';
-import { type CommandCall, callOf } from '../faults/command-call.js';
+import { callOf } from '../faults/command-call.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
 
-export type LossReason =
-  /** The promoted replica had not received it: replication is asynchronous. */
-  | 'not-replicated'
-  /** The promoted replica was not in sync with the master at all. */
-  | 'replica-not-in-sync'
-  /** Accepted by a master that had been replaced and did not know yet: the window of a partitioned minority. */
-  | 'stale-master'
-  /** Its process ended, and came back without its memory before a replica could take over. */
-  | 'restarted-empty';
-
-/** A write that was executed and is gone, although nobody overwrote or deleted it. Of long values `args` has the beginning. */
-export interface LostWrite extends Omit<CommandCall, 'node'> {
-  /** The node that executed it. */
-  readonly node: TestNode;
-  /** Virtual time at which it got lost. */
-  readonly lostAtMs: number;
-  readonly reason: LossReason;
-  /** The reason in words: what made this loss possible. */
-  readonly why: string;
-}
+/** A write that was executed and is gone, although no client overwrote or deleted it. Long `args` are truncated. */
+export type LostWrite = LostWriteOf<TestNode>;
 
 const KEPT_WRITES = 50_000;
 /** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */

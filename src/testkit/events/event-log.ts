@@ -4,63 +4,9 @@ import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../..
 import { answersAtOnce } from '../../base/at-once.js';
 import { BoundedLog } from '../../base/bounded-log.js';
 import { toUnixMs } from '../../base/duration.js';
-import type { NodeEvent } from '../../node/ports.js';
-import { type NamedNode, nameOfNode } from '../nodes/node-names.js';
-import type { KitEvent } from './kit-events.js';
+import { type NamedNode, nameOfNode } from '../../protocol/node-names.js';
+import type { ClusterLogEntry, EventFilter, EventKind } from '../../protocol/types/events.js';
 import { truncateFields } from './truncation.js';
-
-/** An event as its node reported it, or as the test kit did to it. Node ids in it are the 40-digit ids. */
-export interface ClusterLogEntry {
-  /** Virtual time, Unix milliseconds. */
-  readonly atMs: number;
-  /** `host:port` of the node that reported it; `cluster` for what concerns more than one. */
-  readonly node: string;
-  readonly event: NodeEvent | KitEvent;
-}
-
-export type EventKind = ClusterLogEntry['event']['kind'];
-
-/** Which events of the log; what is left out says nothing. */
-export interface EventFilter {
-  /**
-   * What happened: one kind, or several.
-   * @example
-   * cluster.eventsWith({ kind: ['fail', 'promoted'] });
-   */
-  readonly kind?: EventKind | readonly EventKind[];
-  /**
-   * Who reported it: a node, its `host:port`, its port or its id; `'cluster'` for what concerns more than one.
-   * @example
-   * cluster.eventsWith({ node: cluster.masters[0] });
-   */
-  readonly node?:
-    | {
-        /** `host:port` */
-        readonly name: string;
-      }
-    | string
-    | number;
-  /**
-   * Not before this virtual time, Unix milliseconds.
-   * @example
-   * cluster.timeline({ since: cluster.now() - 5000 });
-   */
-  readonly since?: number;
-  /** Not after this virtual time, Unix milliseconds. */
-  readonly until?: number;
-  /**
-   * Only the last so many of these.
-   * @example
-   * cluster.timeline({ last: 10 });
-   */
-  readonly last?: number;
-  /**
-   * Has the last word.
-   * @example
-   * cluster.eventsWith({ match: ({ event }) => event.kind === 'vote-granted' && event.epoch > 7 });
-   */
-  readonly match?: (entry: ClusterLogEntry) => boolean;
-}
 
 /** What a filter may say. */
 export const EVENT_FILTER_OPTIONS: OptionNames<EventFilter> = {

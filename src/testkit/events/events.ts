@@ -1,15 +1,10 @@
 /** What happened in a cluster: its event log, to query and to print. */
 import { checkOptions } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import type { ClusterLogEntry, EventFilter } from '../../protocol/types/events.js';
 import type { MessageNames } from '../faults/message.js';
 import type { TestNode } from '../nodes/test-node.js';
-import {
-  type ClusterLogEntry,
-  EVENT_FILTER_OPTIONS,
-  type EventFilter,
-  type EventLog,
-  filterEvents,
-} from './event-log.js';
+import { EVENT_FILTER_OPTIONS, type EventLog, filterEvents } from './event-log.js';
 import { formatTimeline } from './timeline.js';
 
 /** Events that an error shows. */

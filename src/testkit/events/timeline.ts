@@ -1,6 +1,6 @@
 /** Events as lines that a person reads: virtual time, node, what it saw or did. */
 import { escaped } from '../../base/arguments.js';
-import type { ClusterLogEntry } from './event-log.js';
+import type { ClusterLogEntry } from '../../protocol/types/events.js';
 
 /** Turns a node id into something short, such as `127.0.0.1:7001`. */
 export type NodeNames = (id: string) => string;

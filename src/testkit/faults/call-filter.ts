@@ -1,62 +1,21 @@
 /** Which commands of which clients a fault is about. */
+
 import { types } from 'node:util';
 import { slotForKey } from '../../../fixtures/keys.js';
 import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
+import type { CallFilterOf, ClientFilter } from '../../protocol/types/clients.js';
+import type { HitOptions } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall } from './command-call.js';
 import { commandNameOf, isKeyless } from './command-names.js';
-import { type HitOptions, listOf, type OneOrMore } from './message-filter.js';
+import { listOf } from './message-filter.js';
 
-/** Which connections. */
-export interface ClientFilter {
-  /**
-   * As CLIENT SETNAME gave it, or a pattern that it matches.
-   * @example
-   * cluster.inject({ delay: '2s' }, { client: { name: /^worker-/ } });
-   */
-  readonly name?: string | RegExp;
-  /** As CLIENT ID tells it; ids count on each node by themselves. */
-  readonly id?: number;
-  /** `ip:port` of the client's end, as CLIENT LIST tells it: `'127.0.0.1:50412'`. */
-  readonly address?: string;
-}
-
-/** Which commands; what is left out says nothing. */
-export interface CallFilter {
-  /**
-   * One or several, in any case; the name of a container means all its subcommands.
-   * @example
-   * cluster.inject({ error: 'LOADING' }, { command: ['GET', 'CLUSTER SLOTS'] });
-   */
-  readonly command?: OneOrMore<string>;
-  /**
-   * One of the command's keys: this one, or one that matches.
-   * @example
-   * cluster.inject({ reset: 'reply' }, { command: 'INCR', key: 'counter' });
-   */
-  readonly key?: string | RegExp;
-  /**
-   * Hash slot of the command's first key: one, or an inclusive range.
-   * @example
-   * cluster.inject({ error: 'CLUSTERDOWN' }, { slot: [0, 5460] });
-   */
-  readonly slot?: number | readonly [first: number, last: number];
-  /**
-   * From which connections.
-   * @example
-   * cluster.inject({ stall: 'command' }, { client: { name: 'worker' } });
-   */
-  readonly client?: ClientFilter;
-  /**
-   * Has the last word.
-   * @example
-   * cluster.inject({ error: 'OOM' }, { command: 'SET', match: ({ args }) => args[1].length > 1000 });
-   */
-  readonly match?: (call: CommandCall) => boolean;
-}
+/** Selects commands. A command must match every field that is given. */
+export type CallFilter = CallFilterOf<TestNode>;
 
 /** A command as it comes in; `call` is made when it is asked for. */
 export interface IncomingCall {

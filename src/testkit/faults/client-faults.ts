@@ -1,9 +1,12 @@
 /** Makes faults on clients out of what a test asks for. */
 
 import { types } from 'node:util';
+import { checkOptions, invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { Network } from '../../network/network.js';
 import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
+import type { HandlerReply, StrikesAt } from '../../protocol/types/client-faults.js';
+import type { HitOptions } from '../../protocol/types/faults.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -12,9 +15,7 @@ import {
   ClientFault,
   type ClientFaultSpec,
   type CommandHandler,
-  type HandlerReply,
   type RefusedConnection,
-  type StrikesAt,
 } from './client-fault.js';
 import { shownArguments } from './command-call.js';
 import { errorOf } from './error-words.js';
@@ -22,7 +23,7 @@ import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
 import { HeldCalls } from './held-calls.js';
 import { delayRange } from './link-faults.js';
-import { checkOptions, type HitOptions, HitRule, invalid, show } from './message-filter.js';
+import { HitRule } from './message-filter.js';
 
 const CALL = 'inject()';
 const EFFECTS = [

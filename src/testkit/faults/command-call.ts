@@ -4,31 +4,12 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
+import type { CommandCallOf } from '../../protocol/types/clients.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /** A command that a client sent. */
-export interface CommandCall {
-  /** Virtual time, Unix milliseconds. */
-  readonly atMs: number;
-  readonly node: TestNode;
-  /** In capitals, with its subcommand: `GET`, `CLUSTER SLOTS`. */
-  readonly command: string;
-  /** What follows the command (of `CLUSTER SLOTS`, what follows `SLOTS`), as UTF-8 text. */
-  readonly args: readonly string[];
-  readonly keys: readonly string[];
-  /** Hash slot of the first key; null when there is none. */
-  readonly slot: number | null;
-  readonly client: CallingClient;
-}
-
-/** As CLIENT LIST tells of it. */
-export interface CallingClient {
-  readonly id: number;
-  readonly name: string;
-  /** `ip:port` */
-  readonly address: string;
-}
+export type CommandCall = CommandCallOf<TestNode>;
 
 /** The name of a command as users write it: `CLUSTER SLOTS`. */
 export function commandName(command: KnownCommand | undefined, argv: readonly ByteString[]): string {

@@ -1,21 +1,9 @@
 /** Errors that a test names by their first word, with the text that Redis gives them. */
+
 import { RedisTestClusterError } from '../../base/error.js';
+import type { ErrorWord } from '../../protocol/types/client-faults.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
-
-/** Words that stand for Redis's whole text. */
-export type ErrorWord =
-  | 'LOADING'
-  | 'TRYAGAIN'
-  | 'CLUSTERDOWN'
-  | 'MASTERDOWN'
-  | 'READONLY'
-  | 'BUSY'
-  | 'OOM'
-  | 'NOAUTH'
-  | 'NOREPLICAS'
-  | 'NOSCRIPT'
-  | 'CROSSSLOT';
 
 const TEXTS: Readonly<Record<ErrorWord, ErrorReply>> = {
   LOADING: errors.LOADING,

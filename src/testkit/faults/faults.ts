@@ -1,21 +1,15 @@
 /** Faults between the nodes of a cluster. */
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
+import type { Delay, HitOptions, PartitionOptions } from '../../protocol/types/faults.js';
 import { Random } from '../../time/random.js';
 import type { EventLog } from '../events/event-log.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Fault } from './fault.js';
 import { FaultBook } from './fault-book.js';
-import {
-  type Delay,
-  type Hold,
-  type InFlightMessage,
-  LinkFaults,
-  type Partition,
-  type PartitionOptions,
-} from './link-faults.js';
+import { type Hold, type InFlightMessage, LinkFaults, type Partition } from './link-faults.js';
 import type { Message, MessageNames } from './message.js';
-import type { HitOptions, MessageFilter } from './message-filter.js';
+import type { MessageFilter } from './message-filter.js';
 
 /** Sets the faults' own randomness apart from that of the nodes. */
 const FAULT_SEED = 0x5eed_fa17;

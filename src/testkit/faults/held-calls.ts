@@ -2,7 +2,8 @@
 import { startRealTimer } from '../../io/natives.js';
 import type { FrameInfo, Network } from '../../network/network.js';
 import type { CommandFate } from '../../node/clients/client-gate.js';
-import type { HeldCall, StrikesAt } from './client-fault.js';
+import type { StrikesAt } from '../../protocol/types/client-faults.js';
+import type { HeldCall } from './client-fault.js';
 import type { CommandCall } from './command-call.js';
 import type { FaultBook } from './fault-book.js';
 

@@ -1,41 +1,32 @@
 /** Faults between nodes: rules on the directed links of the bus and of replication, as TCP would let them happen. */
 
-import { type Duration, toMilliseconds } from '../../base/duration.js';
+import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { toMilliseconds } from '../../base/duration.js';
 import type { WaitingFrame } from '../../network/lane.js';
 import type { Network } from '../../network/network.js';
 import { CLIENTS, type FrameInfo, type Rule, type Traffic } from '../../network/network.js';
+import type {
+  Delay,
+  HitOptions,
+  InFlightMessageOf,
+  LinkScope,
+  PartitionOptions,
+} from '../../protocol/types/faults.js';
+import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
 import { type Message, type MessageNames, messageOf } from './message.js';
 import {
-  checkOptions,
   describeFilter,
   type FramePredicate,
   framePredicate,
-  type HitOptions,
   HitRule,
   hostsOf,
-  invalid,
-  type LinkScope,
   listOf,
   type MessageFilter,
-  type OneOrMore,
   scopesOfFilter,
-  show,
 } from './message-filter.js';
-
-export interface PartitionOptions {
-  /**
-   * What is cut. Default: the bus, replication and MIGRATE, so that clients still reach every node. `'clients'` cuts the group off
-   * from its clients: their connections stay open and nothing goes through. `'all'` is all of these.
-   * @example
-   * cluster.partition([master], { scope: 'all' });
-   */
-  readonly scope?: OneOrMore<LinkScope>;
-  /** Only what the group sends to the others is cut; what they send still arrives. Default false. */
-  readonly oneWay?: boolean;
-}
 
 /** A cut that is in force until it is healed. Its hits are the messages it held up. */
 export class Partition extends Fault<Message> {
@@ -61,27 +52,8 @@ export class Hold extends Fault<Message> {
   }
 }
 
-/** A message that was sent and has not arrived. */
-export interface InFlightMessage extends Message {
-  /** Virtual time, Unix milliseconds. */
-  readonly sentAtMs: number;
-  /** Virtual time of its arrival; null while it is held. */
-  readonly dueAtMs: number | null;
-  /** Lets it arrive now, and before it all that was sent earlier on the same connection: TCP keeps the order. */
-  deliver(): void;
-  /** It never arrives. Only for bus messages: a gap in a stream is no fault that TCP has. */
-  drop(): void;
-}
-
-/** A fixed time, or a range that each message draws from by the cluster's seed. */
-export type Delay =
-  | Duration
-  | {
-      /** At least so much. */
-      readonly min: Duration;
-      /** At most so much. */
-      readonly max: Duration;
-    };
+/** A message that has been sent but not delivered. */
+export type InFlightMessage = InFlightMessageOf<TestNode>;
 
 const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients'];
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);

@@ -1,76 +1,17 @@
 /** Which messages a fault is about: options of tests, checked and turned into a question to each frame. */
+
 import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
-import type { FrameInfo, Traffic } from '../../network/network.js';
+import type { FrameInfo } from '../../network/network.js';
+import type { HitOptions, MessageFilterOf } from '../../protocol/types/faults.js';
+import { MESSAGE_TYPES } from '../../protocol/types/faults.js';
+import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { Random } from '../../time/random.js';
 import type { TestNode } from '../nodes/test-node.js';
-import {
-  MESSAGE_TYPES,
-  type Message,
-  type MessageNames,
-  type MessageType,
-  messageOf,
-  typeOfFrame,
-} from './message.js';
+import { type MessageNames, messageOf, typeOfFrame } from './message.js';
 
-// Most parts of the test kit check what they are given.
-export { checkOptions, invalid, show };
-
-/** What goes over a link: the cluster bus, the streams between masters and replicas, what MIGRATE sends, or the connections of clients. */
-export type LinkScope = Traffic | 'all';
-
-/** One or several. */
-export type OneOrMore<T> = T | readonly T[];
-
-/** Which messages between nodes; what is left out says nothing. */
-export interface MessageFilter {
-  /**
-   * Who sends them: a node, or one of several.
-   * @example
-   * cluster.dropMessages({ from: master });
-   */
-  readonly from?: OneOrMore<TestNode>;
-  /** Who is to get them: a node, or one of several. */
-  readonly to?: OneOrMore<TestNode>;
-  /**
-   * Between these nodes, either way.
-   * @example
-   * cluster.delayMessages('200ms', { between: [a, b] });
-   */
-  readonly between?: readonly TestNode[];
-  /** `'bus'` (default), the streams between masters and replicas, or both. `type: 'STREAM'` implies `'replication'`. */
-  readonly scope?: 'bus' | 'replication' | readonly ('bus' | 'replication')[];
-  /**
-   * By the names of the Redis Cluster specification; one, or several.
-   * @example
-   * cluster.dropMessages({ type: ['PING', 'PONG'], to: replica });
-   */
-  readonly type?: OneOrMore<MessageType>;
-  /**
-   * Has the last word.
-   * @example
-   * cluster.holdMessages({ type: 'FAIL', match: ({ about }) => about === master.id });
-   */
-  readonly match?: (message: Message) => boolean;
-}
-
-/** How often a fault takes effect on what its filter lets through. */
-export interface HitOptions {
-  /**
-   * At most that often. Default: as long as the fault is in force.
-   * @example
-   * cluster.inject({ error: 'TRYAGAIN' }, { command: 'MGET', times: 2 });
-   */
-  readonly times?: number;
-  /** Not on the first ones that it could take effect on. Default 0. */
-  readonly after?: number;
-  /**
-   * With this probability each time, 0 to 1; from the cluster's seed. Default 1.
-   * @example
-   * cluster.dropMessages({ type: 'PONG', probability: 0.5 });
-   */
-  readonly probability?: number;
-}
+/** Selects messages between nodes. A message must match every field that is given. */
+export type MessageFilter = MessageFilterOf<TestNode>;
 
 export type FramePredicate = (frame: FrameInfo) => boolean;
 

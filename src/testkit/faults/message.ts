@@ -1,31 +1,12 @@
 /** What goes between nodes, as a test sees it: typed, with sender and receiver, and a line that says what is in it. */
+
 import { redactArguments } from '../../base/secrets.js';
 import type { BusMessage, MessageType as WireType } from '../../cluster/bus/message.js';
-import type { FrameInfo, Traffic } from '../../network/network.js';
+import type { FrameInfo } from '../../network/network.js';
+import type { MessageOf, MessageType } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { readableText } from '../events/logging.js';
 import type { TestNode } from '../nodes/test-node.js';
-
-/**
- * Types of bus messages by the names of the Redis Cluster specification; `STREAM` is a piece of a link between a master
- * and a replica (either way), `CONNECT`, `ACCEPT` and `CLOSE` are what opens and ends the connections of both.
- */
-export type MessageType =
-  | 'PING'
-  | 'PONG'
-  | 'MEET'
-  | 'FAIL'
-  | 'PUBLISH'
-  | 'FAILOVER_AUTH_REQUEST'
-  | 'FAILOVER_AUTH_ACK'
-  | 'UPDATE'
-  | 'MFSTART'
-  | 'MODULE'
-  | 'PUBLISHSHARD'
-  | 'STREAM'
-  | 'CONNECT'
-  | 'ACCEPT'
-  | 'CLOSE';
 
 const TYPES: Readonly<Record<WireType, MessageType>> = {
   ping: 'PING',
@@ -42,29 +23,8 @@ const TYPES: Readonly<Record<WireType, MessageType>> = {
 };
 const STEPS = { connect: 'CONNECT', accept: 'ACCEPT', close: 'CLOSE' } as const;
 
-export const MESSAGE_TYPES: readonly MessageType[] = [
-  ...Object.values(TYPES),
-  'STREAM',
-  ...Object.values(STEPS),
-];
-
 /** One message between two nodes. */
-export interface Message {
-  readonly type: MessageType;
-  readonly scope: Traffic;
-  /** Null when it is no node of this cluster. */
-  readonly from: TestNode | null;
-  readonly to: TestNode | null;
-  /** What is in it, in words. */
-  readonly summary: string;
-  readonly bytes: number;
-  /** Of bus messages: what the sender says of itself. */
-  readonly currentEpoch: number | null;
-  readonly configEpoch: number | null;
-  readonly offset: number | null;
-  /** Id of the node that FAIL and UPDATE are about. */
-  readonly about: string | null;
-}
+export type Message = MessageOf<TestNode>;
 
 /** Names for the hosts of the network and for node ids. */
 export interface MessageNames {

@@ -1,15 +1,14 @@
 /** Addresses that only clients are told: nodes go on reaching each other where they are. */
+
 import { invalid, show } from '../../base/arguments.js';
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { AddressMap, ClientAddressesOf } from '../../protocol/types/nodes.js';
 import { fromByteString, toByteString } from '../../resp/byte-string.js';
 import type { TestNode } from './test-node.js';
 
-/** `host:port` for each node: a list in the order of `cluster.nodes`, or a function, which nodes that come later have to pass too. */
-export type ClientAddresses<Node = TestNode> = readonly string[] | ((node: Node, index: number) => string);
-
-/** Where clients find the nodes that they are told of: `natMap` of ioredis, `nodeAddressMap` of node-redis. */
-export type AddressMap = Record<string, { host: string; port: number }>;
+/** `host:port` for each node: an array in the order of `nodes`, or a function, which is also called for nodes added later. */
+export type ClientAddresses<Node = TestNode> = ClientAddressesOf<Node>;
 
 /** What the addresses need of their cluster. */
 export interface AddressesOwner {

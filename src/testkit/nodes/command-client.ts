@@ -7,19 +7,11 @@ import { holdProcessFor } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientHost } from '../../network/client-link.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
+import type { BufferReply, CommandArgument, CommandReply } from '../../protocol/types/nodes.js';
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../resp/long-bytes.js';
 import { piecesToBytes } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
-
-/** One argument of a command: text is sent as UTF-8. */
-export type CommandArgument = string | number | bigint | Uint8Array;
-
-/** A reply of RESP2: bulk and simple strings as text, integers as numbers, nulls, arrays of these. */
-export type CommandReply = string | number | null | CommandReply[];
-
-/** The same with every text as its bytes. */
-export type BufferReply = Buffer | number | null | BufferReply[];
 
 /** How the refusal of a command begins that the handle may not send. */
 export const NOT_ALLOWED = 'NOTALLOWED';

@@ -1,47 +1,29 @@
 /** Moves of a cluster's topology, as an operator makes them: slots that migrate, failovers. */
+
 import { slotForKey } from '../../../fixtures/keys.js';
+import { checkOptions, invalid, show } from '../../base/arguments.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type {
+  AtomicMigrateOptionsOf,
+  FailoverOptions,
+  MigrateSlotOptionsOf,
+  SlotMovePoint,
+} from '../../protocol/types/topology.js';
 import type { ClientFaults } from '../../testkit/faults/client-faults.js';
 import type { LinkFaults } from '../../testkit/faults/link-faults.js';
-import { checkOptions, invalid, show } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { AtomicMove, type AtomicMovePoint } from './moves/atomic-move.js';
+import { AtomicMove } from './moves/atomic-move.js';
 import { Failover, type FailoverResult } from './moves/failover.js';
-import { type FailoverOptions, planFailover } from './moves/failover-plan.js';
+import { planFailover } from './moves/failover-plan.js';
 import { checkMaster, MIGRATE_TIMEOUT_MS } from './moves/node-commands.js';
-import { SlotMove, type SlotMoveOwner, type SlotMovePoint } from './moves/slot-move.js';
+import { SlotMove, type SlotMoveOwner } from './moves/slot-move.js';
 
-/** Which slot moves where: `slot`, or the slot of a `key`. */
-export interface MigrateSlotOptions {
-  /** Its number, 0 to 16383. */
-  readonly slot?: number;
-  /**
-   * In place of `slot`: the one that this key is in.
-   * @example
-   * await cluster.migrateSlot({ key: 'cart', to: cluster.masters[1] });
-   */
-  readonly key?: string | Uint8Array;
-  /** A running master. */
-  readonly to: TestNode;
-  /**
-   * Where it stops; left out, it goes on to the end.
-   * @example
-   * const move = await cluster.migrateSlot({ slot: 42, to: target, pauseAt: 'migrating' });
-   * await move.continue();
-   */
-  readonly pauseAt?: SlotMovePoint;
-  /** Keys that one MIGRATE takes. Default 10, as redis-cli. */
-  readonly batch?: number;
-}
+/** Options of `migrateSlot()`. Give either `slot` or `key`. */
+export type MigrateSlotOptions = MigrateSlotOptionsOf<TestNode>;
 
-/** An atomic migration: see AtomicMove. */
-export interface AtomicMigrateOptions extends Pick<MigrateSlotOptions, 'slot' | 'key' | 'to'> {
-  /** All keys at once, as Valkey 9 and Redis 8.4 can: clients meet neither ASK nor TRYAGAIN. */
-  readonly how: 'atomic';
-  /** The state in which it is held, as the release names it: `'failover-paused'` of Valkey, `'handoff'` of Redis. Left out, it goes on to the end. */
-  readonly pauseAt?: AtomicMovePoint;
-}
+/** Options of `migrateSlot()` for an atomic migration. */
+export type AtomicMigrateOptions = AtomicMigrateOptionsOf<TestNode>;
 
 const DEFAULT_BATCH = 10;
 

@@ -1,14 +1,12 @@
 /** A hash slot that changes hands at once, with all its keys: the atomic slot migration of Valkey 9 and of Redis 8.4 and later. */
 
+import { invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
-import { invalid, show } from '../../../testkit/faults/message-filter.js';
+import type { AtomicMovePoint } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { runOn } from './node-commands.js';
 import type { SlotMoveOwner } from './slot-move.js';
-
-/** A state of the migration, as the release names it: CLUSTER GETSLOTMIGRATIONS of Valkey or CLUSTER MIGRATION STATUS of Redis. */
-export type AtomicMovePoint = string;
 
 /** States of either end in which a migration can be held, in the order in which it comes through them. */
 const POINTS: Readonly<Record<SlotMigrations['family'], readonly AtomicMovePoint[]>> = {

@@ -1,42 +1,10 @@
 /** What failover() was asked for, checked. */
 
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../../base/limit.js';
-import { checkOptions, invalid, show } from '../../../testkit/faults/message-filter.js';
+import { checkOptions, invalid, show } from '../../../base/arguments.js';
+import { LIMIT_OPTIONS, limitOf } from '../../../base/limit.js';
+import type { FailoverMode, FailoverOptions } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { checkNode } from './node-commands.js';
-
-/** How the replica comes to be the master. */
-export type FailoverMode = 'graceful' | 'force' | 'takeover' | 'crash';
-
-export interface FailoverOptions {
-  /**
-   * - `graceful` (default): CLUSTER FAILOVER. The master stops its clients until the replica has all its data; nothing is lost.
-   * - `force`: CLUSTER FAILOVER FORCE. The replica asks for votes at once, without a word with its master.
-   * - `takeover`: CLUSTER FAILOVER TAKEOVER. It does not even ask for votes.
-   * - `crash`: the master is killed (or cut off), the others notice after the node timeout and elect a replica by themselves.
-   */
-  readonly mode?: FailoverMode;
-  /**
-   * What becomes of the old master: `replica` = a replica of the new one (a crashed one is started again); `dead` = it is
-   * killed; `partitioned` = it is cut off from the other nodes, not from clients, and does not learn of the failover.
-   * Default: `dead` with `crash`, otherwise `replica`.
-   */
-  readonly oldMaster?: 'replica' | 'dead' | 'partitioned';
-  /**
-   * Begin when clients have sent the master that many more commands (only those of that name, if given). The commands
-   * behind them wait at the master until the failover has begun.
-   */
-  readonly after?: LimitOptions & {
-    /**
-     * How many more commands.
-     * @example
-     * await cluster.failover(master, { after: { commands: 37 } });
-     */
-    readonly commands: number;
-    /** Count only commands of this name: `'GET'`. */
-    readonly command?: string;
-  };
-}
 
 /** The commands that come before it. */
 interface CommandsBefore {

@@ -1,5 +1,7 @@
 /** Carries out a failover: brings it about, waits until it is seen, and leaves the old master as it was asked for. */
+
 import type { RealTimePump } from '../../../io/real-time-pump.js';
+import type { FailoverResultOf } from '../../../protocol/types/topology.js';
 import type { ClientFault } from '../../../testkit/faults/client-fault.js';
 import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
 import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
@@ -8,16 +10,8 @@ import { electableAtMs, followsWell } from './calm.js';
 import type { FailoverPlan } from './failover-plan.js';
 import { runOn } from './node-commands.js';
 
-export interface FailoverResult {
-  /** The master of the shard now. */
-  readonly promoted: TestNode;
-  /** Its master before. */
-  readonly demoted: TestNode;
-  /** Virtual time from its beginning until it was seen. */
-  readonly ms: number;
-  /** The cut around the old master, with `oldMaster: 'partitioned'`: heal() it. */
-  readonly partition: Partition | null;
-}
+/** The outcome of a failover. */
+export type FailoverResult = FailoverResultOf<TestNode, Partition>;
 
 /** What a failover needs of its cluster. */
 export interface FailoverOwner {

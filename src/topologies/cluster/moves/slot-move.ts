@@ -1,37 +1,11 @@
 /** A hash slot on its way from one master to another, step by step, in the order of redis-cli --cluster reshard. */
+
+import { invalid } from '../../../base/arguments.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
+import type { SlotMovePoint, SlotMoveState } from '../../../protocol/types/topology.js';
 import type { ByteString } from '../../../resp/byte-string.js';
-import { invalid } from '../../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { keysOfSlot, migrateKeys, runOn } from './node-commands.js';
-
-/**
- * How far a move is; each word tells what was done last.
- *
- * - `importing`: CLUSTER SETSLOT IMPORTING at the target. Clients notice nothing yet.
- * - `migrating`: CLUSTER SETSLOT MIGRATING at the source. It answers ASK for keys that it does not have.
- * - `keys`: MIGRATE has taken some keys, or all. Several keys of which only some have moved are answered TRYAGAIN.
- * - `node-dst`: CLUSTER SETSLOT NODE at the target, which owns the slot from here on and tells everybody so.
- * - `node-src`: CLUSTER SETSLOT NODE at the source.
- * - `done`: CLUSTER SETSLOT NODE at all other masters.
- * - `aborted`: the slot is where it was, with all its keys.
- */
-export type SlotMoveState = 'importing' | 'migrating' | 'keys' | 'node-dst' | 'node-src' | 'done' | 'aborted';
-
-/** Where a move stops: see SlotMoveState; `keys` = when so many keys have moved, or these. */
-export type SlotMovePoint =
-  | 'importing'
-  | 'migrating'
-  | 'node-dst'
-  | 'node-src'
-  | {
-      /**
-       * When so many keys have moved, or when these have.
-       * @example
-       * await cluster.migrateSlot({ key: 'cart', to: target, pauseAt: { keys: ['{cart}:1'] } });
-       */
-      readonly keys: number | readonly string[];
-    };
 
 /** What a move needs of its cluster. */
 export interface SlotMoveOwner {

@@ -1,5 +1,5 @@
 /** What a cluster and its nodes are to those who print and compare them: failed assertions, console.log, snapshots. */
-import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
+import type { SlotRanges } from './types/nodes.js';
 
 /** By this name Node.js and the assertion libraries ask an object how it wants to be shown. */
 const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');

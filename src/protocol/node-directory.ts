@@ -1,9 +1,9 @@
 /** How to find the node that is meant, among those of this process and those of another one. */
 
-import { slotForKey } from '../../../fixtures/keys.js';
-import { escaped } from '../../base/arguments.js';
-import { RedisTestClusterError } from '../../base/error.js';
-import { SLOT_COUNT } from '../../cluster/constants.js';
+import { SLOT_COUNT } from '../../fixtures/key-slot.js';
+import { slotForKey } from '../../fixtures/keys.js';
+import { escaped } from '../base/arguments.js';
+import { RedisTestClusterError } from '../base/error.js';
 import { findNode } from './node-names.js';
 
 /** What a directory tells nodes apart by. */

@@ -1,6 +1,6 @@
 /** The fake timers of a test (vitest, jest, sinon, node:test), moved in step with the time of a cluster. */
-import { RedisTestClusterError } from '../../base/error.js';
-import { isNextTickFaked } from '../../io/natives.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { isNextTickFaked } from './natives.js';
 
 /** @throws RedisTestClusterError FAKED_TIMERS when process.nextTick is faked: streams do not move without it. */
 export function assertSocketsCanWork(call: string): void {
@@ -10,14 +10,6 @@ export function assertSocketsCanWork(call: string): void {
     `${call}: process.nextTick is faked, so no socket of this process can work; leave it out: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })`,
   );
 }
-
-/**
- * What can be moved along: `vi` of vitest, `jest`, a clock of sinon or @sinonjs/fake-timers, or `mock.timers` of node:test.
- */
-export type FakeTimers =
-  | { advanceTimersByTimeAsync(ms: number): Promise<unknown> }
-  | { tickAsync(ms: number): Promise<unknown> }
-  | { tick(ms: number): unknown };
 
 /** What fake-timers hangs on the functions that it puts in place of the real ones. */
 interface FakeClock {
