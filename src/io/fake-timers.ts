@@ -25,16 +25,7 @@ interface FakeTimer {
 export class TimersInStep {
   readonly #timers: Readonly<Record<string, unknown>>;
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT when these are no fake timers. */
-  constructor(timers: unknown) {
-    const isObject = (typeof timers === 'object' || typeof timers === 'function') && timers !== null;
-    const known = ['advanceTimersByTimeAsync', 'tickAsync', 'tick'];
-    if (!isObject || !known.some((name) => typeof (timers as Record<string, unknown>)[name] === 'function')) {
-      throw new RedisTestClusterError(
-        'INVALID_ARGUMENT',
-        'timers must be the fake timers of the test: vi, jest, a clock of sinon, or mock.timers of node:test',
-      );
-    }
+  constructor(timers: object) {
     this.#timers = timers as Record<string, unknown>;
   }
 

@@ -10,6 +10,7 @@ import { node } from './schema.js';
 import { mapKinds } from './structure.js';
 
 export interface Demands extends Required<Requirements> {
+  /** It may wait for sockets. Commands and reads do not. */
   readonly isAsync: boolean;
   readonly worksStopped: boolean;
 }
@@ -64,7 +65,7 @@ export function checkCall(call: string, method: Method, params: Params, target?:
   target.admit([call, ...applying.map(({ label }) => label)].join(' with '), {
     needs: [...needs, ...applying.flatMap((one) => one.needs ?? [])],
     allow: [...allow, ...applying.flatMap((one) => one.allow ?? [])],
-    isAsync: method.form === undefined,
+    isAsync: method.form === undefined && method.effect !== 'none' && !method.isVariadic,
     worksStopped,
   });
   if (method.isVariadic) return;

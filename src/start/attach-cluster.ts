@@ -3,8 +3,8 @@
 import { AttachedBackend } from '../backends/attached/attached-backend.js';
 import { firstContact } from '../backends/attached/first-contact.js';
 import { whileAwake } from '../backends/process/while-awake.js';
+import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { EventLog } from '../testkit/events/event-log.js';
-import { assertSocketsCanWork } from '../testkit/time/fake-timers.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './attach-options.js';
 import { observerOf, SERVICES } from './launch.js';

@@ -1,7 +1,7 @@
 /** startCluster(): from options to a cluster that is ready. */
 
+import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { reported } from '../report/reported.js';
-import { assertSocketsCanWork } from '../testkit/time/fake-timers.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { formCluster } from '../topologies/cluster/form-cluster.js';
 import { type ClusterOptions, joinArguments, resolveClusterOptions } from './cluster-options.js';

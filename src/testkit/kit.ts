@@ -1,9 +1,11 @@
 /** Creates the parts that every deployment has and joins them. Each declares what it needs, and knows nothing of the others. */
 
 import type { Backend, Instance, UnderWay } from '../backends/backend.js';
+import { assertSocketsCanWork } from '../io/fake-timers.js';
 import type { RealTimePump } from '../io/real-time-pump.js';
 import type { Network } from '../network/network.js';
 import type { CallTarget } from '../protocol/check-calls.js';
+import { NodeDirectory } from '../protocol/node-directory.js';
 import { assertAble } from '../protocol/refusals.js';
 import { Clients } from './clients/clients.js';
 import { Pushes } from './clients/pushes.js';
@@ -13,11 +15,9 @@ import { Events } from './events/events.js';
 import { Faults } from './faults/faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
 import { Addresses } from './nodes/addresses.js';
-import { NodeDirectory } from './nodes/node-directory.js';
 import { RunningState } from './nodes/running-state.js';
 import type { NodeOwner } from './nodes/test-node.js';
 import { TestNode } from './nodes/test-node.js';
-import { assertSocketsCanWork } from './time/fake-timers.js';
 import { IdleTime } from './time/idle-time.js';
 import { Time } from './time/time.js';
 import { TimeControl } from './time/time-control.js';

@@ -1,6 +1,6 @@
 /** What nodes form: a cluster, or a standalone server with replicas. The shared parts ask this instead of reading cluster state. */
 import type { TopologyKind } from '../protocol/capabilities.js';
-import type { SlotClaims } from './nodes/node-directory.js';
+import type { SlotClaims } from '../protocol/node-directory.js';
 import type { NodeRoles, TestNode } from './nodes/test-node.js';
 
 /** Nodes that are not ready after this time never will be. */

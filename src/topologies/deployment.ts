@@ -2,9 +2,15 @@
 
 import type { Duplex } from 'node:stream';
 import type { Duration } from '../base/duration.js';
-import type { Control, ControlOptions } from '../control/http/open-control.js';
 import { type TlsMaterial, tlsMaterialOf } from '../io/tls-material.js';
+import { asked } from '../protocol/asked.js';
 import { checkCalls } from '../protocol/check-calls.js';
+import { ShownCluster } from '../protocol/shown.js';
+import type { ConnectionFilter } from '../protocol/types/clients.js';
+import type { Control, ControlOptions } from '../protocol/types/control.js';
+import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
+import type { Delay, HitOptions, PartitionOptions } from '../protocol/types/faults.js';
+import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../protocol/types/time.js';
 import type {
   BlockedClient,
   RecordOptions,
@@ -12,30 +18,20 @@ import type {
   WhenCommandOptions,
 } from '../testkit/clients/clients.js';
 import type { Counters } from '../testkit/clients/counters.js';
-import type { ConnectionFilter, PushMessage } from '../testkit/clients/pushes.js';
+import type { PushMessage } from '../testkit/clients/pushes.js';
 import type { ClusterSnapshot } from '../testkit/data/data.js';
 import type { LostWrite } from '../testkit/data/write-ledger.js';
-import type { ClusterLogEntry, EventFilter } from '../testkit/events/event-log.js';
 import type { CallFilter } from '../testkit/faults/call-filter.js';
 import type { ClientFault, ClientFaultSpec } from '../testkit/faults/client-fault.js';
 import type { CommandCall } from '../testkit/faults/command-call.js';
 import type { Fault } from '../testkit/faults/fault.js';
-import type {
-  Delay,
-  Hold,
-  InFlightMessage,
-  Partition,
-  PartitionOptions,
-} from '../testkit/faults/link-faults.js';
+import type { Hold, InFlightMessage, Partition } from '../testkit/faults/link-faults.js';
 import type { Message } from '../testkit/faults/message.js';
-import type { HitOptions, MessageFilter } from '../testkit/faults/message-filter.js';
+import type { MessageFilter } from '../testkit/faults/message-filter.js';
 import type { Foundation } from '../testkit/kit.js';
 import { Kit } from '../testkit/kit.js';
-import { ShownCluster } from '../testkit/nodes/shown.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { asked } from '../testkit/time/asked.js';
 import { momentOf, type NamedMoment } from '../testkit/time/conditions.js';
-import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../testkit/time/time.js';
 import type { Topology } from '../testkit/topology.js';
 
 /** @internal What a handle needs from the layers above it. */
@@ -180,10 +176,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await cluster.waitFor(() => replica.role === 'master');
    */
   waitFor(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<number> {
-    return this.#services.reported(
-      this,
-      this.parts.time.waitFor(asked(momentOf('waitFor()', condition), this), options),
-    );
+    return this.#services.reported(this, this.parts.time.waitFor(asked(momentOf(condition), this), options));
   }
 
   /**
@@ -194,7 +187,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * const failedOver = await cluster.runUntil(() => replica.role === 'master', { timeout: '10s' });
    */
   runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
-    return this.parts.time.runUntil(asked(momentOf('runUntil()', condition), this), options);
+    return this.parts.time.runUntil(asked(momentOf(condition), this), options);
   }
 
   /**

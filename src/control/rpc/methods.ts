@@ -3,7 +3,6 @@
 import { invalid } from '../../base/arguments.js';
 import { LIMIT_OPTIONS } from '../../base/limit.js';
 import { writeReport } from '../../report/reported.js';
-import { conditionOf } from '../../testkit/time/conditions.js';
 import { handleMethods } from './handle-methods.js';
 import { acts, type CallContext, ends, forCopies, type Method, only, type Params, reads } from './method.js';
 import { nodeMethods } from './node-methods.js';
@@ -89,7 +88,7 @@ const clusterMethods: Readonly<Record<string, Method>> = {
     { condition: CONDITION, 'timeout?': DURATION, 'what?': WHAT },
     ({ cluster }, params) => {
       const { condition, ...options } = only('waitFor()', params, ['condition', ...LIMITS, 'what']);
-      return cluster.waitFor(conditionOf('waitFor()', condition), options);
+      return cluster.waitFor(condition, options);
     },
   ),
   runUntil: acts(
@@ -97,8 +96,8 @@ const clusterMethods: Readonly<Record<string, Method>> = {
     { condition: CONDITION, 'timeout?': DURATION, 'limit?': DURATION },
     ({ cluster }, params) => {
       const { condition, ...options } = only('runUntil()', params, ['condition', ...LIMITS]);
-      const wanted = conditionOf('runUntil()', condition);
-      if (typeof wanted === 'function') return cluster.runUntil(wanted, options);
+      const wanted = condition;
+      if (typeof wanted === 'object') return cluster.runUntil(wanted, options);
       return cluster.runUntil(() => cluster.problem(wanted) === null, options);
     },
   ),

@@ -1,8 +1,8 @@
 /** The clients of a cluster: faults on their connections, what they send and wait for, and how much of it. */
 
 import type { Duplex } from 'node:stream';
-import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
-import { LIMIT_OPTIONS, limitOf } from '../../base/limit.js';
+import { invalid } from '../../base/arguments.js';
+import { limitOf } from '../../base/limit.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
 import { noSuchNode } from '../../protocol/node-directory.js';
@@ -13,10 +13,9 @@ import type {
   WhenCommandOptionsOf,
 } from '../../protocol/types/clients.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
-import { checkNode } from '../../topologies/cluster/moves/node-commands.js';
 import { type LostWrite, WriteLedger } from '../data/write-ledger.js';
 import type { EventLog } from '../events/event-log.js';
-import { CALL_OPTIONS, type CallFilter, callPredicate } from '../faults/call-filter.js';
+import { type CallFilter, callPredicate } from '../faults/call-filter.js';
 import { type CallWatcher, NodeDoor } from '../faults/client-door.js';
 import type { ClientFault, ClientFaultSpec } from '../faults/client-fault.js';
 import { ClientFaults } from '../faults/client-faults.js';
@@ -37,15 +36,6 @@ export type WhenBlockedOptions = WhenBlockedOptionsOf<TestNode>;
 
 /** What `record()` adds to the event log. */
 export type RecordOptions = RecordOptionsOf<TestNode>;
-
-const RECORD_OPTIONS: OptionNames<RecordOptions> = { commands: true, messages: true };
-const WHEN_COMMAND_OPTIONS: Readonly<Record<string, true>> = {
-  ...LIMIT_OPTIONS,
-  node: true,
-  times: true,
-  ...CALL_OPTIONS,
-};
-const BLOCKED_OPTIONS: OptionNames<WhenBlockedOptions> = { ...LIMIT_OPTIONS, node: true };
 
 /** A client that is waiting in a blocking command. */
 export type BlockedClient = BlockedClientOf<TestNode>;
@@ -99,12 +89,7 @@ export class Clients {
 
   async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
     const call = 'whenCommand()';
-    if (command === undefined) invalid(call, "takes the name of a command, such as 'GET'");
-    checkOptions(call, options, WHEN_COMMAND_OPTIONS);
     const { node, times = 1, timeout: _, limit: _limit, timeoutMs: _timeoutMs, ...filter } = options;
-    if (!(Number.isInteger(times) && times >= 1))
-      invalid(call, `times must be a whole number from 1 on, got ${show(times)}`);
-    if (node !== undefined) checkNode(call, 'node', node, this.#owner.nodes);
     const isMeant = callPredicate(call, { ...filter, command });
     const calls: CommandCall[] = [];
     const watch: CallWatcher = (incoming) => {
@@ -126,10 +111,6 @@ export class Clients {
 
   async whenBlocked(key?: string, options: WhenBlockedOptions = {}): Promise<readonly BlockedClient[]> {
     const call = 'whenBlocked()';
-    checkOptions(call, options, BLOCKED_OPTIONS);
-    if (key !== undefined && typeof key !== 'string')
-      invalid(call, `key must be a text, undefined for any, with the options behind it; got ${show(key)}`);
-    if (options.node !== undefined) checkNode(call, 'node', options.node, this.#owner.nodes);
     const found = (): BlockedClient[] =>
       this.blockedClients.filter(
         ({ node, keys }) =>
@@ -158,7 +139,6 @@ export class Clients {
 
   record(options: RecordOptions): Disposable {
     this.#owner.assertRunning();
-    checkOptions('record()', options, RECORD_OPTIONS);
     if (options.commands === undefined && options.messages === undefined)
       invalid('record()', 'needs commands or messages, as in { commands: true }');
     const ends: (() => void)[] = [];
@@ -228,7 +208,7 @@ export class Clients {
   }
 
   #recordMessages(filter: MessageFilter): () => void {
-    const isMeant = framePredicate('record()', filter, this.#owner.nodes, this.#owner.names);
+    const isMeant = framePredicate('record()', filter, this.#owner.names);
     return this.#owner.network.addTap((frame, fate) => {
       if (!isMeant(frame)) return false;
       const { type, to, summary } = messageOf(frame, this.#owner.names);

@@ -1,6 +1,6 @@
 /** What a cluster tells its clients without being asked, and connections that it ends while nothing goes over them. */
 
-import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { invalid, show } from '../../base/arguments.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import type { HandlerReply } from '../../protocol/types/client-faults.js';
@@ -101,13 +101,10 @@ export class Pushes {
         invalid('push()', `the first item says what it is, as in ['invalidate', ['key']]`);
       return message.map(replyOf);
     }
-    if (typeof message !== 'object' || message === null)
-      invalid('push()', `takes a list of items or { notice: 'MOVING' }, got ${show(message)}`);
     return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
   }
 
   #connections(call: string, nodes: readonly TestNode[], filter: ConnectionFilter): Connection[] {
-    checkOptions(call, filter, ['client']);
     const isMeant = callPredicate(call, filter);
     return nodes
       .filter(({ isRunning }) => isRunning)

@@ -1,9 +1,10 @@
 /** The data of a cluster, taken down and brought back: keys of every type with what is left of their lives, and functions. */
 import { slotForKey } from '../../../fixtures/keys.js';
+import { invalid, show } from '../../base/arguments.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import { invalid, show } from '../faults/message-filter.js';
-import { type CommandArgument, CommandClient } from '../nodes/command-client.js';
+import type { CommandArgument } from '../../protocol/types/nodes.js';
+import { CommandClient } from '../nodes/command-client.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /**

@@ -1,66 +1,12 @@
 /** What happened in a cluster, in order, with virtual times: the last few thousand events. */
 
-import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import { BoundedLog } from '../../base/bounded-log.js';
 import { toUnixMs } from '../../base/duration.js';
 import { type NamedNode, nameOfNode } from '../../protocol/node-names.js';
-import type { ClusterLogEntry, EventFilter, EventKind } from '../../protocol/types/events.js';
+import type { ClusterLogEntry, EventFilter } from '../../protocol/types/events.js';
 import { truncateFields } from './truncation.js';
-
-/** What a filter may say. */
-export const EVENT_FILTER_OPTIONS: OptionNames<EventFilter> = {
-  kind: true,
-  node: true,
-  since: true,
-  until: true,
-  last: true,
-  match: true,
-};
-
-const KINDS: Readonly<Record<EventKind, true>> = {
-  started: true,
-  loaded: true,
-  stopped: true,
-  'internal-error': true,
-  'state-changed': true,
-  'node-added': true,
-  'node-removed': true,
-  'handshake-completed': true,
-  pfail: true,
-  'pfail-cleared': true,
-  'failure-reported': true,
-  fail: true,
-  'fail-cleared': true,
-  'election-scheduled': true,
-  'election-started': true,
-  'vote-granted': true,
-  'vote-denied': true,
-  'vote-received': true,
-  'election-expired': true,
-  'election-won': true,
-  promoted: true,
-  'became-replica': true,
-  'role-seen': true,
-  'slots-moved': true,
-  'config-epoch-changed': true,
-  'manual-failover': true,
-  'slot-migration': true,
-  'replica-migration': true,
-  reset: true,
-  'sync-started': true,
-  'full-resync': true,
-  'partial-resync': true,
-  'in-sync': true,
-  'link-down': true,
-  'replica-online': true,
-  'replica-gone': true,
-  fault: true,
-  process: true,
-  'clock-jumped': true,
-  message: true,
-  command: true,
-};
 
 export class EventLog {
   readonly #log = new BoundedLog<ClusterLogEntry>({
@@ -108,16 +54,13 @@ export function filterEvents(
   nodes: readonly NamedNode[] = [],
   call = 'eventsWith()',
 ): ClusterLogEntry[] {
-  checkOptions(call, filter, EVENT_FILTER_OPTIONS);
   const { last, match } = filter;
-  const kinds = kindsOf(call, filter.kind);
+  const kinds = filter.kind === undefined ? null : new Set([filter.kind].flat());
   const node = filter.node === undefined ? null : reporterOf(call, filter.node, entries, nodes);
   const since = filter.since === undefined ? null : toUnixMs(call, 'since', filter.since);
   const until = filter.until === undefined ? null : toUnixMs(call, 'until', filter.until);
   if (since !== null && until !== null && until < since)
     invalid(call, `until (${until}) must not be before since (${since})`);
-  if (last !== undefined && !(Number.isInteger(last) && last >= 0))
-    invalid(call, `last must be a whole number from 0 on, got ${show(last)}`);
   const matches = match === undefined ? null : answersAtOnce(call, 'match', match, 'an event');
   const found = entries.filter(
     (entry) =>
@@ -128,21 +71,6 @@ export function filterEvents(
       (matches === null || matches(entry)),
   );
   return last === undefined ? found : found.slice(Math.max(0, found.length - last));
-}
-
-/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a kind of event. */
-export function checkEventKind(call: string, kind: unknown): asserts kind is EventKind {
-  if (typeof kind === 'string' && Object.hasOwn(KINDS, kind)) return;
-  const meant = typeof kind === 'string' ? didYouMean(kind, Object.keys(KINDS)) : '';
-  invalid(call, `there is no event of the kind ${show(kind)}, only ${Object.keys(KINDS).join(', ')}${meant}`);
-}
-
-function kindsOf(call: string, given: EventFilter['kind']): ReadonlySet<EventKind> | null {
-  if (given === undefined) return null;
-  const kinds = Array.isArray(given) ? (given as readonly EventKind[]) : [given as EventKind];
-  if (kinds.length === 0) invalid(call, 'kind needs at least one kind of event');
-  for (const kind of kinds) checkEventKind(call, kind);
-  return new Set(kinds);
 }
 
 function reporterOf(

@@ -1,10 +1,8 @@
-/** What happened in a cluster: its event log, to query and to print. */
-import { checkOptions } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClusterLogEntry, EventFilter } from '../../protocol/types/events.js';
 import type { MessageNames } from '../faults/message.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { EVENT_FILTER_OPTIONS, type EventLog, filterEvents } from './event-log.js';
+import { type EventLog, filterEvents } from './event-log.js';
 import { formatTimeline } from './timeline.js';
 
 /** Events that an error shows. */
@@ -54,7 +52,6 @@ export class Events {
   }
 
   timeline(options: EventFilter = {}): string {
-    checkOptions('timeline()', options, EVENT_FILTER_OPTIONS);
     const since = options.since ?? this.#timelineStartMs;
     return formatTimeline(this.eventsWith({ ...options, since }, 'timeline()'), since, this.names.nameOfId);
   }

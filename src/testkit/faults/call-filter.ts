@@ -1,12 +1,11 @@
 /** Which commands of which clients a fault is about. */
 
-import { types } from 'node:util';
 import { slotForKey } from '../../../fixtures/keys.js';
-import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import type { CallFilterOf, ClientFilter } from '../../protocol/types/clients.js';
+import type { CallFilterOf } from '../../protocol/types/clients.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -27,22 +26,6 @@ export interface IncomingCall {
 
 export type CallPredicate = (incoming: IncomingCall) => boolean;
 
-/** What a filter may say. */
-export const CALL_OPTIONS: OptionNames<Omit<CallFilter, 'command'>> = {
-  key: true,
-  slot: true,
-  client: true,
-  match: true,
-};
-const OPTIONS: OptionNames<CallFilter & HitOptions> = {
-  command: true,
-  ...CALL_OPTIONS,
-  times: true,
-  after: true,
-  probability: true,
-};
-const CLIENT_OPTIONS: OptionNames<ClientFilter> = { name: true, id: true, address: true };
-
 /**
  * @param takesAnyCommand names of commands that no release has are fine too.
  * @throws RedisTestClusterError INVALID_ARGUMENT
@@ -52,18 +35,13 @@ export function callPredicate(
   filter: CallFilter & HitOptions,
   takesAnyCommand = false,
 ): CallPredicate {
-  checkOptions(caller, filter, OPTIONS);
   const { key, client = {}, match } = filter;
   const commands =
     filter.command === undefined
       ? null
       : listOf(filter.command).map((name) => commandNameOf(caller, name, takesAnyCommand));
   const slots = slotsOf(caller, filter.slot);
-  if (commands?.length === 0) invalid(caller, 'command needs at least one name');
-  if (key !== undefined && typeof key !== 'string' && !types.isRegExp(key))
-    invalid(caller, `key must be a text or a regular expression, got ${show(key)}`);
   checkKeys(caller, commands, key, slots);
-  checkClient(caller, client);
   const matches = match === undefined ? null : answersAtOnce(caller, 'match', match, 'a call');
   return (incoming) => {
     const { command, argv, session } = incoming;
@@ -119,30 +97,12 @@ function checkKeys(
     invalid(caller, `the key ${show(key)} is in slot ${slot} and never in slot ${slots.join(' to ')}`);
 }
 
-function checkClient(caller: string, client: ClientFilter): void {
-  checkOptions(`${caller} client`, client, CLIENT_OPTIONS);
-  const { name, id, address } = client;
-  if (name !== undefined && typeof name !== 'string' && !types.isRegExp(name))
-    invalid(caller, `client.name must be a text or a regular expression, got ${show(name)}`);
-  if (id !== undefined && !(Number.isInteger(id) && id >= 1))
-    invalid(caller, `client.id must be a whole number from 1 on, as CLIENT ID tells it, got ${show(id)}`);
-  if (address !== undefined && !(typeof address === 'string' && /:\d+$/.test(address)))
-    invalid(caller, `client.address must be ip:port, as CLIENT LIST tells it, got ${show(address)}`);
-}
-
 function slotsOf(caller: string, given: CallFilter['slot']): readonly [number, number] | null {
   if (given === undefined) return null;
   const range = typeof given === 'number' ? ([given, given] as const) : given;
-  const isSlot = (slot: unknown): boolean =>
-    Number.isInteger(slot) && (slot as number) >= 0 && (slot as number) < 16384;
-  if (!Array.isArray(range) || range.length !== 2 || !range.every(isSlot))
-    invalid(
-      caller,
-      `slot must be a number from 0 to 16383 or a list of the first and the last, got ${show(given)}`,
-    );
-  const [first, last] = range as readonly [number, number];
+  const [first, last] = range;
   if (last < first) invalid(caller, `slot has the last one first: write [${last}, ${first}]`);
-  return range as readonly [number, number];
+  return range;
 }
 
 function fits(wanted: string | RegExp, text: string): boolean {

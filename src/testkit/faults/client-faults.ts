@@ -1,7 +1,7 @@
 /** Makes faults on clients out of what a test asks for. */
 
 import { types } from 'node:util';
-import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { Network } from '../../network/network.js';
 import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
@@ -26,27 +26,6 @@ import { delayRange } from './link-faults.js';
 import { HitRule } from './message-filter.js';
 
 const CALL = 'inject()';
-const EFFECTS = [
-  'error',
-  'moved',
-  'ask',
-  'delay',
-  'hold',
-  'reset',
-  'close',
-  'stall',
-  'truncate',
-  'closeAfterReplies',
-  'handler',
-] as const;
-/** Options beside the effect, by effect. */
-const MORE: Partial<Record<(typeof EFFECTS)[number], readonly string[]>> = {
-  moved: ['slot'],
-  ask: ['slot'],
-  delay: ['at', 'clock'],
-  truncate: ['ending'],
-  closeAfterReplies: ['ending'],
-};
 
 /** A fault as the doors of the nodes ask it. */
 interface Installed {
@@ -94,7 +73,7 @@ export class ClientFaults {
     filter: CallFilter & HitOptions,
   ): ClientFault {
     const isMeant = callPredicate(CALL, filter, Object.hasOwn(Object(spec), 'handler'));
-    const hit = new HitRule(CALL, filter, this.#book.random);
+    const hit = new HitRule(filter, this.#book.random);
     const effect = this.#effectOf(spec);
     let fault: ClientFault | null = null;
     const installed: Installed = {
@@ -124,14 +103,10 @@ export class ClientFaults {
     how: 'refuse' | 'reset' | 'stall',
     options: HitOptions,
   ): Fault<RefusedConnection> {
-    const call = 'refuseConnections()';
-    if (how !== 'refuse' && how !== 'reset' && how !== 'stall')
-      invalid(call, `how must be 'refuse', 'reset' or 'stall', got ${show(how)}`);
-    checkOptions(call, options, ['times', 'after', 'probability']);
     const where = nodes.map(({ name }) => name).join(', ');
     if (how === 'refuse') return this.#closePorts(nodes, where, options);
     let fault: Fault<RefusedConnection> | null = null;
-    const hit = new HitRule(call, options, this.#book.random);
+    const hit = new HitRule(options, this.#book.random);
     const refusal: InstalledRefusal = { nodes, how, hit, fault: () => fault };
     this.#refusals = [refusal, ...this.#refusals];
     const words = how === 'reset' ? 'resets new connections' : 'never answers on new connections';
@@ -173,54 +148,35 @@ export class ClientFaults {
   }
 
   #effectOf(spec: ClientFaultSpec): Effect {
-    const effect = effectNameOf(spec);
-    const given = spec as Readonly<Record<string, unknown>>;
-    switch (effect) {
-      case 'error': {
-        const reply = errorOf(given['error']);
-        return { words: `answers ${fromByteString(reply.text)}`, fateOf: () => ({ kind: 'answer', reply }) };
-      }
-      case 'moved':
-      case 'ask':
-        return redirectionEffect(effect, given);
-      case 'delay':
-        return this.#delayEffect(spec as ClientFaultSpec & { delay: unknown });
-      case 'hold': {
-        const at = placeOf(effect, given['hold']);
-        const held = new HeldCalls(this.#network, this.#book);
-        return { words: `holds the ${at}`, held, fateOf: ({ call }) => held.hold(call, at, 'by-hand') };
-      }
-      case 'reset':
-      case 'close':
-      case 'stall': {
-        const at = placeOf(effect, given[effect]);
-        const fate: CommandFate =
-          at === 'command'
-            ? { kind: 'end', how: effect }
-            : { kind: 'run', reply: { kind: 'cut', bytes: 0, ending: effect } };
-        return { words: `${effect} at the ${at}`, fateOf: () => fate };
-      }
-      case 'truncate': {
-        const bytes = wholeNumber(effect, given['truncate'], 0);
-        const ending = endingOf(given['ending']);
-        return {
-          words: `cuts the reply after ${bytes} byte(s)`,
-          fateOf: () => ({ kind: 'run', reply: { kind: 'cut', bytes, ending } }),
-        };
-      }
-      case 'closeAfterReplies':
-        return lastReplyEffect(wholeNumber(effect, given[effect], 1), endingOf(given['ending']));
-      case 'handler':
-        return handlerEffect(given['handler']);
+    if ('error' in spec) {
+      const reply = errorOf(spec.error);
+      return { words: `answers ${fromByteString(reply.text)}`, fateOf: () => ({ kind: 'answer', reply }) };
     }
+    if ('moved' in spec) return redirectionEffect('MOVED', spec.moved, spec.slot);
+    if ('ask' in spec) return redirectionEffect('ASK', spec.ask, spec.slot);
+    if ('delay' in spec) return this.#delayEffect(spec);
+    if ('hold' in spec) {
+      const at = spec.hold;
+      const held = new HeldCalls(this.#network, this.#book);
+      return { words: `holds the ${at}`, held, fateOf: ({ call }) => held.hold(call, at, 'by-hand') };
+    }
+    if ('reset' in spec) return endingEffect('reset', spec.reset);
+    if ('close' in spec) return endingEffect('close', spec.close);
+    if ('stall' in spec) return endingEffect('stall', spec.stall);
+    if ('handler' in spec) return handlerEffect(spec.handler);
+    const { ending = 'close' } = spec;
+    if ('closeAfterReplies' in spec) return lastReplyEffect(spec.closeAfterReplies, ending);
+    const bytes = spec.truncate;
+    return {
+      words: `cuts the reply after ${bytes} byte(s)`,
+      fateOf: () => ({ kind: 'run', reply: { kind: 'cut', bytes, ending } }),
+    };
   }
 
-  #delayEffect(spec: { delay?: unknown; at?: unknown; clock?: unknown }): Effect {
-    const { minMs, maxMs } = delayRange(CALL, spec.delay as number);
-    const at = spec.at === undefined ? 'reply' : placeOf('at', spec.at);
+  #delayEffect(spec: Extract<ClientFaultSpec, { delay: unknown }>): Effect {
+    const { minMs, maxMs } = delayRange(CALL, spec.delay);
+    const at = spec.at ?? 'reply';
     const clock = spec.clock ?? 'virtual';
-    if (clock !== 'virtual' && clock !== 'real')
-      invalid(CALL, `clock must be 'virtual' or 'real', got ${show(clock)}`);
     const held = new HeldCalls(this.#network, this.#book);
     return {
       words: `delays the ${at} by ${minMs === maxMs ? minMs : `${minMs} to ${maxMs}`} ms of ${clock} time`,
@@ -233,46 +189,20 @@ export class ClientFaults {
   }
 }
 
-function effectNameOf(spec: unknown): (typeof EFFECTS)[number] {
-  if (typeof spec !== 'object' || spec === null)
-    invalid(CALL, `takes a fault such as { error: 'LOADING' }, got ${show(spec)}`);
-  const named = EFFECTS.filter((effect) => Object.hasOwn(spec, effect));
-  const [effect] = named;
-  if (effect === undefined || named.length > 1)
-    invalid(
-      CALL,
-      `a fault has exactly one of ${EFFECTS.join(', ')}; got ${Object.keys(spec).join(', ') || 'none'}`,
-    );
-  checkOptions(CALL, spec, [effect, ...(MORE[effect] ?? [])]);
-  return effect;
+function endingEffect(ending: Ending, at: StrikesAt): Effect {
+  const fate: CommandFate =
+    at === 'command'
+      ? { kind: 'end', how: ending }
+      : { kind: 'run', reply: { kind: 'cut', bytes: 0, ending } };
+  return { words: `${ending} at the ${at}`, fateOf: () => fate };
 }
 
-function placeOf(option: string, given: unknown): StrikesAt {
-  if (given === 'command' || given === 'reply') return given;
-  return invalid(
-    CALL,
-    `${option} must be 'command' (not executed) or 'reply' (executed), got ${show(given)}`,
-  );
-}
-
-function endingOf(given: unknown): Ending {
-  if (given === undefined) return 'close';
-  if (given === 'close' || given === 'reset' || given === 'stall') return given;
-  return invalid(CALL, `ending must be 'close', 'reset' or 'stall', got ${show(given)}`);
-}
-
-function wholeNumber(option: string, given: unknown, least: number): number {
-  if (Number.isInteger(given) && (given as number) >= least) return given as number;
-  return invalid(CALL, `${option} must be a whole number from ${least} on, got ${show(given)}`);
-}
-
-function redirectionEffect(kind: 'moved' | 'ask', given: Readonly<Record<string, unknown>>): Effect {
-  const place = given[kind];
-  const address = typeof place === 'string' ? place : (place as TestNode | null)?.name;
-  if (typeof address !== 'string' || !/:\d+$/.test(address))
-    invalid(CALL, `${kind} must be a node or a place such as '127.0.0.1:7000', got ${show(place)}`);
-  const slot = given['slot'] === undefined ? null : wholeNumber('slot', given['slot'], 0);
-  const word = kind.toUpperCase();
+function redirectionEffect(
+  word: 'MOVED' | 'ASK',
+  place: TestNode | string,
+  slot: number | undefined,
+): Effect {
+  const address = typeof place === 'string' ? place : `${place.host}:${place.port}`;
   return {
     words: `answers ${word} to ${address}`,
     fateOf: ({ call }) => ({
@@ -295,8 +225,8 @@ function lastReplyEffect(count: number, ending: Ending): Effect {
   };
 }
 
-function handlerEffect(given: unknown): Effect {
-  const handler = answersAtOnce(CALL, 'handler', given as CommandHandler, 'a call');
+function handlerEffect(given: CommandHandler): Effect {
+  const handler = answersAtOnce(CALL, 'handler', given, 'a call');
   return {
     words: 'handled by the test',
     decidesItself: true,

@@ -1,8 +1,8 @@
 /** What every fault is for the test that made it: a handle that counts what it hit and ends it. */
 
-import { checkOptions, invalid, show } from '../../base/arguments.js';
 import { BoundedLog } from '../../base/bounded-log.js';
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
+import { type LimitOptions, limitOf } from '../../base/limit.js';
+import { checkCalls } from '../../protocol/check-calls.js';
 import { truncateFields } from '../events/truncation.js';
 import type { FaultBook } from './fault-book.js';
 
@@ -15,6 +15,10 @@ import type { FaultBook } from './fault-book.js';
  * expect(fault.hits).toBeGreaterThan(0);
  */
 export class Fault<Hit = unknown> implements Disposable {
+  static {
+    checkCalls(Fault, 'fault.');
+  }
+
   /** What it does, in words, as the timeline shows it. */
   readonly description: string;
   readonly #book: FaultBook;
@@ -52,9 +56,6 @@ export class Fault<Hit = unknown> implements Disposable {
    */
   async whenHit(times = 1, options: LimitOptions = {}): Promise<void> {
     const call = 'whenHit()';
-    checkOptions(call, options, LIMIT_OPTIONS);
-    if (!(Number.isInteger(times) && times >= 1))
-      invalid(call, `takes how often, a whole number from 1 on, got ${show(times)}`);
     await this.#book.when(
       () => this.#hits >= times,
       () => `${this.description}: ${times} hit(s), had ${this.#hits}`,

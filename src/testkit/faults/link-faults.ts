@@ -1,6 +1,6 @@
 /** Faults between nodes: rules on the directed links of the bus and of replication, as TCP would let them happen. */
 
-import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { invalid } from '../../base/arguments.js';
 import { toMilliseconds } from '../../base/duration.js';
 import type { WaitingFrame } from '../../network/lane.js';
 import type { Network } from '../../network/network.js';
@@ -22,7 +22,6 @@ import {
   type FramePredicate,
   framePredicate,
   HitRule,
-  hostsOf,
   listOf,
   type MessageFilter,
   scopesOfFilter,
@@ -89,11 +88,8 @@ export class LinkFaults {
     options: PartitionOptions,
   ): Partition {
     const { nodes, book } = this.#owner;
-    checkOptions(call, options, ['scope', 'oneWay']);
-    const scopes = scopesOf(call, options.scope);
+    const scopes = scopesOf(options.scope);
     const { here, there } = sidesOf(call, nodes, group, others, scopes);
-    if (options.oneWay !== undefined && typeof options.oneWay !== 'boolean')
-      invalid(call, `oneWay must be true or false, got ${show(options.oneWay)}`);
     const oneWay = options.oneWay ?? false;
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
       scopes.has(traffic) &&
@@ -104,10 +100,10 @@ export class LinkFaults {
   }
 
   delay(call: string, by: Delay, filter: MessageFilter & HitOptions): Fault<Message> {
-    const { book, network, nodes, names } = this.#owner;
+    const { book, network, names } = this.#owner;
     const { minMs, maxMs } = delayRange(call, by);
-    const isMeant = framePredicate(call, filter, nodes, names);
-    const hit = new HitRule(call, filter, book.random);
+    const isMeant = framePredicate(call, filter, names);
+    const hit = new HitRule(filter, book.random);
     let fault: Fault<Message> | null = null;
     const remove = network.addRule((frame) => {
       if (!isMeant(frame)) return 'pass';
@@ -123,20 +119,20 @@ export class LinkFaults {
   }
 
   drop(call: string, filter: MessageFilter & HitOptions): Fault<Message> {
-    const { book, network, nodes, names } = this.#owner;
+    const { book, network, names } = this.#owner;
     if (scopesOfFilter(filter ?? {}).has('replication')) {
       invalid(
         call,
         'a replication stream is a TCP connection and loses nothing out of its middle: delay or hold it, or partition the nodes',
       );
     }
-    const isMeant = framePredicate(call, filter, nodes, names);
+    const isMeant = framePredicate(call, filter, names);
     if (filter.type !== undefined && listOf(filter.type).every((type) => CONNECTION_STEPS.has(type)))
       invalid(
         call,
         'what opens and closes connections does not get lost: delay or hold it, or partition the nodes',
       );
-    const hit = new HitRule(call, filter, book.random);
+    const hit = new HitRule(filter, book.random);
     let fault: Fault<Message> | null = null;
     const remove = network.addRule((frame) => {
       if (frame.step !== 'data' || !isMeant(frame)) return 'pass';
@@ -152,9 +148,9 @@ export class LinkFaults {
   }
 
   hold(call: string, filter: MessageFilter & HitOptions): Hold {
-    const { book, nodes, names } = this.#owner;
-    const isMeant = framePredicate(call, filter, nodes, names);
-    const hit = new HitRule(call, filter, book.random);
+    const { book, names } = this.#owner;
+    const isMeant = framePredicate(call, filter, names);
+    const hit = new HitRule(filter, book.random);
     const hold = this.#cutting(isMeant, hit)((end) => new Hold(book, `holds ${describeFilter(filter)}`, end));
     hold.inFlight = () => this.#inFlight((frame) => isMeant(frame)).filter(({ dueAtMs }) => dueAtMs === null);
     return hold;
@@ -162,8 +158,8 @@ export class LinkFaults {
 
   /** Messages on their way that the filter lets through, link by link in the order of sending. */
   inFlight(call: string, filter: MessageFilter): InFlightMessage[] {
-    const { nodes, names } = this.#owner;
-    const isMeant = framePredicate(call, { scope: ['bus', 'replication'], ...filter }, nodes, names);
+    const { names } = this.#owner;
+    const isMeant = framePredicate(call, { scope: ['bus', 'replication'], ...filter }, names);
     return this.#inFlight(isMeant);
   }
 
@@ -230,20 +226,8 @@ export class LinkFaults {
   }
 }
 
-function scopesOf(call: string, given: OneOrMore<LinkScope> | undefined): ReadonlySet<Traffic> {
-  if (given === undefined) return new Set(NODE_TRAFFIC);
-  const scopes = new Set<Traffic>();
-  for (const scope of listOf(given)) {
-    if (scope === 'all') for (const traffic of TRAFFIC) scopes.add(traffic);
-    else if (TRAFFIC.includes(scope)) scopes.add(scope);
-    else
-      invalid(
-        call,
-        `scope must be 'bus', 'replication', 'migration', 'clients', 'all' or a list of these, got ${show(scope)}`,
-      );
-  }
-  if (scopes.size === 0) invalid(call, 'scope needs at least one of bus, replication, migration, clients');
-  return scopes;
+function scopesOf(given: OneOrMore<LinkScope> = NODE_TRAFFIC): ReadonlySet<Traffic> {
+  return new Set(listOf(given).flatMap((scope) => (scope === 'all' ? TRAFFIC : scope)));
 }
 
 function sidesOf(
@@ -253,17 +237,14 @@ function sidesOf(
   others: readonly TestNode[] | undefined,
   scopes: ReadonlySet<Traffic>,
 ): { here: ReadonlySet<string>; there: ReadonlySet<string> } {
-  if (!Array.isArray(group) || !(others === undefined || Array.isArray(others)))
-    invalid(call, 'takes lists of nodes, as in partition([node])');
   const rest = others ?? nodes.filter((node) => !group.includes(node));
   const onlyClients = scopes.size === 1 && scopes.has('clients');
   if (group.length === 0 || (rest.length === 0 && !onlyClients))
     invalid(call, 'needs at least one node on each side');
   for (const node of [...group, ...rest]) {
-    if (!nodes.includes(node)) invalid(call, 'takes nodes of this cluster, such as cluster.masters[0]');
     if (group.includes(node) && rest.includes(node)) invalid(call, `${node.name} is on both sides`);
   }
-  const here = hostsOf(call, 'the group', group, nodes) ?? new Set();
+  const here = new Set(group.map(({ name }) => name));
   const there = new Set(rest.map(({ name }) => name));
   if (scopes.has('clients')) there.add(CLIENTS);
   return { here, there };
@@ -275,7 +256,6 @@ export function delayRange(call: string, by: Delay): { minMs: number; maxMs: num
     const ms = toMilliseconds(by, `${call}: the delay`);
     return { minMs: ms, maxMs: ms };
   }
-  checkOptions(call, by, ['min', 'max']);
   const minMs = toMilliseconds(by.min, `${call}: min`);
   const maxMs = toMilliseconds(by.max, `${call}: max`);
   if (maxMs < minMs) invalid(call, `max must not be below min, got ${minMs} to ${maxMs} ms`);

@@ -1,10 +1,9 @@
 /** Which messages a fault is about: options of tests, checked and turned into a question to each frame. */
 
-import { checkOptions, didYouMean, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { invalid } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { FrameInfo } from '../../network/network.js';
 import type { HitOptions, MessageFilterOf } from '../../protocol/types/faults.js';
-import { MESSAGE_TYPES } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { Random } from '../../time/random.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -15,42 +14,17 @@ export type MessageFilter = MessageFilterOf<TestNode>;
 
 export type FramePredicate = (frame: FrameInfo) => boolean;
 
-const OPTIONS: OptionNames<MessageFilter & HitOptions> = {
-  from: true,
-  to: true,
-  between: true,
-  scope: true,
-  type: true,
-  match: true,
-  times: true,
-  after: true,
-  probability: true,
-};
-
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function framePredicate(
   call: string,
   filter: MessageFilter & HitOptions,
-  nodes: readonly TestNode[],
   names: MessageNames,
 ): FramePredicate {
-  checkOptions(call, filter, OPTIONS);
-  const from = hostsOf(call, 'from', filter.from, nodes);
-  const to = hostsOf(call, 'to', filter.to, nodes);
-  const between = hostsOf(call, 'between', filter.between, nodes);
+  const from = hostsOf(filter.from);
+  const to = hostsOf(filter.to);
+  const between = hostsOf(filter.between);
   const scopes = scopesOfFilter(filter);
-  for (const scope of scopes) {
-    if (scope !== 'bus' && scope !== 'replication')
-      invalid(call, `scope must be 'bus', 'replication' or both in a list, got ${show(scope)}`);
-  }
   const types = filter.type === undefined ? null : new Set(listOf(filter.type));
-  for (const type of types ?? []) {
-    if (!MESSAGE_TYPES.includes(type))
-      invalid(
-        call,
-        `type must be one of ${MESSAGE_TYPES.join(', ')}; got ${show(type)}${didYouMean(String(type), MESSAGE_TYPES)}`,
-      );
-  }
   checkWay(call, from, to, between);
   const { match } = filter;
   const matches = match === undefined ? null : answersAtOnce(call, 'match', match, 'a message');
@@ -86,18 +60,7 @@ export class HitRule {
   #seen = 0;
   #hits = 0;
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT */
-  constructor(call: string, options: HitOptions, random: Random) {
-    const { times, after, probability } = options;
-    if (times !== undefined && !(Number.isInteger(times) && times >= 1))
-      invalid(call, `times must be a whole number from 1 on, got ${show(times)}`);
-    if (after !== undefined && !(Number.isInteger(after) && after >= 0))
-      invalid(call, `after must be a whole number from 0 on, got ${show(after)}`);
-    if (
-      probability !== undefined &&
-      !(typeof probability === 'number' && probability >= 0 && probability <= 1)
-    )
-      invalid(call, `probability must be a number from 0 to 1, got ${show(probability)}`);
+  constructor(options: HitOptions, random: Random) {
     this.#options = options;
     this.#random = random;
   }
@@ -126,20 +89,8 @@ export class HitRule {
 }
 
 /** The names of nodes for the network's rules; null when none are given. */
-export function hostsOf(
-  call: string,
-  option: string,
-  given: OneOrMore<TestNode> | undefined,
-  nodes: readonly TestNode[],
-): ReadonlySet<string> | null {
-  if (given === undefined) return null;
-  const list = listOf(given);
-  if (list.length === 0) invalid(call, `${option} needs at least one node`);
-  for (const node of list) {
-    if (!nodes.includes(node))
-      invalid(call, `${option} takes nodes of this cluster, such as cluster.masters[0]; got ${show(node)}`);
-  }
-  return new Set(list.map(({ name }) => name));
+function hostsOf(given: OneOrMore<TestNode> | undefined): ReadonlySet<string> | null {
+  return given === undefined ? null : new Set(listOf(given).map(({ name }) => name));
 }
 
 export function listOf<T>(given: OneOrMore<T>): readonly T[] {

@@ -34,11 +34,9 @@ export class Addresses {
     this.#owner = owner;
   }
 
-  map(addresses: ClientAddresses | null): AddressMap {
+  map(addresses: ClientAddresses | null = null): AddressMap {
     this.#owner.assertRunning();
     const { nodes, pump } = this.#owner;
-    if (addresses !== null && typeof addresses !== 'function' && !Array.isArray(addresses))
-      invalid(CALL, `takes a list of 'host:port' or a function of a node, got ${show(addresses)}`);
     if (Array.isArray(addresses) && addresses.length !== nodes.length)
       invalid(CALL, `needs an address for each of the ${nodes.length} nodes, got ${addresses.length}`);
     const told = new Map<TestNode, ToldAddress>();

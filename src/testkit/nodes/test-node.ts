@@ -2,6 +2,7 @@
 
 import type { Duplex } from 'node:stream';
 import type { Instance } from '../../backends/backend.js';
+import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
@@ -11,44 +12,30 @@ import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { NodeProcess, ProcessState } from '../../network/node-process.js';
 import type { CallTarget } from '../../protocol/check-calls.js';
 import { checkCalls } from '../../protocol/check-calls.js';
+import { ShownNode } from '../../protocol/shown.js';
+import type { RefuseOptions } from '../../protocol/types/client-faults.js';
+import type { ConnectionFilter } from '../../protocol/types/clients.js';
+import type { KitEvent } from '../../protocol/types/events.js';
+import type { Delay, HitOptions } from '../../protocol/types/faults.js';
+import type {
+  BufferReply,
+  CommandArgument,
+  CommandReply,
+  RestartOptions,
+} from '../../protocol/types/nodes.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
-import type { ConnectionFilter, Pushes, PushMessage } from '../clients/pushes.js';
-import type { KitEvent } from '../events/kit-events.js';
+import type { Pushes, PushMessage } from '../clients/pushes.js';
 import type { CallFilter } from '../faults/call-filter.js';
 import type { ClientFault, ClientFaultSpec, RefusedConnection } from '../faults/client-fault.js';
 import type { ClientFaults } from '../faults/client-faults.js';
 import type { Fault } from '../faults/fault.js';
-import type { Delay, Hold, LinkFaults, Partition } from '../faults/link-faults.js';
+import type { Hold, LinkFaults, Partition } from '../faults/link-faults.js';
 import type { Message } from '../faults/message.js';
-import { type HitOptions, invalid } from '../faults/message-filter.js';
-import {
-  type BufferReply,
-  type CommandArgument,
-  CommandClient,
-  type CommandReply,
-} from './command-client.js';
-import { ShownNode } from './shown.js';
+import { CommandClient } from './command-client.js';
 
 const DATA_FILES = /\.(?:rdb|aof|manifest)$/;
-
-export interface RestartOptions {
-  /** `'kept'`: all that it had when it ended; `'lost'`: nothing. Default: what its disk has, by `save` and `appendonly`. */
-  readonly data?: 'kept' | 'lost';
-  /** Virtual time for which it answers LOADING: `'3s'`. Default: none. */
-  readonly loadingFor?: Duration;
-  /**
-   * `'lost'`: without its nodes.conf, as on a new disk. It comes back as another node, with an id of its own, and knows nobody.
-   * If it is back before its replicas take over, nobody does, and they copy what it has now. Default `'kept'`.
-   */
-  readonly nodesConf?: 'kept' | 'lost';
-}
-
-export interface RefuseOptions extends HitOptions {
-  /** What a new connection meets: ECONNREFUSED (`'refuse'`, default), a reset, or nothing at all (`'stall'`). */
-  readonly how?: 'refuse' | 'reset' | 'stall';
-}
 
 /** The place of a node in its topology. */
 export interface NodeRoles {

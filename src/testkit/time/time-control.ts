@@ -1,7 +1,6 @@
 /** Fast-forward: fires what is due in order, and lets sockets settle wherever something went over them. */
 import type { BackendTime, SteppedTimers } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { TimersInStep } from '../../io/fake-timers.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { IdleTime } from './idle-time.js';

@@ -1,64 +1,26 @@
 /** The time of a cluster, and waiting for what happens in it. */
+
 import type { BackendTime } from '../../backends/backend.js';
-import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
+import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import type { RedisTestClusterError } from '../../base/error.js';
-import { LIMIT_OPTIONS, type LimitOptions, limitOf } from '../../base/limit.js';
+import { limitOf } from '../../base/limit.js';
+import { TimersInStep } from '../../io/fake-timers.js';
 import type { ClockMode, RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
+import type {
+  AdvanceOptions,
+  StepOptions,
+  WaitCondition,
+  WaitOptions,
+  WhenOptions,
+} from '../../protocol/types/time.js';
 import { stopped } from '../nodes/running-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { HealthCondition } from '../topology.js';
-import { type FakeTimers, TimersInStep } from './fake-timers.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
 import type { TimeControl } from './time-control.js';
-
-/** What waitFor() waits for; the words are explained there. */
-export type WaitCondition<C = unknown> =
-  | 'ok'
-  | 'converged'
-  | 'in-sync'
-  | ((cluster: C) => boolean | Promise<boolean>);
-
-export interface StepOptions {
-  /**
-   * Fake timers that go along in step: `vi`, `jest`, a clock of sinon, or `mock.timers` of node:test.
-   * @example
-   * await cluster.advance('1m', { timers: vi });
-   */
-  readonly timers?: FakeTimers;
-}
-
-export interface AdvanceOptions extends StepOptions {
-  /**
-   * Where nothing but heartbeats happens for minutes, most of these are left out (default true). Nodes are then as if they
-   * had been sent; only what counts them (messages of the bus, acknowledgements of replicas) stands still. False lives
-   * through every one of them, which takes some half a second for an hour of six nodes.
-   * @example
-   * await cluster.advance('1h', { skipIdle: false });
-   */
-  readonly skipIdle?: boolean;
-}
-
-export interface WaitOptions extends StepOptions, LimitOptions {
-  /**
-   * What is waited for, for the error message.
-   * @example
-   * await cluster.waitFor(() => master.slots.length > 1, { what: 'the slots to be scattered' });
-   */
-  readonly what?: string;
-}
-
-/** Of a wait in real time. */
-export interface WhenOptions extends LimitOptions {
-  /** What is waited for, for the error message. */
-  readonly what?: string;
-}
-
-const ADVANCE_OPTIONS: OptionNames<AdvanceOptions> = { skipIdle: true, timers: true };
-const WAIT_OPTIONS: OptionNames<WaitOptions> = { ...LIMIT_OPTIONS, what: true, timers: true };
-const WHEN_OPTIONS: OptionNames<WhenOptions> = { ...LIMIT_OPTIONS, what: true };
 
 const DEFAULT_WAIT_MS = 120_000;
 
@@ -110,7 +72,6 @@ export class Time {
   }
 
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    checkOptions('advance()', options, ADVANCE_OPTIONS);
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     await this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
     this.#owner.assertRunning();
@@ -118,7 +79,6 @@ export class Time {
 
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
     const call = 'advanceTo()';
-    checkOptions(call, options, ADVANCE_OPTIONS);
     const nowMs = this.now();
     // What looks like seconds is before now, unless the cluster began in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
@@ -191,8 +151,6 @@ export class Time {
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
     const call = 'when()';
-    checkOptions(call, options, WHEN_OPTIONS);
-    if (typeof condition !== 'function') invalid(call, `takes a function, got ${show(condition)}`);
     await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf(call, options));
   }
 
@@ -220,11 +178,7 @@ export class Time {
     condition: Condition,
     options: WaitOptions,
   ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
-    checkOptions(call, options, WAIT_OPTIONS);
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const isNamed = typeof condition === 'string' && Object.hasOwn(NAMED, condition);
-    if (typeof condition !== 'function' && !isNamed)
-      invalid(call, `takes 'ok', 'converged', 'in-sync' or a function, got ${show(condition)}`);
     const test = typeof condition === 'function' ? condition : () => this.problem(condition) === null;
     const held = await this.#control.advanceUntil(test, limitMs, inStep(options));
     this.#owner.assertRunning();

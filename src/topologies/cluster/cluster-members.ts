@@ -1,50 +1,35 @@
 /** The nodes of a cluster come and go, and slots are shared out anew. */
 
 import type { Instance, NodePlan } from '../../backends/backend.js';
+import { invalid, show } from '../../base/arguments.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import { isRedisVersion, REDIS_VERSIONS, type RedisVersion } from '../../releases/releases.js';
-import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';
+import type {
+  AddNodeOptionsOf,
+  RebalanceOptionsOf,
+  ReplacementOf,
+  ReshardOptionsOf,
+  RollingReplaceOptionsOf,
+} from '../../protocol/types/topology.js';
+import { readVersion } from '../../releases/read-version.js';
+import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { join, leave, type MembershipOwner } from './moves/membership.js';
-import { checkMaster, checkNode } from './moves/node-commands.js';
+import { checkMaster } from './moves/node-commands.js';
 import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
 import type { SlotMoveOwner } from './moves/slot-move.js';
 import { readinessProblem } from './readiness.js';
 
-export interface ReshardOptions {
-  /** Who gives: in proportion to what each has. Default: all other masters. */
-  readonly from?: OneOrMore<TestNode>;
-  /** The master that gets them. */
-  readonly to: TestNode;
-  /** How many slots move. */
-  readonly slots: number;
-}
+/** Options of `reshard()`. */
+export type ReshardOptions = ReshardOptionsOf<TestNode>;
 
-export interface RebalanceOptions {
-  /**
-   * Weight of a master, default 1; 0 = it gives all its slots away.
-   * @example
-   * await cluster.rebalance({ weights: new Map([[cluster.masters[0], 0]]) });
-   */
-  readonly weights?: ReadonlyMap<TestNode, number>;
-  /** In percent: nothing moves when no master is further from its share. Default 2, as in redis-cli. */
-  readonly threshold?: number;
-}
+/** Options of `rebalance()`. */
+export type RebalanceOptions = RebalanceOptionsOf<TestNode>;
 
-export interface RollingReplaceOptions {
-  /**
-   * Called after each node that was replaced; the next one waits for it.
-   * @example
-   * await cluster.rollingReplace({ onStep: async () => void (await redis.incr('counter')) });
-   */
-  readonly onStep?: (step: Replacement) => void | Promise<void>;
-}
+/** Options of `rollingReplace()`. */
+export type RollingReplaceOptions = RollingReplaceOptionsOf<TestNode>;
 
-/** One node that took the place of another. */
-export interface Replacement {
-  readonly replaced: TestNode;
-  readonly by: TestNode;
-}
+/** A node and the node that replaced it. */
+export type Replacement = ReplacementOf<TestNode>;
 
 /** What a node was when the cluster was ready. */
 interface FirstMember {
@@ -52,12 +37,8 @@ interface FirstMember {
   readonly instance: Instance;
 }
 
-export interface AddNodeOptions {
-  /** The master it is to follow. Default: it is a master without slots. */
-  readonly replicaOf?: TestNode;
-  /** The release it behaves as, for a cluster in the middle of an upgrade. Default: that of the cluster. */
-  readonly version?: RedisVersion;
-}
+/** Options of `addNode()`. */
+export type AddNodeOptions = AddNodeOptionsOf<TestNode>;
 
 /** What those who let nodes come and go need of their cluster. */
 export interface MembersOwner {
@@ -95,12 +76,9 @@ export class ClusterMembers {
   async addNode(options: AddNodeOptions = {}): Promise<TestNode> {
     const call = 'addNode()';
     await this.#owner.untilCalm();
-    checkOptions(call, options, ['replicaOf', 'version']);
-    const { replicaOf, version } = options;
-    if (version !== undefined && !isRedisVersion(version))
-      invalid(call, `version must be one of ${REDIS_VERSIONS.join(', ')}, got ${show(version)}`);
-    const master =
-      replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf, this.#owner.members);
+    const { replicaOf } = options;
+    const version = readVersion(options.version);
+    const master = replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf);
     const instance = await this.#owner.createInstance({ version });
     this.#owner.assertRunning();
     const node = this.#owner.addNode(instance);
@@ -112,7 +90,6 @@ export class ClusterMembers {
   async removeNode(node: TestNode): Promise<void> {
     const call = 'removeNode()';
     await this.#owner.untilCalm();
-    checkNode(call, 'its argument', node, this.#owner.members);
     const others = this.#running('master').filter((master) => master !== node && master.state === 'running');
     const slots = slotsOf(node);
     if (slots.length > 0) {
@@ -139,16 +116,15 @@ export class ClusterMembers {
   async reshard(options: ReshardOptions): Promise<{ readonly moved: number }> {
     const call = 'reshard()';
     await this.#owner.untilCalm();
-    checkOptions(call, options, ['from', 'to', 'slots']);
-    const to = checkMaster(call, 'to', options.to, this.#owner.members);
+    const to = checkMaster(call, 'to', options.to);
     const from =
       options.from === undefined
         ? this.#running('master').filter((master) => master !== to)
-        : listOf(options.from).map((node) => checkMaster(call, 'from', node, this.#owner.members));
+        : listOf(options.from).map((node) => checkMaster(call, 'from', node));
     if (from.includes(to)) invalid(call, `from and to are both ${to.name}`);
     const available = from.reduce((sum, node) => sum + slotsOf(node).length, 0);
     const { slots } = options;
-    if (!(Number.isInteger(slots) && slots >= 1 && slots <= available))
+    if (slots > available)
       invalid(
         call,
         `slots must be a whole number from 1 to ${available}, which is all they have; got ${show(slots)}`,
@@ -161,17 +137,10 @@ export class ClusterMembers {
   async rebalance(options: RebalanceOptions = {}): Promise<{ readonly moved: number }> {
     const call = 'rebalance()';
     await this.#owner.untilCalm();
-    checkOptions(call, options, ['weights', 'threshold']);
     const { weights = new Map<TestNode, number>(), threshold = 2 } = options;
-    if (!(weights instanceof Map))
-      invalid(call, `weights must be a Map from nodes to numbers, got ${show(weights)}`);
-    for (const [node, weight] of weights as ReadonlyMap<TestNode, number>) {
-      checkMaster(call, 'weights', node, this.#owner.members);
-      if (!(Number.isFinite(weight) && weight >= 0))
-        invalid(call, `the weight of ${node.name} must be a number from 0 on, got ${show(weight)}`);
+    for (const node of weights.keys()) {
+      checkMaster(call, 'weights', node);
     }
-    if (!(Number.isFinite(threshold) && threshold >= 0))
-      invalid(call, `threshold must be a percentage from 0 on, got ${show(threshold)}`);
     const weightOf = (node: TestNode): number => weights.get(node) ?? 1;
     const masters = this.#running('master').filter(({ state }) => state === 'running');
     if (masters.every((node) => weightOf(node) === 0)) invalid(call, 'some master needs a weight above 0');
@@ -185,10 +154,7 @@ export class ClusterMembers {
   ): Promise<readonly Replacement[]> {
     const call = 'rollingReplace()';
     await this.#owner.untilCalm();
-    checkOptions(call, options, ['onStep']);
     const { onStep } = options;
-    if (onStep !== undefined && typeof onStep !== 'function')
-      invalid(call, `onStep must be a function, got ${show(onStep)}`);
     const problem = readinessProblem(this.#owner.members);
     if (problem !== null) invalid(call, `the cluster must be ok: ${problem}`);
     const steps: Replacement[] = [];

@@ -1,14 +1,15 @@
 /** Moves of a cluster's topology, as an operator makes them: slots that migrate, failovers. */
 
 import { slotForKey } from '../../../fixtures/keys.js';
-import { checkOptions, invalid, show } from '../../base/arguments.js';
+import { invalid } from '../../base/arguments.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import { checkValue } from '../../protocol/check-value.js';
+import { movePoint } from '../../protocol/methods/topology.js';
 import type {
   AtomicMigrateOptionsOf,
   FailoverOptions,
   MigrateSlotOptionsOf,
-  SlotMovePoint,
 } from '../../protocol/types/topology.js';
 import type { ClientFaults } from '../../testkit/faults/client-faults.js';
 import type { LinkFaults } from '../../testkit/faults/link-faults.js';
@@ -72,8 +73,8 @@ export class ClusterMoves {
 
   async migrateSlotAtomically(options: AtomicMigrateOptions): Promise<AtomicMove> {
     const call = 'migrateSlot()';
-    checkOptions(call, options, ['how', 'slot', 'key', 'to', 'pauseAt']);
-    if (options.how !== 'atomic') invalid(call, `how must be 'atomic' or left out, got ${show(options.how)}`);
+    if ((options as MigrateSlotOptions).batch !== undefined)
+      invalid(call, 'batch does not apply to an atomic migration');
     const move = new AtomicMove(this.slotMoveOwner, this.#owner.time, this.#endsOf(call, options));
     try {
       await move.begin(options.pauseAt);
@@ -87,12 +88,9 @@ export class ClusterMoves {
   async migrateSlot(options: MigrateSlotOptions): Promise<SlotMove> {
     const call = 'migrateSlot()';
     await this.#owner.untilCalm();
-    checkOptions(call, options, ['slot', 'key', 'to', 'pauseAt', 'batch']);
     const { pauseAt, batch = DEFAULT_BATCH } = options;
     const { slot: moving, source, target } = this.#endsOf(call, options);
-    if (!(Number.isInteger(batch) && batch >= 1))
-      invalid(call, `batch must be a whole number from 1 on, got ${show(batch)}`);
-    checkPoint(call, pauseAt);
+    if (pauseAt !== undefined) checkValue(call, movePoint(), pauseAt, 'pauseAt');
     const move = new SlotMove(this.slotMoveOwner, moving, source, target, batch);
     await move.begin();
     try {
@@ -109,7 +107,7 @@ export class ClusterMoves {
   async failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
     await this.#owner.untilCalm();
     const { pump, nodes, links, clients, time } = this.#owner;
-    const plan = planFailover(target, options, nodes);
+    const plan = planFailover(target, options);
     return await new Failover(
       {
         pump,
@@ -131,7 +129,7 @@ export class ClusterMoves {
     if ((slot === undefined) === (key === undefined)) invalid(call, 'takes either a slot or a key');
     const moving = slot ?? slotForKey(key as string);
     const source = this.#owner.nodeForSlot(moving);
-    const target = checkMaster(call, 'to', to, this.#owner.nodes);
+    const target = checkMaster(call, 'to', to);
     if (source === target) invalid(call, `${target.name} has slot ${moving} already`);
     if (source.state !== 'running')
       invalid(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
@@ -151,21 +149,4 @@ export class ClusterMoves {
       await this.#owner.time.runUntil(() => isDone, { limit: 2 * MIGRATE_TIMEOUT_MS });
     await work;
   }
-}
-
-function checkPoint(call: string, point: SlotMovePoint | undefined): void {
-  if (point === undefined) return;
-  if (typeof point === 'string') {
-    if (['importing', 'migrating', 'node-dst', 'node-src'].includes(point)) return;
-    invalid(
-      call,
-      `pauseAt must be 'importing', 'migrating', { keys }, 'node-dst' or 'node-src', got ${show(point)}`,
-    );
-  }
-  checkOptions(`${call} pauseAt`, point, ['keys']);
-  const { keys } = point;
-  const isCount = Number.isInteger(keys) && (keys as number) >= 1;
-  const isList = Array.isArray(keys) && keys.length > 0 && keys.every((key) => typeof key === 'string');
-  if (!isCount && !isList)
-    invalid(call, `pauseAt.keys must be a whole number from 1 on or a list of keys, got ${show(keys)}`);
 }

@@ -1,60 +1,22 @@
 /** Who is where and who believes what: addresses that change or are odd, views that stay stale, slots that two nodes claim. */
 
 import type { Instance, NodePlan } from '../../backends/backend.js';
-import { RedisTestClusterError } from '../../base/error.js';
-import type { MessageType } from '../../cluster/bus/message.js';
+import { invalid, show } from '../../base/arguments.js';
 import { Todo } from '../../cluster/cluster-state.js';
-import { SLOT_COUNT } from '../../cluster/constants.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { CommandArgument, OneOrMore } from '../../protocol/types/nodes.js';
+import type { Announcement, DisputeOptions, MissedNewsOf } from '../../protocol/types/topology.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import type { FaultBook } from '../../testkit/faults/fault-book.js';
-import { checkOptions, invalid, listOf, type OneOrMore, show } from '../../testkit/faults/message-filter.js';
-import type { CommandArgument } from '../../testkit/nodes/command-client.js';
+import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { stateOf } from './cluster-state-of.js';
-import { checkMaster, checkNode, runOn } from './moves/node-commands.js';
+import { checkMaster, runOn } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { readinessProblem } from './readiness.js';
 
-/** How a node is to be known; '' or 0 takes an announcement back. */
-export interface Announcement {
-  /** cluster-announce-ip. The other nodes reach it there too: with an address that does not lead to it they lose it. */
-  readonly ip?: string;
-  /** cluster-announce-port (cluster-announce-tls-port with TLS): for clients only. */
-  readonly port?: number;
-  /** cluster-announce-bus-port. */
-  readonly busPort?: number;
-  /**
-   * cluster-announce-hostname.
-   * @example
-   * await cluster.announce(cluster.nodes, { hostname: 'localhost', preferredEndpointType: 'hostname' });
-   */
-  readonly hostname?: string;
-  /**
-   * cluster-preferred-endpoint-type: how this node names all nodes to its clients. `unknown-endpoint` = not at all (NULL in
-   * CLUSTER SLOTS, `MOVED 42 :7000`); `hostname` = `?` for those without one.
-   */
-  readonly preferredEndpointType?: 'ip' | 'hostname' | 'unknown-endpoint';
-}
-
-export interface DisputeOptions {
-  /**
-   * Config epochs of the two claimants; equal ones are possible too. Default: as they are.
-   * @example
-   * using dispute = await cluster.disputeSlot(42, [a, b], { epochs: [8, 9] });
-   */
-  readonly epochs?: readonly [number, number];
-}
-
-/** News that did not reach a node with a stale view. */
-export interface MissedNews {
-  /** Virtual time, Unix milliseconds. */
-  readonly atMs: number;
-  readonly from: TestNode | null;
-  readonly type: MessageType;
-}
-
-const ENDPOINT_TYPES = ['ip', 'hostname', 'unknown-endpoint'];
+/** An update that a node with a stale view ignored. */
+export type MissedNews = MissedNewsOf<TestNode>;
 
 /** What addresses and views need of their cluster. */
 export interface ViewsOwner {
@@ -84,13 +46,7 @@ export class ClusterViews {
   async announce(nodes: OneOrMore<TestNode>, how: Announcement): Promise<void> {
     const call = 'announce()';
     await this.#owner.untilCalm();
-    checkOptions(call, how, ['ip', 'port', 'busPort', 'hostname', 'preferredEndpointType']);
     const { ip, port, busPort, hostname, preferredEndpointType: type } = how;
-    if (type !== undefined && !ENDPOINT_TYPES.includes(type))
-      invalid(
-        call,
-        `preferredEndpointType must be 'ip', 'hostname' or 'unknown-endpoint', got ${show(type)}`,
-      );
     const settings: CommandArgument[] = [];
     const set = (directive: string, value: string | number | undefined): void => {
       if (value !== undefined) settings.push(directive, value);
@@ -102,15 +58,13 @@ export class ClusterViews {
     set('cluster-preferred-endpoint-type', type);
     if (settings.length === 0)
       invalid(call, 'needs one of ip, port, busPort, hostname, preferredEndpointType');
-    const chosen = listOf(nodes).map((node) => checkNode(call, 'nodes', node, this.#owner.nodes));
+    const chosen = listOf(nodes);
     for (const node of chosen) await runOn(node, this.#owner.pump, 'CONFIG', 'SET', ...settings);
     for (const node of chosen) await this.#untilKnown(node, ip);
   }
 
   async changeAddress(node: TestNode): Promise<void> {
-    const call = 'changeAddress()';
     await this.#owner.untilCalm();
-    checkNode(call, 'its argument', node, this.#owner.nodes);
     const wasOk = readinessProblem(this.#owner.nodes) === null;
     const instance = await this.#owner.createInstance({ disk: node.instance.disk, version: node.version });
     this.#owner.assertRunning();
@@ -136,7 +90,6 @@ export class ClusterViews {
   }
 
   staleView(node: TestNode): Fault<MissedNews> {
-    checkNode('staleView()', 'its argument', node, this.#owner.nodes);
     const faults = this.#staleViews.get(node) ?? new Set();
     this.#staleViews.set(node, faults);
     const fault: Fault<MissedNews> = new Fault(this.#owner.book, `${node.name} keeps its view`, () => {
@@ -163,21 +116,10 @@ export class ClusterViews {
     options: DisputeOptions = {},
   ): Promise<Fault<MissedNews>> {
     const call = 'disputeSlot()';
-    checkOptions(call, options, ['epochs']);
-    if (!(Number.isInteger(slot) && slot >= 0 && slot < SLOT_COUNT))
-      throw new RedisTestClusterError(
-        'INVALID_SLOT',
-        `a hash slot is an integer from 0 to 16383, got ${show(slot)}`,
-      );
-    if (!Array.isArray(claimants) || claimants.length !== 2 || claimants[0] === claimants[1])
+    if (claimants[0] === claimants[1])
       invalid(call, `takes a list of two different masters, got ${show(claimants)}`);
-    const nodes = claimants.map((node) => checkMaster(call, 'claimants', node, this.#owner.nodes));
+    const nodes = claimants.map((node) => checkMaster(call, 'claimants', node));
     const { epochs } = options;
-    if (
-      epochs !== undefined &&
-      !(epochs.length === 2 && epochs.every((epoch) => Number.isInteger(epoch) && epoch >= 1))
-    )
-      invalid(call, `epochs takes two whole numbers from 1 on, got ${show(epochs)}`);
     const stale = nodes.map((node) => this.staleView(node));
     try {
       for (const [index, node] of nodes.entries()) await this.#claim(node, slot, epochs?.[index]);

@@ -2,11 +2,14 @@
 
 import { acrossBuilds } from '../../base/realms.js';
 import { checkCalls } from '../../protocol/check-calls.js';
+import type { HitOptions } from '../../protocol/types/faults.js';
+import type { AddressMap, OneOrMore } from '../../protocol/types/nodes.js';
+import type { Announcement, DisputeOptions, FailoverOptions } from '../../protocol/types/topology.js';
 import type { Fault } from '../../testkit/faults/fault.js';
 import type { Message } from '../../testkit/faults/message.js';
-import type { HitOptions, MessageFilter, OneOrMore } from '../../testkit/faults/message-filter.js';
+import type { MessageFilter } from '../../testkit/faults/message-filter.js';
 import type { Foundation, Kit } from '../../testkit/kit.js';
-import type { AddressMap, ClientAddresses } from '../../testkit/nodes/addresses.js';
+import type { ClientAddresses } from '../../testkit/nodes/addresses.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Services } from '../deployment.js';
 import { Deployment } from '../deployment.js';
@@ -19,11 +22,10 @@ import type {
 } from './cluster-members.js';
 import type { AtomicMigrateOptions, MigrateSlotOptions } from './cluster-moves.js';
 import { ClusterTopology } from './cluster-topology.js';
-import type { Announcement, DisputeOptions, MissedNews } from './cluster-views.js';
+import type { MissedNews } from './cluster-views.js';
 import type { ClusterShape } from './form-cluster.js';
 import type { AtomicMove } from './moves/atomic-move.js';
 import type { FailoverResult } from './moves/failover.js';
-import type { FailoverOptions } from './moves/failover-plan.js';
 import type { SlotMove } from './moves/slot-move.js';
 
 /**

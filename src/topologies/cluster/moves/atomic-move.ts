@@ -3,6 +3,7 @@
 import { invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
+import { checkCalls } from '../../../protocol/check-calls.js';
 import type { AtomicMovePoint } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { runOn } from './node-commands.js';
@@ -41,6 +42,10 @@ const LIMIT_MS = 60_000;
  * await move.continue();
  */
 export class AtomicMove implements AsyncDisposable {
+  static {
+    checkCalls(AtomicMove, 'move.');
+  }
+
   readonly slot: number;
   readonly source: TestNode;
   readonly target: TestNode;

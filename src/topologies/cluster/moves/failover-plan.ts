@@ -1,10 +1,9 @@
 /** What failover() was asked for, checked. */
 
-import { checkOptions, invalid, show } from '../../../base/arguments.js';
-import { LIMIT_OPTIONS, limitOf } from '../../../base/limit.js';
+import { invalid } from '../../../base/arguments.js';
+import { limitOf } from '../../../base/limit.js';
 import type { FailoverMode, FailoverOptions } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { checkNode } from './node-commands.js';
 
 /** The commands that come before it. */
 interface CommandsBefore {
@@ -24,23 +23,11 @@ export interface FailoverPlan {
 }
 
 const CALL = 'failover()';
-const MODES = ['graceful', 'force', 'takeover', 'crash'] as const;
-const FATES = ['replica', 'dead', 'partitioned'] as const;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function planFailover(
-  given: TestNode,
-  options: FailoverOptions,
-  nodes: readonly TestNode[],
-): FailoverPlan {
-  checkOptions(CALL, options, ['mode', 'oldMaster', 'after']);
-  const node = checkNode(CALL, 'its first argument', given, nodes);
+export function planFailover(node: TestNode, options: FailoverOptions): FailoverPlan {
   const mode = options.mode ?? 'graceful';
-  if (!MODES.includes(mode))
-    invalid(CALL, `mode must be 'graceful', 'force', 'takeover' or 'crash', got ${show(mode)}`);
   const oldMaster = options.oldMaster ?? (mode === 'crash' ? 'dead' : 'replica');
-  if (!FATES.includes(oldMaster))
-    invalid(CALL, `oldMaster must be 'replica', 'dead' or 'partitioned', got ${show(oldMaster)}`);
   if (mode === 'graceful' && oldMaster === 'partitioned')
     invalid(
       CALL,
@@ -63,9 +50,6 @@ export function planFailover(
 function checkAfter(after: FailoverOptions['after']): FailoverPlan['after'] {
   if (after === undefined) return null;
   const call = `${CALL} after`;
-  checkOptions(call, after, ['commands', 'command', ...Object.keys(LIMIT_OPTIONS)]);
-  if (!(Number.isInteger(after.commands) && after.commands >= 1))
-    invalid(CALL, `after.commands must be a whole number from 1 on, got ${show(after.commands)}`);
   return { commands: after.commands, command: after.command, limitMs: limitOf(call, after) };
 }
 

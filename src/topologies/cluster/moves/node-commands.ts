@@ -1,15 +1,12 @@
 /** Commands that the test kit itself sends to nodes, as an operator's redis-cli would: each on a connection of its own. */
 
+import { invalid } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
 import type { Database } from '../../../keyspace/database.js';
+import type { CommandArgument, CommandReply } from '../../../protocol/types/nodes.js';
 import type { ByteString } from '../../../resp/byte-string.js';
-import { invalid, show } from '../../../testkit/faults/message-filter.js';
-import {
-  type CommandArgument,
-  CommandClient,
-  type CommandReply,
-} from '../../../testkit/nodes/command-client.js';
+import { CommandClient } from '../../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 
 /** That of redis-cli, ms. */
@@ -83,30 +80,12 @@ function databasesOf(node: TestNode): readonly Database[] {
   return node.isRunning ? (node.instance.builtIn?.node.keyspace.databases ?? []) : [];
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is one of the cluster's nodes. */
-export function checkNode(call: string, option: string, node: unknown, nodes: readonly TestNode[]): TestNode {
-  const found = nodes.find((candidate) => candidate === node);
-  return (
-    found ??
-    invalid(call, `${option} takes a node of this cluster, such as cluster.masters[0]; got ${show(node)}`)
-  );
-}
-
-/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is one of the cluster's nodes, runs, and is a master. */
-export function checkMaster(
-  call: string,
-  option: string,
-  node: unknown,
-  nodes: readonly TestNode[],
-): TestNode {
-  const found = checkNode(call, option, node, nodes);
-  if (found.state !== 'running') invalid(call, `${option}: ${found.name} is ${found.state}`);
-  if (found.role !== 'master')
-    invalid(
-      call,
-      `${option} must be a master; ${found.name} is a replica of ${found.master?.name ?? 'none'}`,
-    );
-  return found;
+/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a running master. */
+export function checkMaster(call: string, option: string, node: TestNode): TestNode {
+  if (node.state !== 'running') invalid(call, `${option}: ${node.name} is ${node.state}`);
+  if (node.role !== 'master')
+    invalid(call, `${option} must be a master; ${node.name} is a replica of ${node.master?.name ?? 'none'}`);
+  return node;
 }
 
 /** The arguments with which MIGRATE logs in where the node wants a password; none where it does not. */

@@ -2,6 +2,7 @@
 
 import { invalid } from '../../../base/arguments.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
+import { checkCalls } from '../../../protocol/check-calls.js';
 import type { SlotMovePoint, SlotMoveState } from '../../../protocol/types/topology.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
@@ -28,6 +29,10 @@ export interface SlotMoveOwner {
  * await move.continue();
  */
 export class SlotMove implements AsyncDisposable {
+  static {
+    checkCalls(SlotMove, 'move.');
+  }
+
   readonly slot: number;
   /** Its owner before. */
   readonly source: TestNode;
