@@ -1,18 +1,19 @@
-/** How long a wait may take: one option for all of them, under the names that it has had. */
+/** The timeout of a wait, which has three names. */
 import { invalid, type OptionNames } from './arguments.js';
 import { type Duration, toMilliseconds } from './duration.js';
 
+/** Options of every wait. */
 export interface LimitOptions {
   /**
-   * After which it gives up: of virtual time where the wait moves it (waitFor, runUntil; default `'120s'`), else of real
-   * time (default `'5s'`).
+   * How long to wait: virtual time for waitFor() and runUntil() (default `'120s'`), real time for other waits
+   * (default `'5s'`).
    * @example
    * await cluster.waitFor('ok', { timeout: '30s' });
    */
   readonly timeout?: Duration;
-  /** Another name for `timeout`. */
+  /** Alias of `timeout`. */
   readonly limit?: Duration;
-  /** Another name for `timeout`. */
+  /** Alias of `timeout`. */
   readonly timeoutMs?: Duration;
 }
 
@@ -23,6 +24,6 @@ export function limitOf(call: string, options: LimitOptions): number | undefined
   const given = (['timeout', 'limit', 'timeoutMs'] as const).filter((name) => options[name] !== undefined);
   const [name] = given;
   if (name === undefined) return undefined;
-  if (given.length > 1) invalid(call, `${given.join(' and ')} are names for the same: give one of them`);
+  if (given.length > 1) invalid(call, `${given.join(' and ')} are aliases; give only one`);
   return toMilliseconds(options[name] as Duration, name);
 }

@@ -2,7 +2,7 @@
  * Removes passwords and private keys from what the library records or prints. Callers redact when they record, so that no later
  * reader (a report, the web UI, an error) has to. What nodes reply to MONITOR and SLOWLOG follows Redis instead.
  */
-import { closest } from './arguments.js';
+import { closest } from './spelling.js';
 
 /** Takes the place of a secret. */
 export const REDACTED = '(redacted)';
@@ -73,6 +73,8 @@ export function redactDirective(line: string): string {
 /** The first group of each pattern is kept, and the rest of the match is a secret. */
 const SECRETS_IN_TEXT = [
   /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)/gs,
+  /(redis-test-cluster:\/\/)[0-9a-f]+(?=@)/g,
+  /([?&]token=)[0-9a-f]+/g,
   /(:\/\/[^\s:/@]*:)[^\s/]+(?=@)/g,
   new RegExp(`((?:^|--)(?:${ANY_SECRET_DIRECTIVE})[ =]).+`, 'gim'),
   // Errors of Redis that quote what it was sent.

@@ -1,5 +1,5 @@
 /** The one path of every public call: topology, arguments, capabilities and permissions are checked before any effect. */
-import { invalid, show } from '../base/arguments.js';
+import { invalid } from '../base/arguments.js';
 import { traced, tracedAsync } from '../base/call-site.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { TopologyKind } from './capabilities.js';
@@ -74,6 +74,9 @@ export function checkCall(call: string, method: Method, params: Params, target?:
       kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];
     for (const given of nodes)
       if (!target.nodes.includes(given))
-        invalid(call, `${path} must be ${expectationOf(node())}, got ${show(given)}`);
+        invalid(
+          call,
+          `${path} must be ${expectationOf(node())}, got one that was removed or belongs to another cluster`,
+        );
   });
 }

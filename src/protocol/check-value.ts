@@ -21,11 +21,12 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
       checkValue(call, entry, (value as Record<string, unknown>)[name], pathTo(path, name));
   }
   if (form === undefined && isPlainObject(value)) refuseVariant(call, schema, value, path);
-  if (notesOf(form ?? schema).kind === 'version') invalid(call, `${path} ${versionProblem(value)}`);
+  const { kind, code = 'INVALID_ARGUMENT', isSecret } = notesOf(form ?? schema);
+  if (kind === 'version') invalid(call, `${path} ${versionProblem(value)}`);
   const meant = typeof value === 'string' ? didYouMean(value, wordsOf(schema)) : '';
   throw new RedisTestClusterError(
-    notesOf(form ?? schema).code ?? 'INVALID_ARGUMENT',
-    `${call}: ${path} must be ${expectationOf(schema)}, got ${show(value)}${meant}`,
+    code,
+    `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && typeof value === 'string' ? 'a string' : show(value)}${meant}`,
   );
 }
 
@@ -55,7 +56,7 @@ export function expectationOf(schema: Structure): string {
     if (notesOf(form).expects !== undefined) return expectationOf(form);
     if (form.type === 'picklist') return wordsOf(form).map(show);
     if (form.item !== undefined)
-      return `${arrayOf(form)} ${forms.includes(form.item) ? 'of these' : `in which each item is ${expectationOf(form.item)}`}`;
+      return `${arrayOf(form)} ${forms.includes(form.item) ? 'of these' : `(each item ${expectationOf(form.item)})`}`;
     if (form.entries === undefined) return form.expects;
     const fields = Object.entries(form.entries).map(([name, entry]) =>
       isOptional(entry) ? `${name}?` : name,

@@ -25,6 +25,8 @@ export type Notes = {
   readonly code?: ErrorCode;
   /** The type's name in OpenAPI and Python. */
   readonly name?: string;
+  /** It may hold a password, so errors show only its type. */
+  readonly isSecret?: true;
   /** For help texts. */
   readonly about?: string;
 };
@@ -74,8 +76,7 @@ function isNode(value: unknown): value is NodeLike {
   return typeof (value as NodeLike | null)?.port === 'number' && typeof (value as NodeLike).host === 'string';
 }
 
-export const node = () =>
-  leaf<NodeLike>('node', 'a node of this cluster, such as cluster.masters[0]', isNode);
+export const node = () => leaf<NodeLike>('node', 'a node of this cluster', isNode);
 
 export const place = () =>
   leaf<NodeLike | string>('place', "a node or an address such as '127.0.0.1:7000'", (value) =>

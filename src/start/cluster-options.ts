@@ -2,13 +2,17 @@
 
 import { isIP } from 'node:net';
 import { types } from 'node:util';
+import * as v from 'valibot';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
-import { didYouMean, show } from '../base/arguments.js';
+import { didYouMean, escaped, show } from '../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ConfigValue } from '../config/config.js';
 import type { ClockMode } from '../io/real-time-pump.js';
-import { DEFAULT_VERSION, REDIS_VERSIONS, type RedisVersion } from '../releases/releases.js';
+import { checkValue } from '../protocol/check-value.js';
+import { MOST_NODES, startOptions } from '../protocol/start-options.js';
+import { readVersion, type VersionInput } from '../releases/read-version.js';
+import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { LogListener } from '../testkit/events/logging.js';
 import type { ClientAddresses } from '../testkit/nodes/addresses.js';
@@ -56,7 +60,7 @@ export interface ClusterOptions {
    */
   readonly engine?: EngineOption;
   /** The release the nodes behave as: `'7.0'`, `'7.2'` or `'8.6'` of Redis, `'valkey-8.1'` or `'valkey-9.1'`. Default 7.2. */
-  readonly version?: RedisVersion;
+  readonly version?: VersionInput;
   /**
    * Availability zones, as Valkey tells them to clients that read from the near replica: the masters are spread over them, and
    * the members of a shard too. A single node: `CONFIG SET availability-zone`.
@@ -142,7 +146,7 @@ export function joinArguments(
     fail(`the third argument must be an options object, got ${show(options)}`);
   for (const [name, value] of Object.entries({ masters: mastersOrOptions, replicas })) {
     if (value !== undefined && options !== undefined && Object.hasOwn(options, name))
-      fail(`${name} are said twice: ${value}, and in the options`);
+      fail(`${name} is given twice: ${value}, and in the options`);
   }
   return {
     ...options,
@@ -155,7 +159,6 @@ function isOptionsObject(value: unknown): value is ClusterOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-const MOST_NODES = 2000;
 /** The second day of 1970: to Redis a time of 0 means never, and the cluster forms before its start time. */
 export const EARLIEST_START_MS = 86_400_000;
 /** The year 9999: room for expiry times behind it. */
@@ -170,86 +173,61 @@ const OWN_DIRECTIVES = new Set([
   'tls-cluster',
   'tls-replication',
 ]);
-const KNOWN_OPTIONS = new Set<string>([
-  'masters',
-  'replicas',
-  'host',
-  'port',
-  'nodeTimeout',
-  'clock',
-  'startTime',
-  'seed',
-  'bus',
-  'formed',
-  'tls',
-  'version',
-  'zones',
-  'engine',
-  'config',
-  'files',
-  'mapAddresses',
-  'onLog',
-  'report',
-] satisfies (keyof ClusterOptions)[]);
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT, with what to do. */
 export function resolveClusterOptions(
   options: ClusterOptions,
   randomSeed: () => number,
 ): ResolvedClusterOptions {
+  const entries = startOptions() satisfies Record<keyof ClusterOptions, unknown>;
   for (const name of Object.keys(options)) {
-    if (!KNOWN_OPTIONS.has(name)) {
-      fail(
-        `unknown option ${name}; directives of redis.conf go into config: { '${name}': ... }${didYouMean(name, KNOWN_OPTIONS)}`,
-      );
-    }
+    if (Object.hasOwn(entries, name)) continue;
+    const meant = didYouMean(name, Object.keys(entries));
+    fail(
+      `unknown option ${escaped(name)}; directives of redis.conf go into config: { ${show(name)}: ... }${meant}`,
+    );
   }
-  const masters = integer('masters', options.masters ?? 3, 1, MOST_NODES);
-  const replicas = integer('replicas', options.replicas ?? 1, 0, MOST_NODES);
+  checkValue('startCluster()', v.strictObject(entries), options);
+  const masters = options.masters ?? 3;
+  const replicas = options.replicas ?? 1;
+  const version = readVersion(options.version) ?? DEFAULT_VERSION;
   const nodeCount = masters * (1 + replicas);
   if (nodeCount > MOST_NODES)
     fail(
-      `${masters} masters with ${replicas} replicas each make ${nodeCount} nodes; the most is ${MOST_NODES}`,
+      `${masters} masters with ${replicas} replicas each make ${nodeCount} nodes; the maximum is ${MOST_NODES}`,
     );
   const port = options.port === undefined ? null : integer('port', options.port, 1, 65536 - nodeCount);
   const host = options.host === 'localhost' ? DEFAULT_HOST : (options.host ?? DEFAULT_HOST);
-  if (typeof host !== 'string' || isIP(host) === 0)
+  if (isIP(host) === 0)
     fail(`host must be an IP address of this machine, such as '${DEFAULT_HOST}', got ${show(host)}`);
   if (isUnspecified(host))
     fail(`host is announced to the clients, so it must be one address of this machine, not ${show(host)}`);
-  const onLog = options.onLog ?? null;
-  if (onLog !== null && typeof onLog !== 'function') fail(`onLog must be a function, got ${show(onLog)}`);
-  const report = options.report ?? null;
-  if (report !== null && (typeof report !== 'string' || report === ''))
-    fail(`report must be the name of a folder, such as 'reports', got ${show(report)}`);
   const config = directivesOf(options);
-  const formed = boolean('formed', options.formed ?? true);
+  const formed = options.formed ?? true;
   if (formed && replicas > 0) checkPasswords(config);
   return {
     masters,
     replicas,
     host,
     port,
-    clock: oneOf('clock', options.clock ?? 'flowing', ['flowing', 'manual', 'follow', 'skipping']),
+    clock: options.clock ?? 'flowing',
     startTimeMs: options.startTime === undefined ? null : startTimeOf(options.startTime),
-    seed: integer('seed', options.seed ?? randomSeed(), 0, Number.MAX_SAFE_INTEGER),
-    bus: oneOf('bus', options.bus ?? 'memory', ['memory', 'tcp']),
+    seed: options.seed ?? randomSeed(),
+    bus: options.bus ?? 'memory',
     formed,
-    tls: boolean('tls', options.tls ?? false),
-    version: oneOf('version', options.version ?? DEFAULT_VERSION, REDIS_VERSIONS),
-    zones: zonesOf(options),
+    tls: options.tls ?? false,
+    version,
+    zones: zonesOf(options, version),
     engine: engineOf(options.engine),
     config,
     files: filesOf(options.files),
     mapAddresses: options.mapAddresses ?? null,
-    onLog,
-    report,
+    onLog: options.onLog ?? null,
+    report: options.report ?? null,
   };
 }
 
 function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigValue>> {
-  if (options.config !== undefined && !isOptionsObject(options.config))
-    fail(`config must be an object such as { 'appendonly': 'yes' }, got ${show(options.config)}`);
   const config: Record<string, ConfigValue> = { ...options.config };
   if (options.nodeTimeout !== undefined) {
     config['cluster-node-timeout'] = toMilliseconds(options.nodeTimeout, 'nodeTimeout');
@@ -263,22 +241,18 @@ function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigVa
 
 const hasZones = since({ valkey: '8.0' });
 
-function zonesOf({ zones = [], version = DEFAULT_VERSION }: ClusterOptions): readonly string[] {
-  if (!Array.isArray(zones) || !zones.every((zone) => typeof zone === 'string' && zone !== ''))
-    fail(`zones must be a list of names such as ['eu-1a', 'eu-1b'], got ${show(zones)}`);
+function zonesOf({ zones = [] }: ClusterOptions, version: RedisVersion): readonly string[] {
   if (zones.length > 0 && !hasZones(version))
-    fail(`zones are for Valkey: take version: 'valkey-9.1' (this is ${version})`);
+    fail(`zones need Valkey: use version: 'valkey-9.1' (this is ${version})`);
   return zones;
 }
 
 function filesOf(files: ClusterOptions['files'] = {}): Readonly<Record<string, Uint8Array>> {
-  if (!isOptionsObject(files))
-    fail(`files must be an object such as { 'users.acl': '...' }, got ${show(files)}`);
   return Object.fromEntries(
     Object.entries(files).map(([name, content]) => {
       if (typeof content === 'string') return [name, Buffer.from(content, 'utf8')];
       if (ArrayBuffer.isView(content)) return [name, content];
-      return fail(`files: ${name} must be a text or bytes, got ${show(content)}`);
+      return fail(`files: ${name} must be a string or bytes, got ${show(content)}`);
     }),
   );
 }
@@ -304,15 +278,6 @@ function startTimeOf(startTime: number | Date): number {
 function integer(name: string, value: number, min: number, max: number): number {
   if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
   return fail(`${name} must be an integer from ${min} to ${max}, got ${show(value)}`);
-}
-
-function boolean(name: string, value: boolean): boolean {
-  return typeof value === 'boolean' ? value : fail(`${name} must be true or false, got ${show(value)}`);
-}
-
-function oneOf<T extends string>(name: string, value: T, allowed: readonly T[]): T {
-  if (allowed.includes(value)) return value;
-  return fail(`${name} must be ${allowed.map((word) => `'${word}'`).join(' or ')}, got ${show(value)}`);
 }
 
 function isUnspecified(ip: string): boolean {

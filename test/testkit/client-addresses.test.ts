@@ -109,7 +109,7 @@ describe('mapped addresses', () => {
       [['a:1', 'a:1'], 'the same address'],
       [['a:1', 'b'], "got 'b'"],
       [() => 'a:99999', "got 'a:99999'"],
-      ['a:1', 'takes a list'],
+      ['a:1', 'addresses must be an array'],
     ];
     for (const [addresses, words] of refused)
       expect(() => cluster.mapAddresses(addresses as never)).toThrow(

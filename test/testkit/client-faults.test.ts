@@ -317,7 +317,7 @@ describe('what clients do', () => {
     await expect(cluster.whenCommand('GET', { timeoutMs: 10 })).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waited 10 ms of real time \(0 ms of virtual time\) for 1 GET, saw 0\nlast events \(seed 1\):/,
+        /^whenCommand\(\): waited 10 ms of real time \(0 ms of virtual time\) for 1 GET, saw 0\nlast events \(seed 1\):/,
       ),
     );
     await expect(cluster.whenBlocked('queue', { timeoutMs: 10 })).rejects.toMatchObject(
@@ -365,33 +365,37 @@ describe('what clients do', () => {
 
 describe('options', () => {
   it.each<[what: string, run: () => unknown, words: string]>([
-    ['no fault', () => node.inject({} as never), 'inject(): a fault has exactly one of error, moved, ask,'],
+    [
+      'no fault',
+      () => node.inject({} as never),
+      'inject(): fault must have exactly one of error, moved, ask,',
+    ],
     ['two faults', () => node.inject({ error: 'OOM', hold: 'reply' } as never), 'exactly one of'],
     [
       'something else',
       () => node.inject('LOADING' as never),
-      "takes a fault such as { error: 'LOADING' }, got 'LOADING'",
+      "fault must be an object such as { error: 'LOADING' }",
     ],
     ['an empty error', () => node.inject({ error: '' }), 'got an empty text'],
     [
       'an unknown option',
       () => node.inject({ error: 'OOM', at: 'reply' } as never),
-      'unknown option at; there are error',
+      'unknown option at; valid options: error',
     ],
     [
       'an unknown filter',
       () => node.inject({ error: 'OOM' }, { cmd: 'GET' } as never),
-      'unknown option cmd; there are command,',
+      'unknown option cmd; valid options: command,',
     ],
     [
       'a place that is none',
       () => node.inject({ moved: 'nowhere' }),
-      "moved must be a node or a place such as '127.0.0.1:7000', got 'nowhere'",
+      "moved must be a node or an address such as '127.0.0.1:7000', got 'nowhere'",
     ],
     [
       'an unknown moment',
       () => node.inject({ hold: 'later' as 'reply' }),
-      "hold must be 'command' (not executed) or 'reply' (executed)",
+      "hold must be 'command' or 'reply'",
     ],
     [
       'an unknown clock',
@@ -401,23 +405,23 @@ describe('options', () => {
     [
       'half a byte',
       () => node.inject({ truncate: 0.5 }),
-      'truncate must be a whole number from 0 on, got 0.5',
+      'truncate must be an integer of at least 0, got 0.5',
     ],
     [
       'no replies',
       () => node.inject({ closeAfterReplies: 0 }),
-      'closeAfterReplies must be a whole number from 1 on',
+      'closeAfterReplies must be an integer of at least 1',
     ],
     [
       'an unknown end',
       () => node.inject({ truncate: 1, ending: 'die' as 'close' }),
       "ending must be 'close', 'reset' or 'stall'",
     ],
-    ['no handler', () => node.inject({ handler: 1 as never }), 'handler must be a function of a call, got 1'],
+    ['no handler', () => node.inject({ handler: 1 as never }), 'handler must be a function, got 1'],
     [
       'no slot',
       () => node.inject({ error: 'OOM' }, { slot: 16384 }),
-      'slot must be a number from 0 to 16383',
+      'slot must be an integer from 0 to 16383',
     ],
     [
       'no command',
@@ -427,7 +431,7 @@ describe('options', () => {
     [
       'a key that is none',
       () => node.inject({ error: 'OOM' }, { key: 5 as never }),
-      'key must be a text or a regular expression',
+      'key must be a string or a regular expression',
     ],
     [
       'an unknown way to refuse',

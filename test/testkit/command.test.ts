@@ -81,14 +81,16 @@ describe('command()', () => {
     await expect(node.command(...(args as CommandArgument[]))).rejects.toMatchObject(
       failure(
         'INVALID_ARGUMENT',
-        `the arguments of command() are texts, numbers, bigints or bytes, got ${what}`,
+        what === 'undefined'
+          ? 'command(): needs args[2]'
+          : 'command(): args[2] must be a string, a number, a bigint or bytes',
       ),
     );
   });
 
   it('needs the name of a command', async () => {
     await expect(node.command()).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', "command() needs a command name, as in command('PING')"),
+      failure('INVALID_ARGUMENT', 'command(): args must be a command name and its arguments'),
     );
   });
 

@@ -115,7 +115,7 @@ it('is told what is wrong', async () => {
   const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
   const bad = (node: unknown, options: object = {}): Promise<unknown> =>
     cluster.failover(node as never, options as never);
-  await expect(bad('a')).rejects.toMatchObject(refuses('takes a node of this cluster'));
+  await expect(bad('a')).rejects.toMatchObject(refuses('must be a node of this cluster'));
   await expect(bad(master, { mode: 'nice' })).rejects.toMatchObject(refuses('mode must be'));
   await expect(bad(master, { oldMaster: 'gone' })).rejects.toMatchObject(refuses('oldMaster must be'));
   await expect(bad(master, { how: 1 })).rejects.toMatchObject(refuses('unknown option how'));

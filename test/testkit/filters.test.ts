@@ -26,7 +26,7 @@ describe('a filter that nothing fulfils is refused', () => {
       (c) => c.inject({ error: 'OOM' }, { command: 'GET cart' }),
       'command takes the name alone',
     ],
-    ['no command at all', (c) => c.inject({ error: 'OOM' }, { command: [] }), 'at least one name'],
+    ['no command at all', (c) => c.inject({ error: 'OOM' }, { command: [] }), 'a non-empty array'],
     [
       'a key of a command without keys',
       (c) => c.inject({ error: 'OOM' }, { command: 'PING', key: 'a' }),
@@ -41,7 +41,7 @@ describe('a filter that nothing fulfils is refused', () => {
     [
       'a port as the address of a client',
       (c) => c.inject({ error: 'OOM' }, { client: { address: '7000' } }),
-      'client.address must be ip:port',
+      'client.address must be an address',
     ],
     ['a client 0', (c) => c.inject({ error: 'OOM' }, { client: { id: 0 } }), 'client.id must be'],
     [
@@ -60,7 +60,7 @@ describe('a filter that nothing fulfils is refused', () => {
     [
       'a misspelt event',
       (c) => c.eventsWith({ kind: 'promotd' as 'promoted' }),
-      "there is no event of the kind 'promotd'",
+      "got 'promotd'; did you mean promoted?",
     ],
     [
       'times backwards',
@@ -73,7 +73,7 @@ describe('a filter that nothing fulfils is refused', () => {
       '1900000000 looks like seconds: 1900000000000',
     ],
     ['a misspelt option', (c) => c.eventsWith({ nodes: 1 } as never), 'did you mean node?'],
-    ['half an event', (c) => c.timeline({ last: 0.5 }), 'last must be a whole number'],
+    ['half an event', (c) => c.timeline({ last: 0.5 }), 'last must be an integer'],
   ])('%s', (_what, run, words) => {
     expect(() => run(cluster)).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
@@ -156,7 +156,7 @@ describe('waits', () => {
       );
     }
     await expect(cluster.waitFor(never, { timeout: 1, limit: 2 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'timeout and limit are names for the same'),
+      failure('INVALID_ARGUMENT', 'timeout and limit are aliases'),
     );
   });
 
@@ -175,12 +175,12 @@ describe('waits', () => {
     [
       'options in place of a key',
       (c) => c.whenBlocked({ timeout: 1 } as never),
-      'with the options behind it',
+      'key must be a string, got an object',
     ],
     [
       'a node in place of options',
       (c) => c.addNode(c.masters[0] as never),
-      'got an object (TestNode); there',
+      'got an object (TestNode); valid options',
     ],
     ['no cluster to share', () => shareCluster(undefined as never), 'as startCluster() gives it'],
     ['nothing to record', async (c) => void (await c.record({})), 'needs commands or messages'],
@@ -211,7 +211,7 @@ describe('a node', () => {
   });
 
   it('that is a master has nobody whose stream could lag', () => {
-    expect(() => cluster.masters[0]!.lag('1s')).toThrow('take one of its replicas');
+    expect(() => cluster.masters[0]!.lag('1s')).toThrow('Call lag() on one of its replicas');
   });
 });
 

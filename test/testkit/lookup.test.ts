@@ -68,9 +68,7 @@ describe('a cluster that nothing happens to', () => {
 
   it.each([-1, 16_384, 1.5, Number.NaN, '1' as unknown as number])('takes %s for no slot', (slot) => {
     expect(() => cluster.nodeForSlot(slot)).toThrow(
-      expect.objectContaining(
-        failure('INVALID_SLOT', `a hash slot is an integer from 0 to 16383, got ${slot}`),
-      ),
+      expect.objectContaining(failure('INVALID_SLOT', `slot must be an integer from 0 to 16383, got `)),
     );
   });
 

@@ -139,14 +139,14 @@ it('is told what is wrong', async () => {
   const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
   await expect(cluster.addNode({ replicaOf: replica })).rejects.toMatchObject(refuses('must be a master'));
   await expect(cluster.removeNode('x' as never)).rejects.toMatchObject(
-    refuses('takes a node of this cluster'),
+    refuses('must be a node of this cluster'),
   );
   await expect(cluster.reshard({ to: master, from: master, slots: 1 })).rejects.toMatchObject(
     refuses('are both'),
   );
   await expect(cluster.reshard({ to: master, slots: 16384 })).rejects.toMatchObject(refuses('slots must be'));
   await expect(cluster.rebalance({ weights: new Map([[master, -1]]) })).rejects.toMatchObject(
-    refuses('the weight of'),
+    refuses('numbers of at least 0'),
   );
   await expect(cluster.rebalance({ threshold: Number.NaN })).rejects.toMatchObject(
     refuses('threshold must be'),

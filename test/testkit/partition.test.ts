@@ -101,9 +101,13 @@ describe('partition()', () => {
     ['an empty group', () => [[]], 'partition(): needs at least one node on each side'],
     ['all nodes in one group', (own) => [own], 'partition(): needs at least one node on each side'],
     ['a node on both sides', (own) => [own.slice(0, 2), own.slice(1)], 'is on both sides'],
-    ['a node of another cluster', (_own, foreign) => [foreign], 'partition(): takes nodes of this cluster'],
-    ['a node without a list', (own) => [own[0]], 'partition(): takes lists of nodes'],
-    ['something else', () => [['127.0.0.1:7000']], 'partition(): takes nodes of this cluster'],
+    [
+      'a node of another cluster',
+      (_own, foreign) => [foreign],
+      'partition(): group must be a node of this cluster',
+    ],
+    ['a node without a list', (own) => [own[0]], 'partition(): group must be an array'],
+    ['something else', () => [['127.0.0.1:7000']], 'partition(): group[0] must be a node of this cluster'],
   ])('refuses %s', async (_what, groups, words) => {
     const cluster = await startStill();
     const foreign = await startStill({ masters: 1, replicas: 0 });

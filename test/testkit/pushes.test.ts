@@ -110,15 +110,15 @@ describe('push()', () => {
   });
 
   it.each([
-    [{ notice: 'MOVED' }, 'notice must be one of MOVING'],
+    [{ notice: 'MOVED' }, "notice must be 'MOVING'"],
     [{ notice: 'MOVING', too: 'a:1' }, 'did you mean to?'],
     [{ notice: 'MOVING', to: 'nowhere' }, "got 'nowhere'"],
     [{ notice: 'MOVING', within: 1500 }, 'whole seconds'],
-    [{ notice: 'SMIGRATING', slots: [5, 10] }, 'ranges such as'],
+    [{ notice: 'SMIGRATING', slots: [5, 10] }, 'slots[0] must be a pair'],
     [{ notice: 'SMIGRATING', slots: '5-16384' }, 'ranges such as'],
-    [{ notice: 'SMIGRATED', moves: [] }, 'moves must be a list'],
-    ['x', 'takes a list of items'],
-    [[], 'the first item'],
+    [{ notice: 'SMIGRATED', moves: [] }, 'moves must be a non-empty array'],
+    ['x', 'message must be an array'],
+    [[], 'got an empty array'],
     [['x', () => 1], 'items are texts'],
   ])('refuses %j', (message, words) => {
     expect(() => cluster.push(message as never)).toThrow(

@@ -39,7 +39,7 @@ describe('startCluster()', () => {
     expect(cluster.seed).toBe(7);
     expect(sizeOf(cluster)).toEqual([1, 0]);
     await expect(startCluster(3, 1, { masters: 4 })).rejects.toThrow(
-      'masters are said twice: 3, and in the options',
+      'masters is given twice: 3, and in the options',
     );
     expect(sizeOf(await started(undefined, undefined, { masters: 1, replicas: 0 }))).toEqual([1, 0]);
   });
@@ -68,7 +68,7 @@ describe('startCluster()', () => {
     ['not a number', [Number.NaN], 'masters must be an integer from 1 to 2000, got NaN'],
     ['a negative number of replicas', [3, -1], 'replicas must be an integer from 0 to 2000, got -1'],
     ['a text for the replicas', [3, '1'], "replicas must be an integer from 0 to 2000, got '1'"],
-    ['too many nodes', [1000, 2], '1000 masters with 2 replicas each make 3000 nodes; the most is 2000'],
+    ['too many nodes', [1000, 2], '1000 masters with 2 replicas each make 3000 nodes; the maximum is 2000'],
   ])('refuses %s', async (_what, given, words) => {
     await expect(startCluster(...(given as Arguments))).rejects.toMatchObject({
       name: 'RedisTestClusterError',
@@ -95,7 +95,7 @@ describe('startCluster()', () => {
     [
       'nodeTimeout',
       { nodeTimeout: 'soon' },
-      "nodeTimeout must be milliseconds (0 or more) or a text such as '250ms', '15s', '2m', '1h' or '3d', got 'soon'",
+      "nodeTimeout must be milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d', got 'soon'",
     ],
     ['nodeTimeout', { nodeTimeout: -1 }, 'got -1'],
     ['nodeTimeout', { nodeTimeout: {} }, 'nodeTimeout must be milliseconds'],

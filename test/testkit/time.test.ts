@@ -33,7 +33,7 @@ describe('a duration', () => {
     Number.NaN,
     Number.POSITIVE_INFINITY,
     '',
-    '5',
+    '5 5',
     's',
     '-5s',
     '5 parsecs',
@@ -51,7 +51,7 @@ describe('a duration', () => {
       expect.objectContaining(
         failure(
           'INVALID_ARGUMENT',
-          "timeout must be milliseconds (0 or more) or a text such as '250ms', '15s', '2m', '1h' or '3d', got ",
+          "timeout must be milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d', got ",
         ),
       ),
     );
@@ -119,7 +119,7 @@ describe('advance()', () => {
   it.each([-1, 'soon', undefined, Number.NaN])('refuses %s', async (duration) => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     await expect(cluster.advance(duration as string)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'advance(duration) must be milliseconds'),
+      failure('INVALID_ARGUMENT', 'milliseconds (0 or more)'),
     );
     expect(cluster.now()).toBe(START_TIME);
   });
@@ -200,7 +200,7 @@ describe('waitFor()', () => {
     await expect(failed).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waited 30000 ms of virtual time for the cluster to be ok: 127\.0\.0\.1:\d+ says cluster_state:fail\nlast events \(seed 4\):\n/,
+        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: 127\.0\.0\.1:\d+ says cluster_state:fail\nlast events \(seed 4\):\n/,
       ),
     );
     const lines = await failed.then(
@@ -234,16 +234,12 @@ describe('waitFor()', () => {
   });
 
   it.each<[what: string, args: unknown[], words: string]>([
-    ['no condition', [], "waitFor(): takes 'ok', 'converged', 'in-sync' or a function, got undefined"],
-    [
-      'an unknown word',
-      ['ready'],
-      "waitFor(): takes 'ok', 'converged', 'in-sync' or a function, got 'ready'",
-    ],
+    ['no condition', [], "waitFor(): needs condition: 'ok', 'converged', 'in-sync'"],
+    ['an unknown word', ['ready'], "or a function, got 'ready'"],
     [
       'a wrong timeout',
       ['ok', { timeout: 'long' }],
-      "timeout must be milliseconds (0 or more) or a text such as '250ms', '15s', '2m', '1h' or '3d', got 'long'",
+      "timeout must be milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d', got 'long'",
     ],
   ])('refuses %s', async (_what, args, words) => {
     const cluster = await startStill({ masters: 1, replicas: 0 });

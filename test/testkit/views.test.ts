@@ -183,14 +183,14 @@ it('is told what is wrong', async () => {
     refuses('preferredEndpointType must be'),
   );
   await expect(cluster.announce(first, { port: 70000 })).rejects.toMatchObject(failure('COMMAND_FAILED'));
-  await expect(cluster.changeAddress('x' as never)).rejects.toMatchObject(refuses('takes a node'));
+  await expect(cluster.changeAddress('x' as never)).rejects.toMatchObject(refuses('must be a node'));
   await expect(cluster.rollingReplace({ onStep: 1 as never })).rejects.toMatchObject(refuses('onStep'));
-  expect(() => cluster.staleView('x' as never)).toThrow(expect.objectContaining(refuses('takes a node')));
+  expect(() => cluster.staleView('x' as never)).toThrow(expect.objectContaining(refuses('must be a node')));
   await expect(cluster.disputeSlot(0, [first, first])).rejects.toMatchObject(
     refuses('two different masters'),
   );
   await expect(cluster.disputeSlot(-1, [first, second])).rejects.toMatchObject(failure('INVALID_SLOT'));
   await expect(cluster.disputeSlot(0, [first, second], { epochs: [0, 1] })).rejects.toMatchObject(
-    refuses('epochs takes'),
+    refuses('epochs[0] must be'),
   );
 });

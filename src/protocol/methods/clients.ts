@@ -108,7 +108,12 @@ const blockedClients = () =>
 
 const inject = {
   summary: "Injects a fault into clients' commands.",
-  params: () => ({ fault: named('ClientFault', clientFault()) }),
+  params: () => ({
+    fault: noted(clientFault(), {
+      name: 'ClientFault',
+      expects: "an object such as { error: 'LOADING' }, { delay: '2s' } or { reset: 'reply' }",
+    }),
+  }),
   options: () => ({ ...callFilter(), ...hitOptions() }),
   result: fault,
   form: 'sync',

@@ -67,7 +67,7 @@ describe('time', () => {
     const failure = await cluster
       .waitFor('converged', { timeout: '1s' })
       .catch((error: Error) => error.message);
-    expect(failure).toMatch(/^waited 1000 ms of virtual time for all views to agree: /);
+    expect(failure).toMatch(/^waitFor\(\): waited 1000 ms of virtual time for all views to agree: /);
     expect(failure).toContain('last events (seed 42):');
     expect(cluster.timeline()).toContain('as possibly failing (PFAIL)');
   });

@@ -148,7 +148,7 @@ describe('simulate()', () => {
     [{ replicas: [2, 1] as const }, 'replicas must be an integer from 2 to 10, got 1'],
     [{ seeds: 0 }, 'seeds must be an integer from 1'],
     [{ faults: [] }, 'faults must be some of crash, pause'],
-    [{ master: 5 } as never, 'unknown option master; there are seeds, masters,'],
+    [{ master: 5 } as never, 'unknown option master; valid options: seeds, masters,'],
   ])('refuses %j', async (options, message) => {
     await expect(simulate(options)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await expect(simulate(options)).rejects.toThrow(message);

@@ -1,0 +1,66 @@
+/** The options of startCluster(), from which the flags of `start` derive too. Rules that involve several options are in start/. */
+import * as v from 'valibot';
+import { DEFAULT_VERSION } from '../releases/releases.js';
+import { address } from './methods/clients.js';
+import {
+  callback,
+  duration,
+  flag,
+  integer,
+  list,
+  noted,
+  nullish,
+  oneOf,
+  optional,
+  text,
+  time,
+  version,
+} from './schema.js';
+
+export const MOST_NODES = 2000;
+
+const name = (expects: string) => noted(v.pipe(v.string(), v.minLength(1)), { expects });
+
+const dictionary = (example: string) =>
+  noted(
+    v.custom((value) => typeof value === 'object' && value !== null && !Array.isArray(value)),
+    { expects: `an object such as ${example}`, isSecret: true },
+  );
+
+export const startOptions = () => ({
+  masters: nullish(integer(1, MOST_NODES), 'Number of masters. Default 3.'),
+  replicas: nullish(integer(0, MOST_NODES), 'Replicas per master. Default 1.'),
+  host: nullish(
+    noted(text(), { expects: "an IP address of this machine, such as '127.0.0.1'" }),
+    'Address to listen on. Default 127.0.0.1.',
+  ),
+  port: optional(integer(1, 65_535), 'Port of the first node; the others follow. Default: free ports.'),
+  nodeTimeout: optional(duration(), 'cluster-node-timeout, such as 5s. Default 15s.'),
+  clock: nullish(
+    oneOf('flowing', 'manual', 'follow', 'skipping'),
+    'How virtual time moves. Default flowing.',
+  ),
+  startTime: optional(time(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
+  seed: nullish(integer(0), 'Seed of all randomness.'),
+  bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
+  formed: nullish(flag(), 'With --no-formed, the nodes start without knowing each other.'),
+  tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
+  version: nullish(version(), `The release to emulate. Default ${DEFAULT_VERSION}.`),
+  zones: optional(list(name("a name such as 'eu-1a'")), 'Availability zones (Valkey), separated by commas.'),
+  // The backend checks it, because it can also come from the environment.
+  engine: optional(v.unknown(), 'Run real servers: a program such as redis-server, or JSON.'),
+  config: optional(
+    dictionary("{ appendonly: 'yes' }"),
+    'A redis.conf directive for all nodes, as name=value. Repeatable.',
+  ),
+  files: optional(
+    dictionary("{ 'users.acl': '...' }"),
+    "A file to copy to each node's disk, as path or name=path. Repeatable.",
+  ),
+  mapAddresses: nullish(
+    v.union([list(address()), callback()]),
+    'Addresses to report to clients, separated by commas.',
+  ),
+  onLog: nullish(callback()),
+  report: nullish(name("the name of a folder, such as 'reports'"), 'Folder for HTML failure reports.'),
+});
