@@ -33,6 +33,7 @@ export type {
   RestartOptions,
 } from './protocol/types/nodes.js';
 export type { MaintenanceNotice, NoticeSlots, PushItem } from './protocol/types/pushes.js';
+export type { ClusterSnapshot } from './protocol/types/snapshot.js';
 export type {
   AdvanceOptions,
   FakeTimers,
@@ -102,7 +103,6 @@ export type {
 } from './testkit/clients/clients.js';
 export type { Counters } from './testkit/clients/counters.js';
 export type { PushMessage } from './testkit/clients/pushes.js';
-export type { ClusterSnapshot } from './testkit/data/data.js';
 export type { LostWrite } from './testkit/data/write-ledger.js';
 export type { LogLine, LogListener } from './testkit/events/logging.js';
 export type { CallFilter } from './testkit/faults/call-filter.js';

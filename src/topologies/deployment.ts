@@ -10,6 +10,7 @@ import type { ConnectionFilter } from '../protocol/types/clients.js';
 import type { Control, ControlOptions } from '../protocol/types/control.js';
 import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../protocol/types/faults.js';
+import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
 import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../protocol/types/time.js';
 import type {
   BlockedClient,
@@ -19,7 +20,6 @@ import type {
 } from '../testkit/clients/clients.js';
 import type { Counters } from '../testkit/clients/counters.js';
 import type { PushMessage } from '../testkit/clients/pushes.js';
-import type { ClusterSnapshot } from '../testkit/data/data.js';
 import type { LostWrite } from '../testkit/data/write-ledger.js';
 import type { CallFilter } from '../testkit/faults/call-filter.js';
 import type { ClientFault, ClientFaultSpec } from '../testkit/faults/client-fault.js';
@@ -448,8 +448,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Saves all keys, their remaining TTLs and all function libraries. The result is plain JSON.
-   * @throws RedisTestClusterError INVALID_ARGUMENT when a master is paused; STOPPED.
+   * Saves the keys of all databases, the remaining TTLs of keys and hash fields, and all function libraries. The result is plain JSON.
+   * @throws RedisTestClusterError INVALID_ARGUMENT when a master is paused or down, so that keys would be missing; COMMAND_FAILED; STOPPED.
    * @example
    * const saved = await cluster.snapshot();
    * beforeEach(() => cluster.restore(saved));
@@ -460,7 +460,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Replaces all data with a snapshot, which may come from another cluster or server. Each key goes to its current
-   * master, with the TTL that it had left. Topology, clients and time do not change.
+   * master, with the TTL that it had left. Topology, clients and time do not change. The whole snapshot is checked
+   * first: if it does not fit the release, the databases or the state of a master, nothing is changed.
    * @throws RedisTestClusterError INVALID_ARGUMENT; NO_SUCH_NODE when a slot is unassigned; COMMAND_FAILED; STOPPED.
    */
   restore(saved: ClusterSnapshot): Promise<void> {
@@ -469,9 +470,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Returns to the state after the start, so that tests can share the nodes. It ends faults, restores members,
-   * roles, slots and configuration, and clears data, scripts, functions, events and counters.
+   * roles, slots and configuration, and clears data, users, scripts, functions, statistics, events and counters.
    *
-   * Clients stay connected, unless the topology had changed or a node was stopped: then the nodes restart. Virtual
+   * Clients stay connected, unless the topology had changed or a node was stopped: then they are disconnected. Virtual
    * time never goes back.
    * @throws RedisTestClusterError STOPPED; PORT_IN_USE when the port of a stopped node has been taken.
    * @example

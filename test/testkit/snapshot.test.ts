@@ -80,7 +80,7 @@ it('fits a cluster with other masters, by way of a file, and one of another proc
 it('says what it takes', async () => {
   const cluster = await startStill({ masters: 1, replicas: 0 });
   await expect(cluster.restore({} as never)).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'takes what cluster.snapshot() gave'),
+    failure('INVALID_ARGUMENT', 'the result of snapshot()'),
   );
 });
 

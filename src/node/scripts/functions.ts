@@ -170,6 +170,19 @@ export class Functions implements FunctionsPort<CommandContext> {
     }
   }
 
+  /** Loads the libraries on trial, apart from those of the node. @returns the error, or null if they load. */
+  problemWith(codes: readonly ByteString[]): string | null {
+    const trial = new FunctionLibraries();
+    try {
+      for (const code of codes) this.#create(this.#liveEnvironment(), trial, code, false, LOAD_TIMEOUT_MS);
+      return null;
+    } catch (error) {
+      return refusalOf(error).text;
+    } finally {
+      this.#release(trial);
+    }
+  }
+
   /** A library of an RDB file. Throws RdbFormatError. */
   loadFromRdb(code: ByteString, replaces = false): void {
     try {

@@ -1,0 +1,29 @@
+/**
+ * The result of `snapshot()`. It is plain JSON, so it can be saved to a file. It fits any number of masters, a standalone server,
+ * and every release that has its data types.
+ */
+export interface ClusterSnapshot {
+  /** Format 2 is used when a key has `details` or there are `masterFunctions`. restore() reads both. */
+  readonly format: 'redis-test-cluster snapshot 1' | 'redis-test-cluster snapshot 2';
+  /** Name and DUMP payload (both in base64), and the remaining TTL in milliseconds or null. */
+  readonly keys: readonly (readonly [
+    key: string,
+    value: string,
+    ttlMs: number | null,
+    details?: {
+      /** The database. Default 0. */
+      readonly db?: number;
+      /** When the value was dumped, in Unix milliseconds, if it holds times: TTLs of hash fields, idle times of consumers. */
+      readonly atMs?: number;
+    },
+  ])[];
+  /** The function libraries that every master has, as a FUNCTION DUMP payload in base64. Null if there are none. */
+  readonly functions: string | null;
+  /** The libraries that only some masters have. */
+  readonly masterFunctions?: readonly {
+    /** The slot ranges of the master. */
+    readonly slots: readonly (readonly [first: number, last: number])[];
+    /** A FUNCTION DUMP payload in base64. */
+    readonly functions: string;
+  }[];
+}

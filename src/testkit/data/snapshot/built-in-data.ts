@@ -1,0 +1,192 @@
+/** Snapshots of built-in nodes. Their keyspaces are read and written directly, at one instant, with no client's command in between. */
+
+import { RedisTestClusterError } from '../../../base/error.js';
+import type { KnownCommand } from '../../../commands/known-command.js';
+import { valueLimitsOf } from '../../../commands/value-limits.js';
+import type { RealTimePump } from '../../../io/real-time-pump.js';
+import { EXPIRY_BYTES, storedBytes } from '../../../keyspace/memory-size.js';
+import type { StoredValue } from '../../../keyspace/values/stored-value.js';
+import { ClientSession } from '../../../node/clients/client-session.js';
+import type { Node } from '../../../node/node.js';
+import type { ClusterSnapshot } from '../../../protocol/types/snapshot.js';
+import { createDumpPayload } from '../../../rdb/dump-payload.js';
+import { isReadable, RDB_VERSION_72 } from '../../../rdb/rdb-file.js';
+import { releaseOf } from '../../../releases/releases.js';
+import { asBuffer, type ByteString, bytesToByteString } from '../../../resp/byte-string.js';
+import { CLUSTER_DOWN, LOADING, NO_REPLICAS } from '../../../resp/errors/index.js';
+import { argvOf, bytesToBulk } from '../../../resp/long-bytes.js';
+import { LONGEST_STRING } from '../../../resp/longest-string.js';
+import { dictTableBytes } from '../../../structures/allocation-size.js';
+import type { TestNode } from '../../nodes/test-node.js';
+import { assemble, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
+import { refuseRestore } from './format.js';
+import type { Masters } from './masters.js';
+import { type Plan, type PlannedKey, planRestore, type Target } from './plan.js';
+import { addTime, holdsTimes } from './values.js';
+
+/** After this much, replicas read their stream, so that it does not overflow their output buffers. */
+const BATCH_BYTES = 50_000;
+const BUSY = 'BUSY it is running a script or sleeping';
+
+export function snapshotBuiltIn(masters: Masters): ClusterSnapshot {
+  return assemble(masters, masters.nodes.map(dump));
+}
+
+function dump(master: TestNode): MasterDump {
+  const { keyspace, functions, version, clock, isInScript } = master.process.node;
+  if (isInScript) fail('snapshot()', master, BUSY);
+  const nowMs = clock.nowMs();
+  const keys: DumpedKey[] = [];
+  for (const database of keyspace.databases) {
+    for (const [name, value] of database.entries()) {
+      if (database.isExpired(name) || keyspace.hidden.hides(name)) continue;
+      const payload = asBuffer(createDumpPayload(value, releaseOf(version).rdbVersion));
+      if (payload.length > 0.75 * LONGEST_STRING)
+        fail('snapshot()', master, 'a value is larger than 384 MB, the most that fits a string in base64');
+      const expiresAtMs = database.expiresAtMs(name);
+      keys.push({
+        db: database.index,
+        name,
+        value: payload.toString('base64'),
+        ttlMs: expiresAtMs === null ? null : expiresAtMs - nowMs,
+        atMs: holdsTimes(value) ? nowMs : null,
+      });
+    }
+  }
+  return { node: master, keys, libraries: functions?.codes ?? [] };
+}
+
+/** Call it within an input of the pump. */
+export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: RealTimePump): void {
+  const plans = planRestore(saved, masters, masters.nodes.map(targetOf));
+  for (const plan of plans) {
+    checkDatabases(plan);
+    const problem =
+      writeProblem(plan) ??
+      memoryProblem(plan) ??
+      plan.node.process.node.functions?.problemWith(plan.libraries);
+    if (problem != null) fail('restore()', plan.node, problem);
+  }
+  for (const { node, libraries } of plans) node.process.deliver(() => empty(node.process.node, libraries));
+  for (const plan of plans) {
+    const batches = fill(plan);
+    for (let hasMore = true; hasMore; ) {
+      hasMore = false;
+      plan.node.process.deliver(() => {
+        hasMore = batches.next().done !== true;
+      });
+      pump.clock.runDue();
+    }
+  }
+}
+
+function targetOf(node: TestNode): Target {
+  const running = node.process.node;
+  const { rdbVersion } = releaseOf(node.version);
+  return { node, rdbVersion, nowMs: running.nowMs(), limits: valueLimitsOf(running), takesPayloads: false };
+}
+
+function checkDatabases({ node, databases }: Plan): void {
+  const { keyspace, cluster } = node.process.node;
+  const { length } = keyspace.databases;
+  const remedy =
+    cluster === null
+      ? 'Raise the directive databases'
+      : 'Use startServer(), or Valkey 9 with cluster-databases';
+  for (const db of databases.keys())
+    if (db >= length)
+      refuseRestore(
+        `the snapshot has keys in database ${db}, but ${node.name} (release ${node.version}) has ${length} database(s). ${remedy}`,
+      );
+}
+
+/** Why the master would not take the writes from a client. */
+function writeProblem({ node: master, databases }: Plan): string | null {
+  const { node } = master.process;
+  if (node.halted || node.isInScript) return BUSY;
+  if (node.loading) return LOADING.text;
+  if (node.pause.active !== null) return 'writes are paused by CLIENT PAUSE, a failover or a slot migration';
+  if (node.slotMigrations?.isActive === true)
+    return 'an atomic slot migration is in progress; finish or abort it first';
+  if (databases.size > 0 && node.cluster?.state.ok === false) return CLUSTER_DOWN.text;
+  if (!node.replication.hasEnoughGoodReplicas()) return NO_REPLICAS.text;
+  return node.persistence.writeRefusal?.text ?? null;
+}
+
+/** With an eviction policy the keys would be accepted, and then be lost. */
+function memoryProblem({ node, databases }: Plan): string | null {
+  const { config, memory, keyspace } = node.process.node;
+  const { maxmemory } = config.values;
+  if (maxmemory === 0 || databases.size === 0) return null;
+  let bytes = memory.usedBytes - memory.uncountedBytes - keyspace.memoryBytes;
+  for (const keys of databases.values()) {
+    bytes += dictTableBytes(keys.size);
+    for (const [name, { value, ttlMs }] of keys)
+      bytes += storedBytes(name, value as StoredValue) + (ttlMs === null ? 0 : EXPIRY_BYTES);
+  }
+  return bytes > maxmemory ? `OOM it would use ${bytes} bytes, and maxmemory is ${maxmemory}` : null;
+}
+
+function fail(call: string, { name }: TestNode, problem: string): never {
+  throw new RedisTestClusterError(
+    'COMMAND_FAILED',
+    `${call}: ${name} refuses: ${problem.replace(/\.$/, '')}. Nothing was changed.`,
+    { node: name },
+  );
+}
+
+function empty(node: Node, libraries: readonly ByteString[]): void {
+  const session = new ClientSession(node.clients, 0, 'normal', null);
+  const run = (...argv: ByteString[]): unknown =>
+    node.executor.execute(session, node.commands.original.resolve(argv) as KnownCommand, argv);
+  run('FLUSHALL');
+  if (libraries.length > 0) run('FUNCTION', 'RESTORE', bytesToByteString(libraryPayload(libraries)), 'FLUSH');
+  else if (node.functions?.libraryCount) run('FUNCTION', 'FLUSH');
+}
+
+/** Yields after each batch. */
+function* fill({ node: master, databases, versions }: Plan): Generator<void> {
+  const { node } = master.process;
+  const inShard = versions.map((version) => releaseOf(version).rdbVersion);
+  const rdbVersion =
+    inShard.find((candidate) => inShard.every((own) => isReadable(candidate, own))) ?? RDB_VERSION_72;
+  let bytes = 0;
+  for (const [db, keys] of databases) {
+    for (const [name, key] of keys) {
+      const argv = store(node, db, name, key, rdbVersion);
+      node.propagation.add(db, argv);
+      for (const { length } of argv) bytes += length;
+      if (bytes < BATCH_BYTES) continue;
+      bytes = 0;
+      yield;
+    }
+  }
+}
+
+/** Does what RESTORE does. @returns the command for replicas and the AOF. */
+function store(
+  node: Node,
+  db: number,
+  name: ByteString,
+  key: PlannedKey,
+  rdbVersion: number,
+): readonly ByteString[] {
+  const value = key.value as StoredValue;
+  const database = node.keyspace.database(db);
+  const atMs = key.ttlMs === null ? 0 : addTime(node.nowMs(), key.ttlMs);
+  database.set(name, value);
+  if (atMs !== 0) database.setExpiry(name, atMs);
+  database.signalModified(name);
+  node.notify('g', 'restore', name, db);
+  // SET is much cheaper, but after rename-command that name may mean another command.
+  if (typeof value === 'string' && node.commands === node.commands.original)
+    return atMs === 0 ? ['SET', name, value] : ['SET', name, value, 'PXAT', String(atMs)];
+  return argvOf([
+    'RESTORE',
+    name,
+    String(atMs),
+    bytesToBulk(createDumpPayload(value, rdbVersion, false)),
+    'ABSTTL',
+    'REPLACE',
+  ]);
+}
