@@ -38,6 +38,8 @@ export interface Backend extends Abilities {
   createTime?(underWay: () => UnderWay | null): BackendTime;
   /** Absent when the nodes are built in, so that the test kit can reset them directly. */
   captureBaseline?(host: BaselineHost): Promise<Baseline>;
+  /** Frees the ports and memory of all other instances, which are stopped and will not be used again. */
+  retainOnly?(instances: readonly Instance[]): Promise<void>;
   /** Stops the nodes that it started and releases all ports, processes and files. */
   close(): Promise<void>;
 }

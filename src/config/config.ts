@@ -143,20 +143,6 @@ export class Config {
     return this.#mirrors.get(name)?.() ?? this.#storedText(name);
   }
 
-  /**
-   * Keeps the values as they are now, for a comparison later.
-   * @returns what gives the value that a directive had; undefined when there is none of that name.
-   */
-  remember(): (name: ByteString) => ByteString | undefined {
-    const texts = new Map(this.#texts);
-    for (const [name, read] of this.#mirrors) texts.set(name, read());
-    return (name) => {
-      const directiveName = this.#entries.get(name)?.directiveName;
-      if (directiveName === undefined) return undefined;
-      return texts.get(directiveName) ?? this.#defaults.texts.get(directiveName);
-    };
-  }
-
   /** CONFIG SET: all of the pairs or none. Null = done. */
   set(
     pairs: readonly (readonly [name: ByteString, value: ByteString])[],

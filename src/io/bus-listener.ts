@@ -62,11 +62,15 @@ export class BusListener {
 
   /** Stops listening and closes every link, without calling the handlers. Resolves when the port is free again. */
   close(): Promise<void> {
-    for (const link of this.#links) link.close();
+    this.closeLinks();
     return new Promise((resolve) => {
       // The callback gets an error when the server is closed already: all the same.
       this.#server.close(() => resolve());
     });
+  }
+
+  closeLinks(): void {
+    for (const link of this.#links) link.close();
   }
 
   #onConnection(socket: Socket): void {

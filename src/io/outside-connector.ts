@@ -115,6 +115,10 @@ export class TcpConnector implements OutsideConnector {
     for (const [socket, owner] of this.#streams) if (owner === process) socket.destroy();
   }
 
+  dropBusLinksOf({ options }: NodeProcess): void {
+    this.#busListeners.get(`${options.ip}:${options.busPort}`)?.closeLinks();
+  }
+
   connectBus(
     process: NodeProcess,
     ip: string,

@@ -13,7 +13,10 @@ interface StoredFile {
 }
 
 /** The files of a disk, and what makes those that nobody has read. */
-export type DiskSnapshot = ReadonlyMap<string, FileContent>;
+export interface DiskSnapshot {
+  readonly directory: string;
+  readonly files: ReadonlyMap<string, FileContent>;
+}
 
 export class MemoryStorage implements NodeStorage {
   directory = '/data';
@@ -123,16 +126,19 @@ export class MemoryStorage implements NodeStorage {
 
   /** Everything that is on it. */
   snapshot(): DiskSnapshot {
-    return new Map(
+    const files = new Map(
       [...this.#files].map(([path, { late }]) => [path, late ?? this.read(path) ?? new Uint8Array()]),
     );
+    return { directory: this.directory, files };
   }
 
   /** As it was then; it works again, if it had failed. */
   restore(snapshot: DiskSnapshot): void {
     this.failure = null;
     this.#files.clear();
-    for (const [path, content] of snapshot) this.write(path, content, true);
+    this.#directories.clear();
+    this.directory = snapshot.directory;
+    for (const [path, content] of snapshot.files) this.write(path, content, true);
   }
 
   /** Absolute paths. */

@@ -8,6 +8,7 @@ import type { ConfigFile } from '../commands/context.js';
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import type { ClientGate } from '../node/clients/client-gate.js';
 import type { ClientSession } from '../node/clients/client-session.js';
+import { attachClients, type DetachedClients, detachClients } from '../node/lifecycle/client-handover.js';
 import { Node } from '../node/node.js';
 import type {
   ClientConnection,
@@ -48,6 +49,8 @@ export interface OutsideConnector {
   ): ByteStream | null;
   /** The process has ended. */
   dropStreamsOf?(process: NodeProcess): void;
+  /** Its node is replaced while its ports stay open. */
+  dropBusLinksOf?(process: NodeProcess): void;
   /** As `connectBlocking` of the node's host; real time passes meanwhile. */
   connectBlocking(
     process: NodeProcess,
@@ -101,6 +104,8 @@ export class NodeProcess implements NodeHost {
   /** Of DEBUG RESTART. */
   #comingBack: Timer | null = null;
   #born: BornState | null;
+  /** Between discard() and start(). */
+  #keptClients: DetachedClients | null = null;
   /** What the node was when it last ended; null before. */
   lastIdentity: { readonly id: string; readonly isReplica: boolean } | null = null;
 
@@ -132,11 +137,6 @@ export class NodeProcess implements NodeHost {
   jumpClock(byMs: number): void {
     this.#clockAheadMs += byMs;
     this.#clock.jump(byMs);
-  }
-
-  /** Sets the clock right, for a process that does not run. */
-  restoreClock(): void {
-    this.#clockAheadMs = 0;
   }
 
   /** Its clock is as if nobody had ever set it. */
@@ -191,6 +191,9 @@ export class NodeProcess implements NodeHost {
         accept: (end) => acceptStream(this, end),
       }),
     ];
+    const kept = this.#keptClients;
+    this.#keptClients = null;
+    if (kept !== null) this.deliver(() => attachClients(node, kept));
     this.deliver(() => this.#node?.start());
     this.#observer.onStateChanged?.(this);
   }
@@ -214,7 +217,22 @@ export class NodeProcess implements NodeHost {
     this.#isEnding = false;
     this.network.dropConnectionsOf(this.name);
     this.outside?.dropStreamsOf?.(this);
-    this.#observer.onStateChanged?.(this);
+    if (this.#keptClients === null) this.#observer.onStateChanged?.(this);
+    else this.outside?.dropBusLinksOf?.(this);
+  }
+
+  /**
+   * Stops the node, together with all its peers, so that the next start() is like the first.
+   * @param keepsClients its ports stay open and its clients connected. Call start() before anything else can arrive.
+   */
+  discard(keepsClients: boolean): void {
+    if (keepsClients) this.#keptClients = detachClients(this.node);
+    // No peer is left to see links break, so those that were never used need not be made.
+    this.network.connectLate(this.name, () => undefined);
+    this.kill();
+    this.#ended = null;
+    this.#clockAheadMs = 0;
+    this.#born = this.options.born ?? null;
   }
 
   /** Another node of the cluster connects from there to the port of clients. Ours have ways of their own. */

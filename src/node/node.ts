@@ -99,7 +99,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly migrationLinks: KeptMigrationLinks;
   readonly limits: ClientLimits;
   readonly memory: Memory;
-  readonly rates = new NodeRates();
+  rates = new NodeRates();
   readonly latency: LatencyMonitor;
   readonly slowLog = new SlowLog();
   readonly commandLogs = { 'large-request': new SlowLog(), 'large-reply': new SlowLog() };

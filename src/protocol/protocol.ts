@@ -48,6 +48,7 @@ export interface NodeStateMessage {
   readonly port: number;
   readonly busPort: number;
   readonly version: RedisVersion;
+  readonly zone?: string | null;
   readonly name: string;
   readonly uri: string;
   readonly state: 'running' | 'paused' | 'stopped';

@@ -66,6 +66,11 @@ export class RemoteNode extends ShownNode {
     return this.#state.version;
   }
 
+  /** Its availability zone (Valkey), or null. */
+  get zone(): string | null {
+    return this.#state.zone ?? null;
+  }
+
   /** Port of the cluster bus. See TestNode.busPort. */
   get busPort(): number {
     return this.#state.busPort;

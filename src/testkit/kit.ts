@@ -135,8 +135,8 @@ export class Kit<Formed extends Topology = Topology> {
   }
 
   /** Makes an instance a member. It is not started. */
-  addNode(instance: Instance): TestNode {
-    const node = new TestNode(this.#nodeOwner, instance);
+  addNode(instance: Instance, zone: string | null = null): TestNode {
+    const node = new TestNode(this.#nodeOwner, instance, zone);
     this.clients.watch(node);
     instance.toldAddresses = this.addresses.of;
     this.members.push(node);
@@ -153,6 +153,7 @@ export class Kit<Formed extends Topology = Topology> {
   #forgetThePast(): void {
     this.log.clear();
     this.clients.reset();
+    this.pushes.reset();
     this.addresses.restore();
     this.time.restoreFlow();
     this.events.beginTimeline();

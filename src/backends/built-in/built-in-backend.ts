@@ -43,8 +43,8 @@ export class BuiltInBackend implements Backend {
   readonly #observer: NodeObserver;
   readonly #tls: TlsSettings | null;
   readonly #connector: TcpConnector;
-  readonly #ports: NodePorts[] = [];
-  readonly #processes: BuiltInProcess[] = [];
+  #ports: NodePorts[] = [];
+  #processes: BuiltInProcess[] = [];
 
   constructor(options: BuiltInOptions, observer: NodeObserver) {
     this.#options = options;
@@ -70,6 +70,15 @@ export class BuiltInBackend implements Backend {
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     const plans = plan(opened.map(({ host, port, busPort }) => ({ ip: host, port, busPort })));
     return opened.map((ports, index) => this.#createProcess(ports, plans[index] ?? {}));
+  }
+
+  async retainOnly(instances: readonly Instance[]): Promise<void> {
+    if (instances.length === this.#processes.length) return;
+    const unused = this.#processes.filter((process) => !instances.includes(process));
+    this.#processes = this.#processes.filter((process) => instances.includes(process));
+    this.#ports = this.#processes.map(({ ports }) => ports);
+    for (const process of unused) process.discard(false);
+    await Promise.all(unused.map(({ ports }) => ports.giveBack()));
   }
 
   async close(): Promise<void> {

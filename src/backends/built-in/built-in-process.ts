@@ -1,7 +1,7 @@
 /** A node in this process, as an instance of its backend. */
 
 import type { NodePorts } from '../../io/node-ports.js';
-import type { MemoryStorage } from '../../network/memory-storage.js';
+import type { DiskSnapshot, MemoryStorage } from '../../network/memory-storage.js';
 import type { Network } from '../../network/network.js';
 import type { ProcessObserver } from '../../network/node-process.js';
 import { NodeProcess } from '../../network/node-process.js';
@@ -16,6 +16,8 @@ export class BuiltInProcess extends NodeProcess implements Instance {
   readonly hasAnswered = true;
   readonly ports: NodePorts;
   readonly disk: MemoryStorage;
+  #originalDisk: DiskSnapshot;
+  #hasStarted = false;
 
   constructor(
     network: Network,
@@ -26,6 +28,23 @@ export class BuiltInProcess extends NodeProcess implements Instance {
     super(network, random, options, observer);
     this.ports = options.ports;
     this.disk = options.storage;
+    this.#originalDisk = this.disk.snapshot();
+  }
+
+  override start(loadingMs?: number): void {
+    super.start(loadingMs);
+    if (this.#hasStarted) return;
+    this.#hasStarted = true;
+    // A node that started without nodes.conf has just drawn its id, and keeps it across reset().
+    const { directory, files } = this.#originalDisk;
+    const name = this.node.config.values['cluster-config-file'];
+    const identity = [...this.disk.snapshot().files].filter(([path]) => path.endsWith(name));
+    this.#originalDisk = { directory, files: new Map([...identity, ...files]) };
+  }
+
+  override discard(keepsClients: boolean): void {
+    super.discard(keepsClients);
+    this.disk.restore(this.#originalDisk);
   }
 
   get version(): RedisVersion {

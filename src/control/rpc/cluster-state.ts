@@ -39,6 +39,7 @@ function nodeState(cluster: Cluster, node: TestNode, keys: NodeKeys): NodeStateM
     port,
     busPort,
     version,
+    zone: node.zone,
     name,
     uri,
     state,

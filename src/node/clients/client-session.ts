@@ -126,7 +126,7 @@ export class ClientSession implements Session {
   /** What it took of memory when that was last counted, and as what type of client. */
   countedBytes = 0;
   countedType: ClientType = 'normal';
-  readonly #owner: SessionOwner;
+  #owner: SessionOwner;
   readonly #connection: ClientConnection | null;
   #blocked: BlockedState | null = null;
   #blockedTimer: Timer | null = null;
@@ -162,6 +162,11 @@ export class ClientSession implements Session {
     this.createdAtMs = this.#owner.nowMs();
     this.lastInteractionMs = this.createdAtMs;
     this.buffers.onInput(0);
+  }
+
+  /** Its node was replaced. See lifecycle/client-handover.ts. */
+  moveTo(owner: SessionOwner): void {
+    this.#owner = owner;
   }
 
   get address(): string {

@@ -95,6 +95,12 @@ export class NodeClients implements SessionOwner {
     return this.#nextId++;
   }
 
+  /** Continues with this id, or after the highest one in use. */
+  restartIds(first: number): void {
+    this.#nextId = first;
+    for (const id of this.#node.sessions.keys()) this.#nextId = Math.max(this.#nextId, id + 1);
+  }
+
   accept(connection: ClientConnection): ClientSession {
     const busLinks = this.#node.cluster === null ? 0 : 2 * (this.#node.cluster.state.nodes.size - 1);
     if (this.#node.sessions.size + busLinks >= this.#node.config.values.maxclients) {

@@ -85,6 +85,14 @@ export class WaitingClients {
     node.executor.isRetry = false;
   }
 
+  /** A client that was blocked on the node which this one replaces waits here, until its original deadline. */
+  blockAgain({ session: waiting, command, wait }: Waiter): void {
+    const session = this.#node.sessions.get(waiting.id);
+    this.#node.executor.isRetry = true;
+    session?.retry(() => this.#dispatcher.runUnchecked(session, command, wait.argv));
+    this.#node.executor.isRetry = false;
+  }
+
   /** The error for a client that waits for a key in a slot which this node does not serve any more; null = it may wait (clusterRedirectBlockedClientIfNeeded of cluster.c). */
   redirectOf(session: ClientSession): ErrorReply | null {
     const { cluster, config, version } = this.#node;

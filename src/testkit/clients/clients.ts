@@ -174,6 +174,8 @@ export class Clients {
   /** Forgets counters and lost writes. */
   reset(): void {
     this.#ledger.clear();
+    const members = new Set(this.#owner.nodes);
+    for (const node of this.#doors.keys()) if (!members.has(node)) this.#doors.delete(node);
     for (const { counters, latest } of this.#doors.values()) {
       counters.reset();
       latest.clear();

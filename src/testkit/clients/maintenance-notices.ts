@@ -6,6 +6,7 @@ import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import type { MaintenanceNotice, NoticeSlots, Place } from '../../protocol/types/pushes.js';
 import { toByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
+import { clientAddressOf } from '../nodes/client-address.js';
 
 const CALL = 'push()';
 const LAST_SLOT = 16_383;
@@ -56,7 +57,7 @@ function shardsOf(shards = '1'): string {
 
 function placeOf(place: Place | string): string {
   if (typeof place === 'string') return toByteString(place);
-  const { host, port } = place;
+  const { host, port } = clientAddressOf(place);
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 

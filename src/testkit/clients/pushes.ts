@@ -67,6 +67,11 @@ export class Pushes {
     return reached.length;
   }
 
+  /** Notices are numbered from 1 again. */
+  reset(): void {
+    this.#lastSequence = 0;
+  }
+
   resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter = {}): number {
     const call = 'resetConnections()';
     this.#owner.assertRunning();

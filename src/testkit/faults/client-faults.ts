@@ -9,6 +9,7 @@ import type { HandlerReply, StrikesAt } from '../../protocol/types/client-faults
 import type { HitOptions } from '../../protocol/types/faults.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
+import { clientAddressOf } from '../nodes/client-address.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { type CallFilter, callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
 import {
@@ -202,12 +203,16 @@ function redirectionEffect(
   place: TestNode | string,
   slot: number | undefined,
 ): Effect {
-  const address = typeof place === 'string' ? place : `${place.host}:${place.port}`;
+  const address = (): string => {
+    if (typeof place === 'string') return place;
+    const { host, port } = clientAddressOf(place);
+    return `${host}:${port}`;
+  };
   return {
-    words: `answers ${word} to ${address}`,
+    words: `answers ${word} to ${address()}`,
     fateOf: ({ call }) => ({
       kind: 'answer',
-      reply: new ErrorReply(`${word} ${slot ?? call.slot ?? 0} ${toByteString(address)}`),
+      reply: new ErrorReply(`${word} ${slot ?? call.slot ?? 0} ${toByteString(address())}`),
     }),
   };
 }

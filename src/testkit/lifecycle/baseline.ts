@@ -1,152 +1,90 @@
-/** What a cluster was when it was ready, and how it differs from that now: what reset() goes back to. */
-
-import type { Baseline, BaselineHost } from '../../backends/backend.js';
-import { RedisTestClusterError } from '../../base/error.js';
-import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+/**
+ * How reset() treats built-in nodes. It does not clear them: it discards them and starts new ones from the original disks, so no state
+ * can be forgotten. Only nodes that did nothing but serve data take a shortcut (node/lifecycle/checkpoint.ts).
+ */
+import type { Baseline } from '../../backends/backend.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { DiskSnapshot } from '../../network/memory-storage.js';
-import type { ByteString } from '../../resp/byte-string.js';
-import { CommandClient } from '../nodes/command-client.js';
+import { Checkpoint } from '../../node/lifecycle/checkpoint.js';
+import type { EventLog } from '../events/event-log.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { Topology } from '../topology.js';
+
+interface BaselineOwner {
+  readonly pump: RealTimePump;
+  readonly nodes: readonly TestNode[];
+  readonly log: Pick<EventLog, 'total'>;
+  readonly topology: Pick<Topology, 'start'>;
+  readonly running: { assertRunning(): void };
+  settle(): Promise<void>;
+}
 
 interface NodeBaseline {
   readonly node: TestNode;
-  readonly files: DiskSnapshot;
-  readonly view: string;
-  readonly users: string;
-  /** The value that a directive had. */
-  readonly directive: (name: ByteString) => ByteString | undefined;
+  readonly position: string;
 }
 
 export class BuiltInBaseline implements Baseline {
+  readonly #owner: BaselineOwner;
   readonly #nodes: readonly NodeBaseline[];
-  readonly #host: BaselineHost<TestNode>;
-  readonly #pump: RealTimePump;
+  #checkpoints: readonly (readonly [TestNode, Checkpoint])[] = [];
+  /** Any event (a fault, a restart, a role change) rules out the shortcut. */
+  #eventCount = 0;
 
-  /** Takes down how all nodes are now; every one has to run. */
-  constructor(host: BaselineHost<TestNode>, pump: RealTimePump) {
-    const { nodes } = host;
-    this.#host = host;
-    this.#pump = pump;
-    let lastView = '';
-    this.#nodes = nodes.map((node, index) => {
-      // Nodes that agree keep one text between them: a thousand of them would have a hundred megabytes of it.
-      const before = nodes[index - 1];
-      if (before === undefined || !seesTheSame(node, before)) lastView = viewOf(node);
-      return {
-        node,
-        files: node.disk.snapshot(),
-        view: lastView,
-        users: usersOf(node),
-        directive: node.process.node.config.remember(),
-      };
-    });
+  /** Every node has to be running. */
+  constructor(owner: BaselineOwner) {
+    this.#owner = owner;
+    this.#nodes = owner.nodes.map((node) => ({ node, position: positionOf(node) }));
+    this.#takeCheckpoints();
   }
 
   async restore(): Promise<void> {
-    this.#pump.input(() => this.#restoreSettings());
-    if (await this.#resetRunning()) return;
-    await Promise.all(this.#nodes.map(({ node }) => node.kill()));
-    for (const { node, files } of this.#nodes) {
-      node.process.restoreClock();
-      node.disk.restore(files);
+    const { pump, log, running } = this.#owner;
+    // What clients have sent already belongs to the previous test.
+    if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#owner.settle();
+    running.assertRunning();
+    if (log.total === this.#eventCount && this.#checkpoints.every(([, { canRewind }]) => canRewind)) {
+      pump.input(() => {
+        for (const [{ process }, checkpoint] of this.#checkpoints) process.deliver(() => checkpoint.rewind());
+      });
+      return;
     }
-    await this.#host.startNodes();
+    await this.#replaceNodes();
+    this.#takeCheckpoints();
   }
 
-  /** @returns false when that does not make it as it was. */
-  async #resetRunning(): Promise<boolean> {
-    if (!this.#hasSameTopology() || !this.#host.nodes.every(({ process }) => process.hasTrueClock))
-      return false;
-    try {
-      await Promise.all(this.#host.nodes.map((node) => this.#clear(node)));
-      await this.#host.untilReady();
-    } catch (error) {
-      this.#host.assertRunning();
-      if (error instanceof RedisTestClusterError) return false;
-      throw error;
-    }
-    // What was under way may have gone on.
-    return this.#hasSameTopology();
-  }
-
-  async #clear(node: TestNode): Promise<void> {
-    const pump = this.#pump;
-    pump.input(() => node.process.node.pause.unpause('client-command'));
-    const client = new CommandClient(node.process, pump, { isOperator: true });
-    try {
-      if (node.role === 'master') {
-        await client.run(['FLUSHALL']);
-        if (node.process.node.commands.get('function') !== undefined) await client.run(['FUNCTION', 'FLUSH']);
-      }
-      await client.run(['SCRIPT', 'FLUSH']);
-      await client.run(['SLOWLOG', 'RESET']);
-    } finally {
-      client.close();
-    }
-  }
-
-  /** True when only data and settings can have changed: every node runs, and has its role, its slots, its epochs and its users. */
-  #hasSameTopology(): boolean {
-    return this.#nodes.every(
-      ({ node, view, users }) => node.isRunning && viewOf(node) === view && usersOf(node) === users,
+  async #replaceNodes(): Promise<void> {
+    const { pump, nodes, topology, running } = this.#owner;
+    // After a topology change, a closed connection is what makes a client refresh its slot map.
+    const keepsClients = this.#nodes.every(
+      ({ node, position }) => isServing(node) && positionOf(node) === position,
     );
+    pump.input(() => {
+      for (const { process } of nodes) process.discard(keepsClients);
+    });
+    // Clients that are kept must find a node at all times, so nothing is awaited for them before the start.
+    if (!keepsClients) await Promise.all(nodes.map(({ ports }) => ports.reopen()));
+    running.assertRunning();
+    await topology.start();
+    await Promise.all(nodes.map(({ ports }) => ports.reopen()));
   }
 
-  /** What CONFIG SET changed on nodes that run is set back; files that BGSAVE left are gone. */
-  #restoreSettings(): void {
-    for (const { node, directive, files } of this.#nodes) {
-      if (!node.isRunning) continue;
-      for (const file of node.disk.files) {
-        if (file.endsWith('.rdb') && !files.has(file)) node.disk.erase(file);
-      }
-      const { config } = node.process.node;
-      for (const [name, value] of config.get(['*'])) {
-        const before = directive(name);
-        if (before !== undefined && before !== value) config.set([[name, before]]);
-      }
-    }
+  #takeCheckpoints(): void {
+    this.#checkpoints = this.#nodes.map(({ node }) => [node, new Checkpoint(node.process.node)]);
+    this.#eventCount = this.#owner.log.total;
   }
 }
 
-/** What a node knows of the cluster, as text: roles, slots, epochs, addresses of all. */
-function viewOf(node: TestNode): string {
-  const state = node.process.node.cluster?.state;
-  if (state === undefined) return '';
-  const lines = state.nodes.list.map((seen) => lineOf(seen)).sort();
-  const moving = [...state.slots.migratingTo, ...state.slots.importingFrom].map(([slot]) => slot);
-  return [state.currentEpoch, ...lines, ...moving].join('\n');
+function isServing({ process }: TestNode): boolean {
+  if (!process.isRunning || !process.hasTrueClock) return false;
+  const { halted, loading, isInScript } = process.node;
+  return !(halted || loading || isInScript);
 }
 
-/** True when viewOf() gives the same for both; false may mean that it takes a closer look. */
-function seesTheSame(node: TestNode, other: TestNode): boolean {
-  const one = node.process.node.cluster?.state;
-  const two = other.process.node.cluster?.state;
-  if (one === undefined || two === undefined) return one === two;
-  const hasOpenSlots = [one, two].some(({ slots }) => slots.migratingTo.size + slots.importingFrom.size > 0);
-  if (hasOpenSlots || one.currentEpoch !== two.currentEpoch || one.nodes.size !== two.nodes.size)
-    return false;
-  return one.nodes.list.every((seen) => {
-    const same = two.nodes.counterpart(seen);
-    return (
-      same !== undefined &&
-      (same.description === seen.description ||
-        (same.ip === seen.ip && same.port === seen.port && same.busPort === seen.busPort)) &&
-      same.isReplica === seen.isReplica &&
-      same.replicaOf?.id === seen.replicaOf?.id &&
-      same.configEpoch === seen.configEpoch &&
-      (same.slots === seen.slots || same.slots.snapshot().equals(seen.slots.snapshot()))
-    );
-  });
-}
-
-function lineOf(seen: ClusterNode): string {
-  const role = seen.isReplica ? `replica of ${seen.replicaOf?.id}` : 'master';
-  return `${seen.id} ${seen.ip}:${seen.port}@${seen.busPort} ${role} ${seen.configEpoch} ${seen.slots.ranges.join(' ')}`;
-}
-
-/** Its users with their rules. */
-function usersOf(node: TestNode): string {
-  const { acl } = node.process.node;
-  return acl.users.map((user) => acl.describe(user)).join('\n');
+/** What clients may have cached about the node: its role, slots and address, and how many others it knows. */
+function positionOf({ process }: TestNode): string {
+  const { cluster, replication } = process.node;
+  if (cluster === null) return String(replication.masterAddress()?.port);
+  const { myself, nodes } = cluster.state;
+  const { id, ip, port, replicaOf, slots } = myself;
+  return [id, ip, port, replicaOf?.id, nodes.size, ...slots.ranges].join(' ');
 }

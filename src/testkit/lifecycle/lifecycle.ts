@@ -1,7 +1,9 @@
-/** What becomes of a whole cluster: it is emptied, set back to its beginning, and stopped. */
+/** The handle's flush(), reset() and stop(). */
+
 import type { Backend, Baseline, BaselineHost } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { EventLog } from '../events/event-log.js';
 import { CommandClient } from '../nodes/command-client.js';
 import type { RunningState } from '../nodes/running-state.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -13,6 +15,7 @@ export interface LifeOwner {
   readonly pump: RealTimePump;
   readonly running: RunningState;
   readonly backend: Backend;
+  readonly log: EventLog;
   readonly topology: Topology;
   readonly nodes: readonly TestNode[];
   settle(): Promise<void>;
@@ -32,9 +35,9 @@ export class Lifecycle {
     this.#owner = owner;
   }
 
-  /** Takes down what reset() goes back to. Called when the cluster is ready. */
+  /** Records what reset() returns to. Called when the cluster is ready. */
   async rememberBaseline(): Promise<void> {
-    const { backend, topology, running, nodes, pump } = this.#owner;
+    const { backend, topology, running, nodes } = this.#owner;
     const host: BaselineHost<TestNode> = {
       nodes,
       assertRunning: () => running.assertRunning(),
@@ -47,7 +50,7 @@ export class Lifecycle {
       },
     };
     topology.remember();
-    this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(host, pump);
+    this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#owner);
   }
 
   async reset(): Promise<void> {
@@ -59,12 +62,17 @@ export class Lifecycle {
       if (node.state === 'paused') node.resume();
       node.forgetConnection();
     }
+    await this.#owner.backend.retainOnly?.(this.#owner.nodes.map(({ instance }) => instance));
     await baseline.restore();
     this.#owner.forgetThePast();
   }
 
   async flush(): Promise<void> {
     const masters = this.#owner.nodes.filter(({ isRunning, role }) => isRunning && role === 'master');
+    for (const { name, state } of masters) {
+      if (state === 'paused')
+        throw new RedisTestClusterError('COMMAND_FAILED', `flush(): ${name} is paused; resume() it first`);
+    }
     await Promise.all(masters.map((node) => this.#flush(node)));
     await this.#owner.settle();
   }
@@ -81,8 +89,6 @@ export class Lifecycle {
 
   /** On a connection of its own: that of command() may be in the middle of something. */
   async #flush(node: TestNode): Promise<void> {
-    if (node.state === 'paused')
-      throw new RedisTestClusterError('COMMAND_FAILED', `${node.name} is paused; resume() it before flush()`);
     const client = new CommandClient(node.instance, this.#owner.pump, { isOperator: true });
     try {
       await client.run(['FLUSHALL']);

@@ -23,12 +23,12 @@ const FORM = /^(?:\[(.+)\]|(.+)):(\d{1,5})$/;
 export class Addresses {
   readonly #owner: AddressesOwner;
   #addresses: ClientAddresses | null = null;
-  /** What reset() goes back to. */
-  #first: ClientAddresses | null = null;
-  /** By node: a function is asked once for each. */
+  /** Also of nodes that have left, so that no address is given out twice. */
   #told = new Map<TestNode, ToldAddress>();
-  /** Ids that were looked up. */
-  #byId = new Map<string, TestNode>();
+  /** What reset() returns to. */
+  #first = { addresses: this.#addresses, told: this.#told };
+  /** Also former ids: peers go on listing a node that has left or lost its identity. */
+  readonly #byId = new Map<string, TestNode>();
 
   constructor(owner: AddressesOwner) {
     this.#owner = owner;
@@ -48,7 +48,27 @@ export class Addresses {
       this.#addresses = addresses;
       this.#told = told;
     });
+    this.#noteIds();
     return map;
+  }
+
+  /** Gives a new node the address for the next unused index. An array has none for it, so it keeps its real one. */
+  assign(node: TestNode): void {
+    this.#noteIds();
+    if (typeof this.#addresses !== 'function' || this.#told.has(node)) return;
+    const address = addressFor(this.#addresses, node, this.#told.size);
+    const name = `${fromByteString(address.host)}:${address.port}`;
+    if (
+      this.#owner.nodes.some(
+        (other) =>
+          this.#told.get(other)?.host === address.host && this.#told.get(other)?.port === address.port,
+      )
+    )
+      invalid(
+        CALL,
+        `the function returned ${show(name)} for the new node ${node.name}, but another node has that address`,
+      );
+    this.#told.set(node, address);
   }
 
   /** Where clients find the nodes that there are now. */
@@ -59,31 +79,30 @@ export class Addresses {
 
   /** From now on reset() comes back to these. */
   remember(): void {
-    this.#first = this.#addresses;
+    this.#first = { addresses: this.#addresses, told: new Map(this.#told) };
+    this.#noteIds();
   }
 
   restore(): void {
-    if (this.#addresses !== this.#first) this.map(this.#first);
+    this.#addresses = this.#first.addresses;
+    this.#told = new Map(this.#first.told);
+    this.#byId.clear();
+    this.#noteIds();
   }
 
-  /** What clients are told of the node with that id; null: where it is. */
+  /** The address that clients are given for the node with that id; null: its real one. */
   readonly of = (id: string): ToldAddress | null => {
     if (this.#addresses === null) return null;
-    const node = this.#nodeOf(id);
+    if (!this.#byId.has(id)) this.#noteIds();
+    const node = this.#byId.get(id);
     if (node === undefined) return null;
-    const known = this.#told.get(node);
-    // A list says nothing of nodes that came later.
-    if (known !== undefined || typeof this.#addresses !== 'function') return known ?? null;
-    const told = addressFor(this.#addresses, node, this.#owner.nodes.indexOf(node));
-    this.#told.set(node, told);
-    return told;
+    // Nodes of an attached cluster appear without addNode().
+    if (!this.#told.has(node) && this.#owner.nodes.includes(node)) this.assign(node);
+    return this.#told.get(node) ?? null;
   };
 
-  #nodeOf(id: string): TestNode | undefined {
-    const known = this.#byId.get(id);
-    if (known?.id === id) return known;
-    this.#byId = new Map(this.#owner.nodes.map((node) => [node.id, node]));
-    return this.#byId.get(id);
+  #noteIds(): void {
+    for (const node of this.#owner.nodes) this.#byId.set(node.id, node);
   }
 }
 
@@ -92,7 +111,7 @@ function addressFor(addresses: ClientAddresses, node: TestNode, index: number): 
   const [, ipv6, other = '', port = ''] = typeof given === 'string' ? (FORM.exec(given) ?? []) : [];
   const host = ipv6 ?? other;
   if (host === '' || Number(port) < 1 || Number(port) > 65_535)
-    invalid(CALL, `the address of ${node.name} must be a text such as '10.0.0.1:6379', got ${show(given)}`);
+    invalid(CALL, `the address of ${node.name} must be a string such as '10.0.0.1:6379', got ${show(given)}`);
   return { host: toByteString(host), port: Number(port) };
 }
 

@@ -24,6 +24,7 @@ import type {
   RestartOptions,
 } from '../../protocol/types/nodes.js';
 import type { RedisVersion } from '../../releases/releases.js';
+import { fromByteString } from '../../resp/byte-string.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
 import type { Pushes, PushMessage } from '../clients/pushes.js';
@@ -75,11 +76,13 @@ export class TestNode extends ShownNode {
   readonly #owner: NodeOwner;
   #instance: Instance;
   #client: CommandClient;
+  #zone: string;
 
   /** @internal A cluster makes its nodes. */
-  constructor(owner: NodeOwner, instance: Instance) {
+  constructor(owner: NodeOwner, instance: Instance, zone: string | null) {
     super(() => this.ports);
     this.#owner = owner;
+    this.#zone = zone ?? '';
     this.#instance = instance;
     this.#client = new CommandClient(instance, owner.pump, { tls: instance.ports.isSecure });
   }
@@ -107,6 +110,12 @@ export class TestNode extends ShownNode {
   /** The release it behaves as. */
   get version(): RedisVersion {
     return this.#instance.version;
+  }
+
+  /** Its availability zone (Valkey), from the option `zones` or `addNode({ zone })`. Null if it has none. */
+  get zone(): string | null {
+    if (this.isRunning) this.#zone = fromByteString(this.instance.node.config.values['availability-zone']);
+    return this.#zone || null;
   }
 
   get isRunning(): boolean {

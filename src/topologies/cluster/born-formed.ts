@@ -19,11 +19,11 @@ import { passIdly } from '../../node/lifecycle/idle.js';
 /** Virtual time that connecting to a master may take: the network opens a connection in a millisecond. */
 const CONNECT_LIMIT_MS = 10;
 
-/** Starts them. @param startTimeMs when the cluster is handed out: until then its nodes were at rest. */
+/** Starts them. @param startTimeMs when the cluster is handed out: until then its nodes were at rest. Null: right away. */
 export function startTogether(
   pump: RealTimePump,
   processes: readonly NodeProcess[],
-  startTimeMs: number,
+  startTimeMs: number | null,
 ): void {
   let members: readonly Member[] = [];
   pump.input(() => {
@@ -59,7 +59,8 @@ export function startTogether(
   });
 
   // With the first ping in its master's stream a replica has an offset, and is listed.
-  restUntil(pump, processes, startTimeMs);
+  if (startTimeMs === null) pump.input(() => pingReplicas(processes));
+  else restUntil(pump, processes, startTimeMs);
   pump.input(() => {
     const introductions = new Map(members.map(({ state }) => [state.myself.id, introductionOf(state)]));
     for (const { process, state } of members) process.deliver(() => hearIntroductions(state, introductions));
@@ -72,6 +73,16 @@ export function restUntil(pump: RealTimePump, processes: readonly NodeProcess[],
   if (restMs <= 0 || pump.clock.nextEventMs <= timeMs) return;
   const nodes = processes.map(({ node }) => node);
   pump.leaveOut(restMs, () => passIdly(nodes, restMs));
+}
+
+/** As if each master had sent one ping. Where a replica is not in sync yet, the real pings are waited for. */
+function pingReplicas(processes: readonly NodeProcess[]): void {
+  if (processes.some(({ node }) => node.isReplica && !node.replication.isMasterLinkUp())) return;
+  for (const process of processes) {
+    const { replication } = process.node;
+    if (replication.isReplica || replication.replicas.length > 0)
+      process.deliver(() => replication.leaveOutHeartbeats(0, 1));
+  }
 }
 
 function stateOf({ node }: NodeProcess): ClusterState {

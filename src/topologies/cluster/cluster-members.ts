@@ -2,6 +2,7 @@
 
 import type { Instance, NodePlan } from '../../backends/backend.js';
 import { invalid, show } from '../../base/arguments.js';
+import { ConfigError } from '../../config/config-error.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type {
   AddNodeOptionsOf,
@@ -11,12 +12,15 @@ import type {
   RollingReplaceOptionsOf,
 } from '../../protocol/types/topology.js';
 import { readVersion } from '../../releases/read-version.js';
+import type { RedisVersion } from '../../releases/releases.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { hasZones } from '../../testkit/nodes/zones.js';
 import { join, leave, type MembershipOwner } from './moves/membership.js';
 import { checkMaster } from './moves/node-commands.js';
 import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
 import type { SlotMoveOwner } from './moves/slot-move.js';
+import { planNewNode } from './new-node.js';
 import { readinessProblem } from './readiness.js';
 
 /** Options of `reshard()`. */
@@ -46,6 +50,11 @@ export interface MembersOwner {
   /** All nodes, running or not: the list itself, which changes here. */
   readonly members: TestNode[];
   readonly slotMoveOwner: SlotMoveOwner;
+  readonly zones: readonly string[];
+  /** The default release of new nodes. */
+  readonly version: RedisVersion;
+  /** Calls the user's function of mapAddresses() for a new node. */
+  assignAddress(node: TestNode): void;
   assertRunning(): void;
   /** Resolves when the move before this one has come to its end for all nodes. */
   untilCalm(): Promise<void>;
@@ -76,13 +85,27 @@ export class ClusterMembers {
   async addNode(options: AddNodeOptions = {}): Promise<TestNode> {
     const call = 'addNode()';
     await this.#owner.untilCalm();
-    const { replicaOf } = options;
-    const version = readVersion(options.version);
+    const { replicaOf, zone } = options;
+    const version = readVersion(options.version) ?? this.#owner.version;
     const master = replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf);
-    const instance = await this.#owner.createInstance({ version });
+    const instance = await this.#owner.createInstance(
+      planNewNode({ version, master, zone }, this.#owner.zones, this.#owner.members),
+    );
     this.#owner.assertRunning();
     const node = this.#owner.addNode(instance);
-    this.#owner.pump.input(() => instance.start());
+    try {
+      this.#owner.pump.input(() => instance.start());
+      if (node.zone !== zone && zone)
+        invalid(call, 'zone conflicts with availability-zone in config. Use the option zones instead.');
+      this.#owner.assignAddress(node);
+    } catch (error) {
+      await node.kill();
+      await instance.ports.close();
+      this.drop(instance);
+      if (error instanceof ConfigError)
+        invalid(call, `release ${version} does not start with this cluster's config: ${error.message}`);
+      throw error;
+    }
     await join(this.#membershipOwner, node, master);
     return node;
   }
@@ -160,7 +183,10 @@ export class ClusterMembers {
     const steps: Replacement[] = [];
     for (const replaced of [...this.#running('replica'), ...this.#running('master')]) {
       const master = replaced.role === 'master' ? replaced : replaced.master;
-      const by = await this.addNode(master === null ? {} : { replicaOf: master });
+      const by = await this.addNode({
+        ...(master !== null && { replicaOf: master }),
+        ...(replaced.zone !== null && hasZones(this.#owner.version) && { zone: replaced.zone }),
+      });
       if (master === replaced) await this.#owner.failover(by);
       await this.#owner.waitFor('ok');
       await this.removeNode(replaced);

@@ -1,14 +1,15 @@
 /** Nodes that form a Redis Cluster: their roles and slots, their health, and the parts that change them. */
+
 import type { Instance, NodePlan } from '../../backends/backend.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import { assertAble } from '../../protocol/refusals.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { HealthCondition, Topology } from '../../testkit/topology.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 import { syncProblem } from '../replication.js';
+import { startTogether } from './born-formed.js';
 import { ClusterMembers } from './cluster-members.js';
 import { ClusterMoves } from './cluster-moves.js';
 import { stateOf } from './cluster-state-of.js';
@@ -16,7 +17,7 @@ import { ClusterViews } from './cluster-views.js';
 import type { ClusterShape } from './form-cluster.js';
 import { announceReplicas, awaitListing } from './formation-wait.js';
 import { untilCalm } from './moves/calm.js';
-import { convergenceProblem, readinessProblem } from './readiness.js';
+import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
 
 const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync': syncProblem };
 
@@ -42,9 +43,7 @@ export class ClusterTopology implements Topology {
       createInstance: async (plan: NodePlan): Promise<Instance> => {
         if ((plan.version ?? backend.version) !== backend.version)
           assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
-        const [instance] = await backend.createNodes(1, () => [
-          { config: zoneDirective(shape, nodes.length), ...plan },
-        ]);
+        const [instance] = await backend.createNodes(1, () => [plan]);
         return instance as Instance;
       },
       untilCalm: async (): Promise<void> => {
@@ -66,6 +65,9 @@ export class ClusterTopology implements Topology {
     this.members = new ClusterMembers({
       ...shared,
       members: nodes,
+      zones: shape.zones,
+      version: backend.version,
+      assignAddress: (node) => kit.addresses.assign(node),
       slotMoveOwner: this.moves.slotMoveOwner,
       addNode: (instance) => kit.addNode(instance),
       failover: (replica) => this.moves.failover(replica),
@@ -94,8 +96,10 @@ export class ClusterTopology implements Topology {
   async start(): Promise<void> {
     const { pump, members, backend } = this.#kit;
     const announces = backend.kind === 'built-in' && this.#shape.formed;
-    this.#kit.startNodes();
-    if (announces) await announceReplicas(pump, members);
+    const processes = members.flatMap(({ instance }) => instance.builtIn ?? []);
+    if (processes[0]?.options.born === undefined) this.#kit.startNodes();
+    else startTogether(pump, processes, null);
+    if (announces && !everyReplicaIsListed(members)) await announceReplicas(pump, members);
     await this.untilReady();
     if (announces) await awaitListing(pump, members, FORMATION_LIMIT_MS);
   }

@@ -10,6 +10,7 @@ import { Fault } from '../../testkit/faults/fault.js';
 import type { FaultBook } from '../../testkit/faults/fault-book.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { zoneDirective } from '../../testkit/nodes/zones.js';
 import { stateOf } from './cluster-state-of.js';
 import { checkMaster, runOn } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
@@ -66,7 +67,11 @@ export class ClusterViews {
   async changeAddress(node: TestNode): Promise<void> {
     await this.#owner.untilCalm();
     const wasOk = readinessProblem(this.#owner.nodes) === null;
-    const instance = await this.#owner.createInstance({ disk: node.instance.disk, version: node.version });
+    const instance = await this.#owner.createInstance({
+      disk: node.instance.disk,
+      version: node.version,
+      config: zoneDirective(node.zone),
+    });
     this.#owner.assertRunning();
     if (node.isRunning) node.instance.saveData();
     await node.kill();

@@ -1,6 +1,6 @@
 /** Creates the first nodes of a cluster and waits until they form one. */
 import type { Kit } from '../../testkit/kit.js';
-import { zoneDirective } from '../../testkit/nodes/zones.js';
+import { initialZone, zoneDirective } from '../../testkit/nodes/zones.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 import { restUntil, startTogether } from './born-formed.js';
 import { nodesConfOf, planCluster, viewOf } from './formation.js';
@@ -24,7 +24,7 @@ export async function formCluster(kit: Kit, shape: ClusterShape, startTimeMs: ()
   // Links over sockets have to be opened one by one.
   const isBornFormed = isBuiltIn && formed && shape.bus === 'memory';
   const instances = await backend.createNodes(masters * (1 + replicas), (addresses) => {
-    const bare = addresses.map((_, index) => ({ config: zoneDirective(shape, index) }));
+    const bare = addresses.map((_, index) => ({ config: zoneDirective(initialZone(shape, index)) }));
     if (!formed) return bare;
     const plan = planCluster(addresses, masters, backend.random);
     const contentOf = nodesConfOf(plan, {
@@ -39,7 +39,7 @@ export async function formCluster(kit: Kit, shape: ClusterShape, startTimeMs: ()
       born: view?.seenBy(index),
     }));
   });
-  for (const instance of instances) kit.addNode(instance);
+  for (const [index, instance] of instances.entries()) kit.addNode(instance, initialZone(shape, index));
   const processes = instances.flatMap(({ builtIn }) => builtIn ?? []);
   if (isBornFormed) startTogether(pump, processes, startTimeMs());
   else kit.startNodes();

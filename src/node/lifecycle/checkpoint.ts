@@ -1,0 +1,125 @@
+/**
+ * The shortcut of reset() for a node that has only served data: it is emptied and its counters are set back. Everything here is an
+ * allow list, and a node that has done anything else is replaced. So forgetting a new command or new state costs time, not correctness.
+ */
+import type { CommandStats } from '../../commands/context.js';
+import { LatencyHistogram } from '../../structures/latency-histogram.js';
+import type { Node } from '../node.js';
+import { NodeRates } from '../statistics/rates.js';
+
+/** Commands of these groups change only keys and their own connection, unless they are for administrators. */
+const DATA_GROUPS = new Set(
+  'generic string list set sorted-set hash stream geo bitmap hyperloglog transactions connection'.split(' '),
+);
+/** What replicas and client libraries send besides. */
+const ROUTINE_COMMANDS = new Set(
+  'psync replconf info time dbsize flushall flushdb command asking readonly readwrite cluster|slots cluster|shards cluster|nodes cluster|info'.split(
+    ' ',
+  ),
+);
+
+type Part = {
+  [Name in keyof Node]: Node[Name] extends (...args: never[]) => unknown ? never : Name;
+}[keyof Node];
+
+/** The parts of a node in which those commands leave nothing, or only what belongs to a connected client. */
+type Unaffected =
+  | ('version' | 'runId' | 'config' | 'configFile' | 'commands' | 'context' | 'saysValkey' | 'toldAddresses')
+  | (
+      | 'storage'
+      | 'processId'
+      | 'clock'
+      | 'random'
+      | 'shutdown'
+      | 'slotMigrations'
+      | 'migrationLinks'
+      | 'pause'
+    )
+  | ('hotKeys' | 'scripting' | 'functions' | 'debugSwitches' | 'propagation' | 'executor' | 'ownOutput')
+  | ('loading' | 'asyncLoading' | 'replaying' | 'halted' | 'isReplica' | 'isStarting' | 'isInScript')
+  | (
+      | 'sessions'
+      | 'masterClient'
+      | 'pubSub'
+      | 'keyspaceEvents'
+      | 'monitors'
+      | 'blockedOnKeys'
+      | 'waiting'
+      | 'unread'
+      | 'limits'
+    );
+/** Those that rewind() sets back. */
+type Rewound = 'keyspace' | 'tracking' | 'memory' | 'rates' | 'cluster' | 'clients' | 'nextSessionId';
+
+/** Every other part must pass a check. A new part of Node does not compile until it is here or in one of the two lists above. */
+const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node) => boolean>> = {
+  stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
+  acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
+  slowLog: ({ slowLog }) => slowLog.length === 0,
+  commandLogs: ({ commandLogs }) => Object.values(commandLogs).every(({ length }) => length === 0),
+  latency: ({ config }) => config.values['latency-monitor-threshold'] === 0,
+  persistence: ({ config }) => !config.values.appendonly && config.values.save.length === 0,
+  // The offset and the backlog stay. Heartbeats advance them too.
+  replication: ({ replication }) => !replication.isReplica || replication.isMasterLinkUp(),
+};
+
+export class Checkpoint {
+  readonly #node: Node;
+  readonly #wasEmpty: boolean;
+  readonly #nextSessionId: number;
+  readonly #keyspaceCounters: object;
+  readonly #statsCounters: object;
+  readonly #commands: readonly (readonly [string, CommandStats])[];
+  readonly #errors: readonly (readonly [string, number])[];
+
+  constructor(node: Node) {
+    this.#node = node;
+    this.#wasEmpty = node.keyspace.totalKeys === 0;
+    this.#nextSessionId = node.nextSessionId;
+    this.#keyspaceCounters = numbersOf(node.keyspace);
+    this.#statsCounters = numbersOf(node.stats);
+    this.#commands = [...node.stats.commands].map(([name, counters]) => [name, { ...counters }]);
+    this.#errors = [...node.stats.errors];
+  }
+
+  get canRewind(): boolean {
+    return this.#wasEmpty && Object.values(IS_CLEAN).every((isClean) => isClean(this.#node));
+  }
+
+  /** Call it within an input. Nothing is replicated: replicas are rewound at the same instant. */
+  rewind(): void {
+    const node = this.#node;
+    const { keyspace, stats } = node;
+    keyspace.flush(null);
+    if (node.blockedOnKeys.hasReadyKeys) node.blockedOnKeys.serve();
+    Object.assign(keyspace, this.#keyspaceCounters);
+    Object.assign(stats, this.#statsCounters);
+    stats.commands.clear();
+    for (const [name, counters] of this.#commands) stats.commands.set(name, copyOf(counters));
+    stats.errors.clear();
+    for (const [code, count] of this.#errors) stats.errors.set(code, count);
+    node.rates = new NodeRates();
+    node.memory.reset();
+    node.cluster?.state.slots.usage.reset();
+    node.clients.restartIds(this.#nextSessionId);
+  }
+}
+
+function isDataCommand({ commands }: Node, name: string): boolean {
+  if (ROUTINE_COMMANDS.has(name)) return true;
+  const command = commands.original.resolve(name.split('|'));
+  if (command === undefined || command.flags.has('admin')) return false;
+  // MIGRATE keeps its connection open.
+  return DATA_GROUPS.has(command.declaration.group) && name !== 'migrate';
+}
+
+function numbersOf(part: object): object {
+  return Object.fromEntries(Object.entries(part).filter(([, value]) => typeof value === 'number'));
+}
+
+/** The commands of a start take no virtual time. */
+function copyOf(counters: CommandStats): CommandStats {
+  const histogram = counters.histogram && new LatencyHistogram();
+  for (let call = 0; call < counters.calls; call++) histogram?.record(0);
+  return { ...counters, histogram };
+}

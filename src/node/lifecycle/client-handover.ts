@@ -1,0 +1,59 @@
+/** Moves connected clients from a node to the new node that replaces it at reset(), without their noticing. */
+import type { WatchedKey } from '../../commands/session.js';
+import type { Waiter } from '../clients/blocked-on-keys.js';
+import type { ClientSession } from '../clients/client-session.js';
+import type { Node } from '../node.js';
+import { requestLimitsOf } from '../settings/config-changes.js';
+
+export interface DetachedClients {
+  readonly sessions: readonly ClientSession[];
+  readonly waiters: readonly Waiter[];
+}
+
+/** Takes the clients out of a node that is about to stop. They see what they would see of CLIENT UNPAUSE and FLUSHALL. */
+export function detachClients(node: Node): DetachedClients {
+  node.handle(() => node.pause.unpause('client-command'));
+  node.handle(() => {
+    for (const session of node.sessions.values()) {
+      if (session.blocked?.kind === 'wait') session.unblock(session.blocked.onTimeout());
+    }
+  });
+  node.handle(() => node.keyspace.flush(null));
+  const sessions = [...node.sessions.values()].filter(
+    ({ isGated, isReplica, migration, blocked }) =>
+      isGated && !isReplica && migration === null && (blocked === null || blocked.kind === 'keys'),
+  );
+  for (const session of sessions) {
+    node.sessions.delete(session.id);
+    node.limits.forget(session);
+  }
+  return { sessions, waiters: node.blockedOnKeys.waiters };
+}
+
+/** Call it within an input, before any other client connects. */
+export function attachClients(node: Node, { sessions, waiters }: DetachedClients): void {
+  for (const session of sessions) attach(node, session);
+  node.clients.restartIds(1);
+  for (const waiter of waiters) node.waiting.blockAgain(waiter);
+}
+
+function attach(node: Node, session: ClientSession): void {
+  const watched: WatchedKey[] = [...session.watchedKeys];
+  session.watchedKeys.clear();
+  session.moveTo(node.clients);
+  session.lastWriteOffset = 0;
+  session.setRequestLimits(requestLimitsOf(node));
+  node.sessions.set(session.id, session);
+  node.limits.account(session);
+  for (const { dbIndex, key } of watched) node.keyspace.watch(session, dbIndex, key);
+  const { subscriptions, tracking } = session;
+  for (const name of subscriptions?.channels ?? []) node.pubSub.subscribe(session, 'channel', name);
+  for (const name of subscriptions?.patterns ?? []) node.pubSub.subscribe(session, 'pattern', name);
+  for (const name of subscriptions?.shardChannels ?? [])
+    node.pubSub.subscribe(session, 'shard-channel', name);
+  if (tracking !== null) node.tracking.enable(session, tracking);
+  if (session.isMonitor) node.monitors.add(session);
+  const user = session.user === null ? null : node.acl.userOf(session.user.name);
+  if (user === undefined) session.close('its user was deleted');
+  else session.user = user;
+}
