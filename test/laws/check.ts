@@ -1,0 +1,112 @@
+/** Runs a scenario under all laws. A law wraps each step: it looks before, lets the step run, and looks again. */
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { RedisTestClusterError } from '../../src/index.js';
+import { addressLaw } from './address-law.js';
+import { MARKER } from './commands.js';
+import { resetLaw } from './reset-law.js';
+import { Run, start } from './run.js';
+import { scenarios } from './scenarios.js';
+import { snapshotLaw } from './snapshot-law.js';
+
+/** Every scenario ends with these, so that each state that it reaches is tried. */
+const LAST_STEPS = [
+  { call: 'snapshot', params: {} },
+  { call: 'advance', params: { duration: 150 } },
+  { call: 'restore', params: { saved: { $: 'snapshot', n: 0 } } },
+  { call: 'reset', on: 0, params: {} },
+];
+
+/** @returns the result of fast-check, with the shrunk counterexample if a law was broken. */
+export function checkLaws(parameters: fc.Parameters, restrictions = {}) {
+  return fc.check(fc.asyncProperty(scenarios(restrictions), checkScenario), parameters);
+}
+
+/** Empty if all laws held. */
+export function describeFailure({ failed, counterexample, errorInstance }): string {
+  return failed
+    ? `${errorInstance?.stack}\nReplay: npm run laws -- --replay '${JSON.stringify(counterexample?.[0]).replaceAll("'", '\\u0027')}'`
+    : '';
+}
+
+export async function checkScenario({ setup, steps }): Promise<void> {
+  const logged: string[] = [];
+  const run = new Run(await start(setup, { onLog: ({ text }) => logged.push(text) }), setup);
+  const laws = [callLaw(run), secretLaw(run, logged), snapshotLaw(run), resetLaw(run), addressLaw(run)];
+  try {
+    for (const step of [...steps, ...LAST_STEPS]) {
+      const wrapped = laws.reduce(
+        (next, law) => () => law(step, next),
+        () => run.execute(step),
+      );
+      await ends(step.call ?? JSON.stringify(step), wrapped());
+    }
+    await ends('a command sent before reset()', Promise.all(run.pending));
+  } finally {
+    run.disconnect();
+    await ends('stop', run.handle.stop());
+  }
+}
+
+/** Real time for which the process may be idle during a step, and CPU time that a step may use. Neither depends on the load. */
+const MOST_IDLE_MS = 8000;
+const MOST_CPU_MS = 30_000;
+
+async function ends(what: string, work: Promise<unknown>): Promise<void> {
+  const [loop, cpu] = [performance.eventLoopUtilization(), process.cpuUsage()];
+  let timer: NodeJS.Timeout;
+  const hangs = new Promise((_, reject) => {
+    timer = setInterval(() => {
+      if (
+        performance.eventLoopUtilization(loop).idle > MOST_IDLE_MS ||
+        process.cpuUsage(cpu).user > MOST_CPU_MS * 1000
+      )
+        reject(new Error(`${what} does not end`));
+    }, 500);
+  });
+  await Promise.race([work, hangs]).finally(() => clearInterval(timer));
+}
+
+/** A call that fails has a code and names the call, and no node has an internal error. */
+function callLaw({ handle }) {
+  return async (step, next) => {
+    const outcome = await next();
+    const { error } = outcome;
+    if (error !== undefined)
+      assert(
+        error instanceof RedisTestClusterError && error.code !== 'INTERNAL',
+        `${step.call} failed without a code: ${error.stack}`,
+      );
+    const internal = handle.events.find(({ event }) => event.kind === 'internal-error');
+    assert(internal === undefined, `internal error: ${internal?.event.message}`);
+    return outcome;
+  };
+}
+
+/** No secret is printed, and users' text stays on its line. */
+function secretLaw({ handle, faults }, logged: string[]) {
+  const check = (text: string) => {
+    assert(
+      !text.includes(MARKER),
+      `a secret is printed: ${text.split('\n').find((line) => line.includes(MARKER))}`,
+    );
+    assert(!text.includes('\nforged'), `text left its line: ${text.split('\nforged')[0].slice(-200)}`);
+  };
+  return async (step, next) => {
+    if (step.call === 'reset') {
+      const recent = handle.nodes.flatMap((node) => handle.parts.clients.latestOf(node));
+      const hits = faults.flatMap(({ log }) => log);
+      check(
+        [
+          handle.timeline(),
+          ...logged.splice(0),
+          ...recent.map(({ argv }) => argv),
+          ...hits.map((hit) => hit.args ?? hit.summary),
+        ].join('\n'),
+      );
+    }
+    const outcome = await next();
+    check(outcome.error?.message ?? '');
+    return outcome;
+  };
+}

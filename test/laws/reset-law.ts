@@ -1,0 +1,115 @@
+/** After reset() no command can tell the deployment from a new one, apart from the time and the clients still connected. */
+import assert from 'node:assert/strict';
+import { connected } from './data.js';
+import { start } from './run.js';
+
+/** A release that lacks one of them answers with the same error both times. */
+const QUESTIONS = [
+  'INFO everything',
+  'CONFIG GET *',
+  'ACL LIST',
+  'ACL LOG',
+  'SLOWLOG GET',
+  'COMMANDLOG GET 9 large-request',
+  'COMMANDLOG GET 9 large-reply',
+  'LATENCY LATEST',
+  'HOTKEYS GET',
+  'FUNCTION LIST',
+  'PUBSUB CHANNELS',
+  'CLIENT ID',
+  'CLUSTER INFO',
+  'CLUSTER SLOTS',
+  'CLUSTER NODES',
+  'CLUSTER GETSLOTMIGRATIONS',
+  'CLUSTER MIGRATION STATUS ALL',
+];
+
+/** Fields that change on an idle deployment as time passes: clocks, and what counts heartbeats or their bytes. */
+const BY_TIME = new RegExp(
+  [
+    'uptime|_time|lru_clock|seconds|instantaneous_|eventloop_|used_cpu',
+    'offset|repl_backlog_histlen|^slave\\d|total_net_|_processed|_(ping|replconf)$',
+    'cluster_stats_(messages_(p[io]ng_)?(sent|received)|bytes)',
+    '^used_memory(?!_lua|_vm|_scripts|_functions)|^allocator_|^mem_|client_recent_|reply_buffer_',
+  ].join('|'),
+);
+
+const fresh = new Map();
+
+export function resetLaw(run) {
+  return async (step, next) => {
+    if (step.call !== 'reset') return await next();
+    // Odd steps reset with the clients connected. What these have subscribed to or wait for stays, so that is not compared.
+    const keepsClients = step.on % 2 === 1;
+    if (!keepsClients) run.disconnect();
+    await run.handle.parts.time.settle();
+    const outcome = await next();
+    assert.ifError(outcome.error);
+    assert.equal(run.handle.problem('ok'), null);
+    if (keepsClients) return outcome;
+    const [actual, expected] = [await observe(run.handle), await observeFresh(run.setup)];
+    const differences = [...actual].filter((line) => !expected.has(line)).map((line) => `+ ${line}`);
+    differences.push(...[...expected].filter((line) => !actual.has(line)).map((line) => `- ${line}`));
+    assert(
+      differences.length === 0,
+      `reset() left a trace:\n${differences.map((line) => line.slice(0, 300)).join('\n')}`,
+    );
+    return outcome;
+  };
+}
+
+/** Of a second deployment, since the questions leave traces themselves. */
+async function observeFresh(given) {
+  const setup = { ...given, seed: 1, clock: 'manual' };
+  const key = JSON.stringify(setup);
+  if (!fresh.has(key)) {
+    const handle = await start(setup);
+    fresh.set(key, await observe(handle).finally(() => handle.stop()));
+  }
+  return fresh.get(key);
+}
+
+/** Lines without ports and random ids. */
+async function observe(handle): Promise<Set<string>> {
+  const { nodes } = handle;
+  const names = new Map(
+    nodes.flatMap(({ id, port, busPort }, index) =>
+      [id, port, busPort].map((word) => [String(word), `<${index}>`]),
+    ),
+  );
+  const anonymous = (text: string) =>
+    text.replace(
+      /\b(?!0{40})[0-9a-f]{40}\b|(?<=(?:port"?[:,=]|\.1"?[:, ]|@))\d{4,5}\b/g,
+      (word) => names.get(word) ?? (word.length === 40 ? '<id>' : word),
+    );
+  const { faults, natMap, counters } = handle;
+  const lines = new Set([
+    anonymous(
+      JSON.stringify([
+        faults.length,
+        natMap,
+        counters.byCommand,
+        handle.lostWrites().length,
+        nodes.map(({ zone }) => zone),
+      ]),
+    ),
+  ]);
+  for (const [index, node] of nodes.entries()) {
+    await connected(handle, node, async (ask) => {
+      for (const question of QUESTIONS) {
+        const reply = await ask(...question.split(' '));
+        for (const line of linesOf(question, anonymous(String(reply))))
+          lines.add(`${index} ${question}: ${line}`);
+      }
+    });
+  }
+  return lines;
+}
+
+function linesOf(question: string, reply: string): string[] {
+  if (question === 'CLUSTER NODES')
+    return reply.split('\n').map((line) => line.split(' ').toSpliced(4, 2).join(' '));
+  return question.includes('INFO')
+    ? reply.split('\r\n').filter((line) => !BY_TIME.test(line.split(':')[0]))
+    : [reply];
+}

@@ -1,0 +1,165 @@
+/** Starts a deployment and executes the steps of a scenario on it. The laws are checked elsewhere. */
+import * as library from '../../src/index.js';
+import { argumentsOf, shortName } from '../../src/protocol/method.js';
+import { methodOf } from '../../src/protocol/methods/index.js';
+import { encodeRequest } from '../../src/resp/request-encoder.js';
+import { MARKER } from './commands.js';
+import { onKey, WRITES } from './data.js';
+
+export const ZONES = ['a', 'b', 'c'];
+const addressOf = (_node, index: number) => `node-${index}.invalid:6379`;
+
+export const hasDatabases = ({ topology, version }) =>
+  topology === 'standalone' || version.startsWith('valkey-9');
+
+/** @param more options of the start, such as an engine. */
+export function start(setup, more = {}) {
+  const { topology, version, clock, seed, masters, replicas, extra } = setup;
+  const config = {
+    'enable-debug-command': 'yes',
+    ...(extra === 'password' && { requirepass: MARKER, masterauth: MARKER }),
+    ...(extra === 'appendonly' && { appendonly: 'yes' }),
+    ...(topology === 'cluster' && hasDatabases(setup) && { 'cluster-databases': 4 }),
+  };
+  const options = { version, clock, seed, replicas, config };
+  if (topology === 'standalone') return library.startServer({ ...options, ...more });
+  return library.startCluster({
+    ...options,
+    masters,
+    nodeTimeout: '3s',
+    ...(version.startsWith('valkey') && { zones: ZONES }),
+    ...(extra === 'mapped' && { mapAddresses: addressOf }),
+    ...more,
+  });
+}
+
+/** False for a node that would leave a command unanswered until the test resumes it or advances the clock. */
+export function answers(node): boolean {
+  if (node.state !== 'running') return false;
+  const running = node.instance.builtIn?.node;
+  return running === undefined || (!running.halted && running.pause.active === null);
+}
+
+export class Run {
+  /** `db name` of every key that was written. */
+  keys = new Set<string>();
+  snapshots = [];
+  faults = [];
+  moves = [];
+  /** Commands that were sent to a node that does not answer yet. */
+  pending = [];
+  /** In-memory connections, by node. */
+  clients = new Map();
+  /** Those that the scenario opened with a method. */
+  streams = [];
+  handle;
+  setup;
+
+  constructor(handle, setup) {
+    this.handle = handle;
+    this.setup = setup;
+  }
+
+  /** Every running node answers at once. */
+  get isResponsive(): boolean {
+    return this.handle.nodes.every((node) => !node.isRunning || answers(node));
+  }
+
+  /** @returns `{ value }` or `{ error }`. Both are absent for a step that had nothing to act on. */
+  async execute(step) {
+    try {
+      if (step.write !== undefined) return { value: await this.#write(step) };
+      if (step.send !== undefined) return { value: await this.#send(step) };
+      return step.call === undefined ? {} : { value: await this.#call(step) };
+    } catch (error) {
+      return { error };
+    }
+  }
+
+  /** Replaces the placeholders of arguments.ts. */
+  resolve(value) {
+    if (Array.isArray(value)) return value.map((item) => this.resolve(item));
+    if (typeof value !== 'object' || value === null) return value;
+    if (value.$ === undefined)
+      return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, this.resolve(item)]));
+    const { nodes } = this.handle;
+    const { n } = value;
+    const master = () =>
+      pick(
+        nodes.filter(({ role }) => role === 'master'),
+        n,
+      ) ?? nodes[0];
+    return {
+      node: () => pick(nodes, n),
+      master,
+      weights: () => new Map([[master(), 1 + n / 100]]),
+      snapshot: () =>
+        pick(this.snapshots, n) ?? { format: 'redis-test-cluster snapshot 1', keys: [], functions: null },
+      time: () => this.handle.now() + n * 500,
+      function: () => () => (n % 2 === 0 ? 1 : undefined),
+      addressOf: () => addressOf,
+      addresses: () => nodes.map((node, index) => addressOf(node, index + 100)),
+    }[value.$]();
+  }
+
+  disconnect(): void {
+    for (const client of [...this.clients.values(), ...this.streams.splice(0)]) client.destroy();
+    this.clients.clear();
+  }
+
+  async #write({ write, tag, db, hasTtl }) {
+    if (!this.isResponsive) return undefined;
+    const [key, database] = [`{${tag}}${write}`, hasDatabases(this.setup) ? db : 0];
+    this.keys.add(`${database} ${key}`);
+    const replies = await onKey(this.handle, database, key, [
+      ...WRITES[write],
+      ...(hasTtl ? ['EXPIRE K 3000'] : []),
+    ]);
+    return replies.map((reply) => (reply instanceof Error ? reply.message.split(' ')[0] : reply));
+  }
+
+  async #send({ send, on }) {
+    const node = pick(this.handle.nodes, on);
+    if (this.clients.get(node)?.writable !== true) {
+      this.clients.set(node, quiet(node.createConnection()));
+      if (this.setup.extra === 'password') this.clients.get(node).write(encodeRequest(['AUTH', MARKER]));
+    }
+    this.clients.get(node).write(encodeRequest(send));
+    await this.handle.parts.time.settle();
+  }
+
+  async #call({ call, on, params }) {
+    const method = methodOf(call, this.setup.topology);
+    const target = call.includes('.') ? this.#targetOf(call, on) : this.handle;
+    if (target === undefined) return undefined;
+    const name = shortName(call);
+    if (method.form === 'property') return target[name];
+    const waits = method.isVariadic && target.isRunning && !answers(target);
+    const result = target[name](...argumentsOf(method, this.resolve(params)));
+    if (waits) return void this.pending.push(result.catch(() => undefined));
+    const value = await result;
+    if (call === 'snapshot') this.snapshots.push(JSON.parse(JSON.stringify(value)));
+    if (call === 'migrateSlot') this.moves.push(value);
+    if (value?.whenHit !== undefined) this.faults.push(value);
+    if (value?.pipe !== undefined) this.streams.push(quiet(value));
+    return value;
+  }
+
+  #targetOf(call: string, on: number) {
+    const { handle, faults, moves } = this;
+    const held = () => faults.flatMap((fault) => fault.held ?? []);
+    const all = { node: handle.nodes, fault: faults, move: moves }[call.split('.')[0]] ?? held();
+    return pick(
+      all.filter((target) => shortName(call) in target),
+      on,
+    );
+  }
+}
+
+function pick(items, n: number) {
+  return items[n % items.length];
+}
+
+function quiet(stream) {
+  return stream.on('error', () => undefined).resume();
+}

@@ -1,0 +1,101 @@
+/** Random scenarios: the options of a start, and a sequence of steps. Every declared method of the handles takes part. */
+import fc from 'fast-check';
+import { signatureOf } from '../../src/protocol/method.js';
+import { METHODS, methodOf } from '../../src/protocol/methods/index.js';
+import { REDIS_VERSIONS } from '../../src/releases/releases.js';
+import { arbitraryOf } from './arguments.js';
+import { WITH_SECRETS, WITH_STATE } from './commands.js';
+import { TAGS, WRITES } from './data.js';
+
+/** Default 4. Methods that change the topology are drawn more often, and those that move thousands of slots less. */
+const WEIGHTS = {
+  snapshot: 20,
+  restore: 20,
+  reset: 8,
+  advance: 16,
+  failover: 16,
+  migrateSlot: 24,
+  addNode: 12,
+  'node.kill': 12,
+  'node.restart': 8,
+  rebalance: 1,
+  rollingReplace: 1,
+  openControl: 1,
+  stop: 0,
+};
+
+/** The declared methods that the handles of this topology have in process. */
+export function methodNames(topology): string[] {
+  return Object.keys(METHODS).filter((name) => {
+    const method = methodOf(name, topology);
+    return (method.only ?? 'process') === 'process' && (method.topology ?? topology) === topology;
+  });
+}
+
+function callOf(name: string, topology) {
+  let params = arbitraryOf(signatureOf(methodOf(name, topology)).schema);
+  // It takes exactly one of the two.
+  if (name === 'migrateSlot')
+    params = params.map(({ slot, key = 'a', ...rest }) => ({
+      ...(slot === undefined ? { key } : { slot }),
+      ...rest,
+    }));
+  return fc.record({ call: fc.constant(name), on: fc.nat(7), params });
+}
+
+const write = fc.record({
+  write: fc.constantFrom(...Object.keys(WRITES)),
+  tag: fc.constantFrom(...TAGS),
+  db: fc.constantFrom(0, 0, 0, 3),
+  hasTtl: fc.boolean(),
+});
+
+function stepsOf(topology, methods: string[] | undefined) {
+  const calls = methodNames(topology)
+    .filter((name) => methods?.includes(name) ?? true)
+    .map((name) => ({
+      weight: methods ? 1 : (WEIGHTS[name] ?? (methodOf(name, topology).effect === 'none' ? 1 : 4)),
+      arbitrary: callOf(name, topology),
+    }));
+  const send = fc.record({ send: fc.constantFrom(...WITH_STATE, ...WITH_SECRETS), on: fc.nat(7) });
+  const step = fc.oneof(
+    { weight: 3, arbitrary: write },
+    { weight: 5, arbitrary: send },
+    { weight: 1, arbitrary: fc.record({ copyTo: fc.constantFrom(...REDIS_VERSIONS) }) },
+    { weight: 20, arbitrary: fc.oneof(...calls) },
+  );
+  // After nothing but writes, reset() takes its shortcut.
+  const early = fc.nat(7).map((n) => (n === 7 ? [{ call: 'reset', on: 0, params: {} }] : []));
+  return fc
+    .tuple(fc.array(write, { maxLength: 5 }), early, fc.array(step, { maxLength: 10 }))
+    .map((parts) => parts.flat());
+}
+
+/**
+ * @param options `methods`: draw only these. Any other option replaces the values of that field of the setup.
+ */
+export function scenarios({
+  topology = ['cluster', 'cluster', 'cluster', 'standalone'],
+  methods = undefined,
+  ...fixed
+} = {}) {
+  const values = {
+    version: REDIS_VERSIONS,
+    clock: ['manual', 'manual', 'manual', 'flowing', 'follow', 'skipping'],
+    masters: [3, 3, 2, 1],
+    replicas: [0, 1, 1],
+    extra: ['none', 'password', 'mapped', 'appendonly'],
+    ...fixed,
+  };
+  const fields = Object.fromEntries(
+    Object.entries(values).map(([name, all]) => [name, fc.constantFrom(...all)]),
+  );
+  return fc.oneof(
+    ...topology.map((kind) =>
+      fc.record({
+        setup: fc.record({ topology: fc.constant(kind), seed: fc.nat(999), ...fields }),
+        steps: stepsOf(kind, methods),
+      }),
+    ),
+  );
+}
