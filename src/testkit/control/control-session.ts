@@ -15,7 +15,7 @@ import { fromJson, toJson } from './value-codec.js';
 const WRONG_SECRET: WireError = {
   code: 'CONNECTION_LOST',
   message:
-    'hello: the secret is missing or wrong. Use the whole address that share() returned, and send its secret as params.secret',
+    'hello: the secret is missing or wrong. Use the whole address from shareCluster(), and send its secret as params.secret',
 };
 
 /** What sessions share. */
