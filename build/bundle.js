@@ -1,8 +1,8 @@
 /** Bundles of this repository's sources for Node.js: importing hundreds of modules takes it several times as long as importing one. */
 import { build } from 'rolldown';
 
-/** Whatever is imported by the name of a package. */
-export const PACKAGES = /^(?![./]|src\/|test\/|fixtures\/)/;
+/** Whatever is imported by the name of a package: not by a path, which on Windows may start with a drive. */
+export const PACKAGES = /^(?![./\\]|[A-Za-z]:|(?:src|test|fixtures|scripts)[/\\])/;
 
 /**
  * @param {string | Record<string, string>} input a source file, or several by the names that their bundles get

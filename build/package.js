@@ -10,10 +10,12 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
+import { buildPages } from '../src/page/build.mjs';
 import { bundle, PACKAGES } from './bundle.js';
 import { loadLate } from './late.js';
 import { lateBuiltins } from './late-builtins.js';
 import { LATE_PACKAGES, LATE_PARTS } from './late-parts.js';
+import { collectNotices } from './notices.js';
 import { plainExports } from './plain-exports.js';
 
 const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
@@ -40,6 +42,7 @@ module.createRequire(import.meta.url)('./shared/cli.cjs');
 `;
 
 const late = loadLate(LATE_PARTS, LATE_PACKAGES);
+const notices = collectNotices();
 
 await rm('dist', { recursive: true, force: true });
 await bundle(
@@ -54,12 +57,13 @@ await bundle(
   },
   // Packages that are ES modules only are part of the bundle.
   /^(node:|wasmoon-lua5\.1)/,
-  [late.plugin, ofHooks(), plainExports(), lateBuiltins()],
+  [late.plugin, ofHooks(), plainExports(), lateBuiltins(), notices.plugin],
 );
 await Promise.all(Object.keys(FOR_BOTH).map(importable));
 await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
 await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
-execFileSync(process.execPath, ['src/page/build.mjs', 'page', 'playground'], { stdio: 'inherit' });
+await buildPages(['page', 'playground'], [notices.plugin]);
+await writeFile('dist/THIRD-PARTY-NOTICES.md', notices.text());
 
 const compiler = join(import.meta.dirname, '../node_modules/typescript/bin/tsc');
 execFileSync(process.execPath, [compiler, '-p', 'build/tsconfig.json', '--outDir', TYPES], {
@@ -84,7 +88,8 @@ function ofHooks() {
   return {
     name: 'of-hooks',
     resolveId: (source) => (source === OF_HOOKS ? source : null),
-    load: (id) => (id === OF_HOOKS ? modules.map((module) => `export * from '${module}';`).join('\n') : null),
+    load: (id) =>
+      id === OF_HOOKS ? modules.map((module) => `export * from ${JSON.stringify(module)};`).join('\n') : null,
   };
 }
 

@@ -1,6 +1,6 @@
 // Bundles each page into one HTML file that needs nothing beside itself: `node src/page/build.mjs` makes dist/page/index.html,
 // with the argument `playground` dist/playground/index.html, with `page playground` both.
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 
@@ -64,7 +64,7 @@ function fileIn(name) {
 /** The nodes are machines without IO: what the kit around them names of Node.js is replaced by what a browser has. */
 const inBrowser = {
   name: 'in-browser',
-  resolveId: (source) =>
+  resolveId: (/** @type {string} */ source) =>
     source.startsWith('node:') ||
     source === 'get-port' ||
     ['assert', 'string_decoder', 'util'].includes(source)
@@ -72,12 +72,17 @@ const inBrowser = {
       : null,
 };
 
-const wanted = process.argv.slice(2);
-if (wanted.length === 0 || wanted.includes('page')) await buildPage(['main.tsx'], 'dist/page/index.html');
-if (wanted.includes('playground'))
-  await buildPage(
-    ['playground/globals.ts', 'playground/main.tsx'],
-    'dist/playground/index.html',
-    { plugins: [inBrowser], shimMissingExports: true },
-    ['wasmoon-lua5.1/dist/liblua5.1.wasm'],
-  );
+/** @param {string[]} wanted @param {import('rolldown').Plugin[]} plugins */
+export async function buildPages(wanted, plugins = []) {
+  if (wanted.length === 0 || wanted.includes('page'))
+    await buildPage(['main.tsx'], 'dist/page/index.html', { plugins });
+  if (wanted.includes('playground'))
+    await buildPage(
+      ['playground/globals.ts', 'playground/main.tsx'],
+      'dist/playground/index.html',
+      { plugins: [inBrowser, ...plugins], shimMissingExports: true },
+      ['wasmoon-lua5.1/dist/liblua5.1.wasm'],
+    );
+}
+
+if (realpathSync(process.argv[1] ?? '.') === import.meta.filename) await buildPages(process.argv.slice(2));

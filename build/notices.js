@@ -1,0 +1,45 @@
+/** Collects the licences of the libraries whose code ends up in a bundle. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const PACKAGE_FOLDER = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/;
+/** The bundler supplies these helpers as virtual modules. */
+const HELPERS = /^\0(@oxc-project\+runtime|rolldown)\b/;
+/** Packages whose files the playground embeds without importing them. @type {Readonly<Record<string, string>>} */
+const EMBEDDED = {
+  'wasmoon-lua5.1': 'Contains Lua 5.1, Copyright (C) 1994-2012 Lua.org, PUC-Rio, under the same MIT terms.',
+};
+
+/** @returns a plugin for every bundle that ships, and the text of the notices once they are built. */
+export function collectNotices() {
+  const folders = new Set(Object.keys(EMBEDDED).map((name) => `node_modules/${name}`));
+  /** @type {import('rolldown').Plugin} */
+  const plugin = {
+    name: 'collect-notices',
+    generateBundle(_, files) {
+      const ids = Object.values(files).flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+      for (const id of ids) {
+        const helper = HELPERS.exec(id)?.[1]?.replace('+', '/');
+        const folder = helper ? `node_modules/${helper}` : PACKAGE_FOLDER.exec(id.replaceAll('\\', '/'))?.[0];
+        if (folder !== undefined) folders.add(folder);
+      }
+    },
+  };
+  const text = () =>
+    [
+      '# Third-party notices\n\nThe files in this folder contain code from the following libraries.\n',
+      ...new Set([...folders].map(noticeOf).sort()),
+    ].join('\n');
+  return { plugin, text };
+}
+
+/** @param {string} folder */
+function noticeOf(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
+  if (files.length === 0) throw new Error(`${name} is bundled, but has no licence file in ${folder}`);
+  const texts = files
+    .sort()
+    .map((file) => readFileSync(join(folder, file), 'utf8').replaceAll('\r', '').trim());
+  return `## ${name} ${version} (${license})\n\n~~~\n${texts.concat(EMBEDDED[name] ?? []).join('\n\n')}\n~~~\n`;
+}
