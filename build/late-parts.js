@@ -7,7 +7,13 @@ export const LATE_PARTS = {
   // Whoever imports keyForSlot() only, or the cluster of another process, needs no nodes.
   nodes: {
     folder: 'src',
-    entries: ['start/start-cluster', 'topologies/cluster/cluster', 'testkit/faults/fault'],
+    entries: [
+      'start/start-cluster',
+      'start/start-server',
+      'topologies/standalone/server',
+      'topologies/cluster/cluster',
+      'testkit/faults/fault',
+    ],
   },
   simulation: {
     folder: 'src/simulation',

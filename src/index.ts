@@ -25,6 +25,7 @@ export type { CallingClient, ClientFilter, ConnectionFilter, LossReason } from '
 export type { Control, ControlOptions } from './protocol/types/control.js';
 export type { ClusterLogEntry, EventFilter, EventKind, KitEvent } from './protocol/types/events.js';
 export type { Delay, HitOptions, LinkScope, MessageType, PartitionOptions } from './protocol/types/faults.js';
+export type { AcceptedHazard, ClusterHazard, HazardKind } from './protocol/types/hazards.js';
 export type {
   AddressMap,
   BufferReply,
@@ -95,6 +96,7 @@ export { attachCluster } from './start/attach-cluster.js';
 export type { AttachOptions, ClusterSeed } from './start/attach-options.js';
 export type { ClusterOptions } from './start/cluster-options.js';
 export { startCluster } from './start/start-cluster.js';
+export { type ServerOptions, startServer } from './start/start-server.js';
 export type {
   BlockedClient,
   RecordOptions,
@@ -135,3 +137,6 @@ export type { MissedNews } from './topologies/cluster/cluster-views.js';
 export type { AtomicMove } from './topologies/cluster/moves/atomic-move.js';
 export type { FailoverResult } from './topologies/cluster/moves/failover.js';
 export type { SlotMove } from './topologies/cluster/moves/slot-move.js';
+export type { Deployment } from './topologies/deployment.js';
+export { Server } from './topologies/standalone/server.js';
+export type { ServerFailoverOptions } from './topologies/standalone/server-failover.js';

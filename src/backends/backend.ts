@@ -82,6 +82,8 @@ export interface NodePlan {
   readonly version?: RedisVersion | undefined;
   /** Directives of this node alone. Those of the user take precedence. */
   readonly config?: Readonly<Record<string, ConfigValue>>;
+  /** The master to replicate, without cluster mode. It is asked at every start, because failovers change it. */
+  readonly replicaOf?: () => NodeAddress | null;
   /** Renders its nodes.conf. */
   readonly nodesConf?: () => string;
   /** The content of `nodesConf` as state, which saves a built-in node the parsing. */

@@ -39,5 +39,5 @@ export function tlsFor(
 
 export function configProblem(cause: unknown): RedisTestClusterError {
   const text = cause instanceof Error ? cause.message : String(cause);
-  return new RedisTestClusterError('INVALID_ARGUMENT', `startCluster(): config: ${text}`, { cause });
+  return new RedisTestClusterError('INVALID_ARGUMENT', `config: ${text}`, { cause });
 }

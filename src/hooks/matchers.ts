@@ -1,5 +1,9 @@
 /** Assertions about clusters for `expect.extend()` of vitest and Jest. */
+
+import { checkOptions } from '../base/arguments.js';
 import { Cluster, RemoteCluster, type RemoteNode, slotForKey, type TestNode } from '../index.js';
+import { hazardTable, unaccepted } from '../protocol/hazard-report.js';
+import type { AcceptedHazard, ClusterHazard } from '../protocol/types/hazards.js';
 
 /** One of this process, or of a cluster that another one shares. */
 type AnyNode = TestNode | RemoteNode;
@@ -16,6 +20,11 @@ type Matcher<Arguments extends readonly unknown[]> = (
   ...expected: Arguments
 ) => MatcherResult | Promise<MatcherResult>;
 
+export interface ClusterSafeOptions {
+  /** Known hazards, which do not fail the assertion. */
+  readonly accept?: readonly AcceptedHazard[];
+}
+
 /** What the matchers add to `expect()`. */
 export interface ClusterMatchers<Result = void> {
   /** The node runs, and serves the slot by its own view. */
@@ -31,6 +40,13 @@ export interface ClusterMatchers<Result = void> {
    * cluster it has to be awaited.
    */
   toHaveOneView(): Result;
+  /**
+   * The clients of a server or cluster that was started with `hazards: true` did nothing that breaks on a cluster. Await it
+   * for a shared handle.
+   * @example
+   * expect(server).toBeClusterSafe({ accept: ['hot-slot', { command: 'FLUSHDB' }] });
+   */
+  toBeClusterSafe(options?: ClusterSafeOptions): Result;
 }
 
 /**
@@ -45,7 +61,19 @@ export const clusterMatchers: {
   readonly toBeMaster: Matcher<[]>;
   readonly toBeReplicaOf: Matcher<[AnyNode]>;
   readonly toHaveOneView: Matcher<[]>;
+  readonly toBeClusterSafe: Matcher<[ClusterSafeOptions?]>;
 } = {
+  toBeClusterSafe: (received, options = {}) => {
+    const call = 'toBeClusterSafe()';
+    checkOptions(call, options, ['accept']);
+    const isNew = unaccepted(call, options.accept ?? []);
+    const handle = received as { clusterHazards?(): ClusterHazard[] | Promise<ClusterHazard[]> } | null;
+    const hazards = handle?.clusterHazards?.();
+    if (hazards === undefined) throw new TypeError(`${call} expects a server or a cluster`);
+    return Array.isArray(hazards)
+      ? safety(hazards.filter(isNew))
+      : hazards.then((all) => safety(all.filter(isNew)));
+  },
   toOwnSlot: (received, slot) => ownership(nodeOf(received, 'toOwnSlot'), slot, `slot ${slot}`),
   toOwnKey: (received, key) =>
     ownership(nodeOf(received, 'toOwnKey'), slotForKey(key), `the slot of '${key}', ${slotForKey(key)}`),
@@ -64,6 +92,11 @@ export const clusterMatchers: {
     throw new TypeError('toHaveOneView() is about a cluster of startCluster() or of connectCluster()');
   },
 };
+
+function safety(hazards: readonly ClusterHazard[]): MatcherResult {
+  const fact = hazards.length === 0 ? 'found no hazard' : `found:\n${hazardTable(hazards)}`;
+  return verdict(hazards.length === 0, 'the clients', 'to be cluster-safe', fact);
+}
 
 function oneView(problem: string | null): MatcherResult {
   return verdict(problem === null, 'the cluster', 'to have one view', problem ?? 'all running nodes agree');

@@ -1,5 +1,5 @@
 /** A failed test leaves a page of its cluster, where pages are wanted. */
-import { type Cluster, type RemoteCluster, writeReport } from '../index.js';
+import { type Deployment, type RemoteCluster, writeReport } from '../index.js';
 
 /** What is looked at of a test of vitest that has ended. */
 interface EndedTest {
@@ -13,7 +13,7 @@ interface EndedTest {
 
 /** Its error says where the page is. A wait in vain has left one already. */
 export async function reportFailedTest(
-  cluster: Cluster | RemoteCluster,
+  cluster: Deployment | RemoteCluster,
   { name, fails, result }: EndedTest,
 ): Promise<void> {
   const error = result?.errors?.[0];

@@ -1,14 +1,8 @@
 /** A cluster for a test file (or a suite), started and stopped by the hooks of whatever test runner is there. */
+
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
-import { standingFor } from './standing-for.js';
-import {
-  areHooks,
-  type BetweenTests,
-  checkBetweenTests,
-  hooksOf,
-  prepareTest,
-  type TestHooks,
-} from './test-hooks.js';
+import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
+import { useDeployment } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions {
   /**
@@ -57,26 +51,13 @@ export function useCluster(
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
   const { betweenTests = 'reset', ...options } = ((isOptions ? first : third) ?? {}) as UseClusterOptions;
-  checkBetweenTests('useCluster()', betweenTests);
-  const { before, after, beforeEach } = hooksOf(
+  return useDeployment(
     'useCluster()',
-    'useCluster(3, 1, hooks)',
-    hooks,
-    betweenTests,
+    { hooks, betweenTests, example: 'useCluster(3, 1, hooks)' },
+    Cluster.prototype,
+    () =>
+      isOptions
+        ? startCluster(options)
+        : startCluster(first as number | undefined, second as number | undefined, options),
   );
-
-  let current: Cluster | null = null;
-  before(async () => {
-    current = isOptions
-      ? await startCluster(options)
-      : await startCluster(first as number | undefined, second as number | undefined, options);
-  });
-  beforeEach?.(async () => {
-    if (current !== null) await prepareTest(current, betweenTests);
-  });
-  after(async () => {
-    await current?.stop();
-    current = null;
-  });
-  return standingFor('useCluster()', Cluster.prototype, () => current);
 }

@@ -1,4 +1,5 @@
 /** `redis-test-cluster/vitest`: clusters that end by themselves, a fixture, and matchers. https://vitest.dev/guide/test-context */
+
 import {
   afterAll,
   test as base,
@@ -9,16 +10,27 @@ import {
   onTestFinished,
   type TestAPI,
 } from 'vitest';
-import { type Cluster, type ClusterOptions, type RemoteCluster, startCluster as start } from '../index.js';
+import {
+  type Cluster,
+  type ClusterOptions,
+  type Deployment,
+  type RemoteCluster,
+  type Server,
+  type ServerOptions,
+  startCluster as start,
+  startServer as startUnmanagedServer,
+} from '../index.js';
 import { type ClusterMatchers, clusterMatchers } from './matchers.js';
 import { reportFailedTest } from './report-failed-test.js';
 import { PROVIDED, type UseSharedClusterOptions, useSharedCluster as useShared } from './shared-cluster.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
+import { type UseServerOptions, useServer as useServerWith } from './use-server.js';
 
 export * from '../index.js';
 export { type ClusterMatchers, clusterMatchers } from './matchers.js';
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
+export type { UseServerOptions } from './use-server.js';
 
 declare module 'vitest' {
   // biome-ignore lint/suspicious/noExplicitAny: vitest declares it with this parameter.
@@ -51,7 +63,15 @@ export function startCluster(options: ClusterOptions): Promise<Cluster>;
 export async function startCluster(
   ...args: [(number | ClusterOptions)?, number?, ClusterOptions?]
 ): Promise<Cluster> {
-  const cluster = await start(...(args as [number, number, ClusterOptions]));
+  return stoppedAfterwards(await start(...(args as [number, number, ClusterOptions])));
+}
+
+/** Like startServer() of the main entry, but the server stops automatically at the end of the test or, outside of one, of the file. */
+export async function startServer(options?: ServerOptions): Promise<Server> {
+  return stoppedAfterwards(await startUnmanagedServer(options));
+}
+
+function stoppedAfterwards<Handle extends Deployment>(cluster: Handle): Handle {
   try {
     onTestFinished(async ({ task }) => {
       await reportFailedTest(cluster, task);
@@ -66,7 +86,7 @@ export async function startCluster(
 }
 
 /** Of a cluster that lives longer than a test. */
-function reportAfterEach(cluster: Cluster | RemoteCluster): void {
+function reportAfterEach(cluster: Deployment | RemoteCluster): void {
   beforeEach(({ onTestFinished: whenFinished }) => {
     whenFinished(({ task }) => reportFailedTest(cluster, task));
   });
@@ -91,6 +111,13 @@ export function useCluster(
       : use(mastersOrOptions, replicasPerMaster, hooks, options);
   reportAfterEach(cluster);
   return cluster;
+}
+
+/** Starts a server before the tests, resets it before each, and stops it after the last. */
+export function useServer(options: UseServerOptions = {}): Server {
+  const server = useServerWith(options, { beforeAll, afterAll, beforeEach });
+  reportAfterEach(server);
+  return server;
 }
 
 /** The cluster of the global setup, with the hooks of vitest: see useSharedCluster() of `redis-test-cluster/hooks`. */
@@ -125,25 +152,58 @@ export function clusterTest({
   scope = 'file',
   ...options
 }: ClusterTestOptions = {}): TestAPI<ClusterFixtures> {
-  const make = async (
-    // biome-ignore lint/correctness/noEmptyPattern: vitest reads from the pattern which fixtures this one needs.
-    {}: object,
-    use: (cluster: Cluster) => Promise<void>,
-  ): Promise<void> => {
-    const cluster = await start(options);
-    await use(cluster);
-    await cluster.stop();
-  };
-  // The form with an object is the one that vitest 3 has too.
+  // The object form also works in vitest 3.
   return base.extend<ClusterFixtures & { readonly sharedCluster: Cluster }>({
-    sharedCluster: [make, { scope }],
-    cluster: async ({ sharedCluster }, use) => {
-      await sharedCluster.reset();
-      onTestFinished(({ task }) => reportFailedTest(sharedCluster, task));
-      await use(sharedCluster);
-    },
+    sharedCluster: [lasting(() => start(options)), { scope }],
+    cluster: ({ sharedCluster }, use) => lend(sharedCluster, use),
   }) as unknown as TestAPI<ClusterFixtures>;
 }
 
-/** `test` with a fixture `cluster`: 3 masters, 1 replica each, one cluster for a file. See clusterTest for others. */
-export const test: TestAPI<ClusterFixtures> = clusterTest();
+export interface ServerFixtures {
+  /** Shared by the tests of a file or worker, and reset before each. */
+  readonly server: Server;
+}
+
+export interface ServerTestOptions extends ServerOptions, Pick<ClusterTestOptions, 'scope'> {}
+
+/**
+ * Returns a `test` with the fixture `server`, which starts with the first test that uses it.
+ * @example
+ * const test = serverTest({ hazards: true });
+ * test('...', async ({ server }) => { ... });
+ */
+export function serverTest(options: ServerTestOptions = {}): TestAPI<ServerFixtures> {
+  return withServer(base, options);
+}
+
+function withServer<Fixtures>(
+  api: TestAPI<Fixtures>,
+  { scope = 'file', ...options }: ServerTestOptions,
+): TestAPI<Fixtures & ServerFixtures> {
+  return (api as unknown as TestAPI).extend<ServerFixtures & { readonly sharedServer: Server }>({
+    sharedServer: [lasting(() => startUnmanagedServer(options)), { scope }],
+    server: ({ sharedServer }, use) => lend(sharedServer, use),
+  }) as unknown as TestAPI<Fixtures & ServerFixtures>;
+}
+
+/** A fixture that lives as long as its scope. */
+function lasting<Handle extends Deployment>(create: () => Promise<Handle>) {
+  // biome-ignore lint/correctness/noEmptyPattern: vitest reads from the pattern which fixtures this one needs.
+  return async ({}: object, use: (handle: Handle) => Promise<void>): Promise<void> => {
+    const handle = await create();
+    await use(handle);
+    await handle.stop();
+  };
+}
+
+async function lend<Handle extends Deployment>(
+  handle: Handle,
+  use: (handle: Handle) => Promise<void>,
+): Promise<void> {
+  await handle.reset();
+  onTestFinished(({ task }) => reportFailedTest(handle, task));
+  await use(handle);
+}
+
+/** `test` with the fixtures `cluster` (3 masters, 1 replica each) and `server`. For other options see clusterTest() and serverTest(). */
+export const test: TestAPI<ClusterFixtures & ServerFixtures> = withServer(clusterTest(), {});

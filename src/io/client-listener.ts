@@ -53,6 +53,12 @@ export class ClientListener {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
+  /** Serves a connection that another port has accepted. It is reset unless this one listens. */
+  adopt(socket: Socket): void {
+    if (this.#server === null) socket.on('error', () => undefined).resetAndDestroy();
+    else this.#server.emit('connection', socket);
+  }
+
   /** Stops listening and keeps the open connections. */
   refuse(): void {
     this.#server?.close();

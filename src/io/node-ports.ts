@@ -1,5 +1,6 @@
 /** The real ports of one node: found free, bound, closed when its process ends, bound again when it starts. */
 
+import type { Socket } from 'node:net';
 import { RedisTestClusterError } from '../base/error.js';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ClientHost } from '../network/client-link.js';
@@ -74,16 +75,15 @@ export class NodePorts {
    * @param tls null = without TLS.
    * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
    */
-  static async open(
+  static open(
     pump: RealTimePump,
     bus: BusPorts | null,
     host: string,
     wanted: number | null,
     tls: TlsSettings | null,
   ): Promise<NodePorts> {
-    for (let attempt = 1; ; attempt++) {
+    return bindPort(host, wanted, async (port) => {
       const client = new ClientListener(pump);
-      const port = wanted ?? (await choosePort(attempt, host));
       try {
         await client.listen(host, port, tls);
         const busPort =
@@ -93,11 +93,9 @@ export class NodePorts {
         return new NodePorts(host, port, busPort, client, bus, tls);
       } catch (error) {
         await client.close();
-        if (wanted === null) await giveBackPort(port);
-        if (wanted !== null || attempt === ATTEMPTS || !isUnavailable(error))
-          throw portError(host, port, error);
+        throw error;
       }
-    }
+    });
   }
 
   /** They speak TLS. */
@@ -107,6 +105,11 @@ export class NodePorts {
 
   attach(process: ClientHost): void {
     this.#client.process = process;
+  }
+
+  /** Serves a client that came through the primary endpoint. */
+  adopt(socket: Socket): void {
+    this.#client.adopt(socket);
   }
 
   /** Sockets of clients that are connected now. */
@@ -173,6 +176,23 @@ export class NodePorts {
     const done = this.#work.then(work);
     this.#work = done.catch(() => undefined);
     return done;
+  }
+}
+
+/** Tries free ports until `bind` succeeds, or only the wanted one. @throws RedisTestClusterError PORT_IN_USE, START_FAILED. */
+export async function bindPort<Bound>(
+  host: string,
+  wanted: number | null,
+  bind: (port: number) => Promise<Bound>,
+): Promise<Bound> {
+  for (let attempt = 1; ; attempt++) {
+    const port = wanted ?? (await choosePort(attempt, host));
+    try {
+      return await bind(port);
+    } catch (error) {
+      if (wanted === null) await giveBackPort(port);
+      if (wanted !== null || attempt === ATTEMPTS || !isTaken(error)) throw portError(host, port, error);
+    }
   }
 }
 

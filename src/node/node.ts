@@ -25,6 +25,7 @@ import type { ErrorReply } from '../resp/reply.js';
 import type { Clock, Timer } from '../time/clock.js';
 import type { Random } from '../time/random.js';
 import { BlockedOnKeys } from './clients/blocked-on-keys.js';
+import type { ClientGate } from './clients/client-gate.js';
 import { ClientLimits } from './clients/client-limits.js';
 import { ClientSession } from './clients/client-session.js';
 import { NodeClients } from './clients/node-clients.js';
@@ -275,6 +276,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.scripting?.close();
     this.functions?.close();
     this.#host.emit({ kind: 'stopped' });
+  }
+
+  get gate(): ClientGate | null {
+    return this.#host.gate ?? null;
   }
 
   /** By its role in the cluster, if it is in one: replication follows a little later. */

@@ -61,6 +61,7 @@ export const startOptions = () => ({
     v.union([list(address()), callback()]),
     'Addresses to report to clients, separated by commas.',
   ),
+  hazards: nullish(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
   onLog: nullish(callback()),
   report: nullish(name("the name of a folder, such as 'reports'"), 'Folder for HTML failure reports.'),
 });

@@ -1,4 +1,5 @@
 /** A cluster in another process: what connectCluster() gives. */
+
 import { checkOptions } from '../base/arguments.js';
 import type { Duration } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -12,6 +13,7 @@ import { ShownCluster } from '../protocol/shown.js';
 import type { ConnectionFilter } from '../protocol/types/clients.js';
 import type { ClusterLogEntry } from '../protocol/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../protocol/types/faults.js';
+import type { ClusterHazard } from '../protocol/types/hazards.js';
 import type { AddressMap, OneOrMore } from '../protocol/types/nodes.js';
 import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
 import type { AdvanceOptions, WhenOptions } from '../protocol/types/time.js';
@@ -467,6 +469,11 @@ export class RemoteCluster extends ShownCluster implements AsyncDisposable {
   /** The acknowledged writes that are gone, although nobody overwrote or deleted them. See Cluster.lostWrites(). */
   lostWrites(): Promise<readonly Remote<LostWrite>[]> {
     return this.call('lostWrites');
+  }
+
+  /** What clients did that fails or misbehaves on a cluster. It needs the option `hazards`. */
+  clusterHazards(): Promise<readonly ClusterHazard[]> {
+    return this.call('clusterHazards');
   }
 
   // Its life

@@ -49,10 +49,13 @@ export async function report(cluster: Cluster, error: Error, details?: ReportDet
  * @example
  * const file = await writeReport(cluster, 'the cart was empty');
  */
-export async function writeReport(cluster: Cluster | RemoteCluster, failure: string): Promise<string | null> {
+export async function writeReport(
+  cluster: Deployment | RemoteCluster,
+  failure: string,
+): Promise<string | null> {
   if ('writeReport' in cluster) return await cluster.writeReport(failure);
   cluster.parts.running.assertRunning();
-  return await reportOf(cluster, String(failure));
+  return await reportOf(cluster as Cluster, String(failure));
 }
 
 async function reportOf(

@@ -100,6 +100,8 @@ export interface ClusterOptions {
    * await startCluster({ report: 'reports' });
    */
   readonly report?: string;
+  /** Record what clients do that fails or misbehaves on a cluster, for clusterHazards(). Default false. */
+  readonly hazards?: boolean;
 }
 
 export interface ResolvedClusterOptions {
@@ -113,6 +115,7 @@ export interface ResolvedClusterOptions {
   readonly bus: 'memory' | 'tcp';
   readonly formed: boolean;
   readonly tls: boolean;
+  readonly hazards: boolean;
   readonly version: RedisVersion;
   readonly zones: readonly string[];
   /** Null: nodes in this process. */
@@ -178,6 +181,7 @@ const OWN_DIRECTIVES = new Set([
 export function resolveClusterOptions(
   options: ClusterOptions,
   randomSeed: () => number,
+  call = 'startCluster()',
 ): ResolvedClusterOptions {
   const entries = startOptions() satisfies Record<keyof ClusterOptions, unknown>;
   for (const name of Object.keys(options)) {
@@ -187,7 +191,7 @@ export function resolveClusterOptions(
       `unknown option ${escaped(name)}; directives of redis.conf go into config: { ${show(name)}: ... }${meant}`,
     );
   }
-  checkValue('startCluster()', v.strictObject(entries), options);
+  checkValue(call, v.strictObject(entries), options);
   const masters = options.masters ?? 3;
   const replicas = options.replicas ?? 1;
   const version = readVersion(options.version) ?? DEFAULT_VERSION;
@@ -211,11 +215,12 @@ export function resolveClusterOptions(
     host,
     port,
     clock: options.clock ?? 'flowing',
-    startTimeMs: options.startTime === undefined ? null : startTimeOf(options.startTime),
+    startTimeMs: options.startTime === undefined ? null : startTimeOf(call, options.startTime),
     seed: options.seed ?? randomSeed(),
     bus: options.bus ?? 'memory',
     formed,
     tls: options.tls ?? false,
+    hazards: options.hazards ?? false,
     version,
     zones: zonesOf(options, version),
     engine: engineOf(options.engine),
@@ -234,7 +239,7 @@ function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigVa
   }
   for (const directive of Object.keys(config)) {
     if (OWN_DIRECTIVES.has(directive.toLowerCase()))
-      fail(`config may not set ${directive}: startCluster does (see the options port, host, tls)`);
+      fail(`config may not set ${directive}. Use the options port, host and tls.`);
   }
   return config;
 }
@@ -268,10 +273,10 @@ function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
     fail('config must give masterauth the value of requirepass: replicas log in to their masters with it');
 }
 
-function startTimeOf(startTime: number | Date): number {
+function startTimeOf(call: string, startTime: number | Date): number {
   if (typeof startTime !== 'number' && !types.isDate(startTime))
     fail(`startTime must be Unix milliseconds or a Date, got ${show(startTime)}`);
-  toUnixMs('startCluster()', 'startTime', Number.isFinite(Number(startTime)) ? startTime : 0);
+  toUnixMs(call, 'startTime', Number.isFinite(Number(startTime)) ? startTime : 0);
   return integer('startTime', Number(startTime), EARLIEST_START_MS, LATEST_START_MS);
 }
 
@@ -285,5 +290,5 @@ function isUnspecified(ip: string): boolean {
 }
 
 function fail(message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', `startCluster(): ${message}`);
+  throw new RedisTestClusterError('INVALID_ARGUMENT', message);
 }

@@ -41,18 +41,25 @@ export async function launch<Handle extends Deployment>(
   const { seed, report: reportFolder } = options;
   const log = new EventLog();
   const backend = await openBackend(options, how, observerOf(log, options.onLog));
+  let handle: Handle | undefined;
   try {
-    const handle = await how.form({ seed, log, backend, reportFolder }, () => startTimeOf(options));
+    handle = await how.form({ seed, log, backend, reportFolder }, () => startTimeOf(options));
     const { time, life, events, clients } = handle.parts;
     const earlyMs = startTimeOf(options) - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
+    if (options.hazards) {
+      const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');
+      clients.recordHazards(
+        new HazardDetector(handle.nodes, Number(options.config['cluster-databases'] ?? 1)),
+      );
+    }
     await life.rememberBaseline();
     clients.reset();
     events.beginTimeline();
     if (backend.kind === 'built-in') startClock(handle.parts, options);
     return handle;
   } catch (error) {
-    await backend.close();
+    await (handle?.parts.life.stop() ?? backend.close());
     throw explained(error, how.topology, seed);
   }
 }
@@ -72,7 +79,8 @@ async function openBackend(
 ): Promise<Backend> {
   const { engine, masters, replicas, config } = options;
   if (engine === null || !hasSockets) {
-    const nowMs = startTimeOf(options) - formationMs(config);
+    const nowMs =
+      startTimeOf(options) - (topology === 'standalone' && replicas === 0 ? 0 : formationMs(config));
     return new BuiltInBackend({ ...options, topology, hasSockets, nowMs }, observer);
   }
   const { openProcessBackend } = await import('../backends/process/process-backend.js');

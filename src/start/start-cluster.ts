@@ -1,5 +1,6 @@
 /** startCluster(): from options to a cluster that is ready. */
 
+import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { reported } from '../report/reported.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
@@ -30,12 +31,14 @@ export function startCluster(
   options?: ClusterOptions,
 ): Promise<Cluster>;
 export function startCluster(options: ClusterOptions): Promise<Cluster>;
-export async function startCluster(
+export function startCluster(
   mastersOrOptions?: number | ClusterOptions,
   replicasPerMaster?: number,
   options?: ClusterOptions,
 ): Promise<Cluster> {
-  return await start(joinArguments(mastersOrOptions, replicasPerMaster, options), true);
+  return tracedAsync('startCluster()', startCluster, () =>
+    start(joinArguments(mastersOrOptions, replicasPerMaster, options), true),
+  );
 }
 
 /** A cluster without sockets, for this process alone: its nodes have the same addresses each time. For the test kit's own parts. */

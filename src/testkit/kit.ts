@@ -91,7 +91,12 @@ export class Kit<Formed extends Topology = Topology> {
     });
     this.faults = new Faults(shared);
     const { book, links } = this.faults;
-    this.clients = new Clients({ ...shared, book, node: (which) => this.nodes.node(which) });
+    this.clients = new Clients({
+      ...shared,
+      book,
+      node: (which) =>
+        which === topology.endpoint?.port ? topology.endpoint.primary : this.nodes.node(which),
+    });
     this.pushes = new Pushes({ ...shared, clients: this.clients.faults });
     this.addresses = new Addresses(shared);
 

@@ -10,6 +10,8 @@ export type HealthCondition = 'ok' | 'converged' | 'in-sync';
 
 export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   readonly kind: TopologyKind;
+  /** The one address that clients use; null where they discover the nodes themselves. */
+  readonly endpoint: { readonly port: number; readonly primary: TestNode } | null;
   /** Why the condition does not hold; null when it does. */
   problem(condition: HealthCondition): string | null;
   /** Records the members and their roles for reset(). */

@@ -10,6 +10,7 @@ import type { ConnectionFilter } from '../protocol/types/clients.js';
 import type { Control, ControlOptions } from '../protocol/types/control.js';
 import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../protocol/types/faults.js';
+import type { ClusterHazard } from '../protocol/types/hazards.js';
 import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
 import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../protocol/types/time.js';
 import type {
@@ -105,10 +106,10 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Opens a client connection without a socket.
-   * @param node default: the first running master.
+   * @param node default: a server's primary, or a cluster's first running master.
    */
   connect(node?: TestNode): Duplex {
-    return this.parts.clients.connect(node);
+    return this.parts.clients.connect(node ?? this.parts.topology.endpoint?.primary);
   }
 
   // Time
@@ -386,6 +387,18 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   lostWrites(): readonly LostWrite[] {
     return this.parts.clients.lostWrites();
+  }
+
+  /**
+   * What clients have done since the last reset() that fails or silently misbehaves on a cluster, with example keys and a
+   * remedy. It needs the option `hazards: true`. On real servers, commands inside scripts are not seen.
+   * @throws RedisTestClusterError INVALID_ARGUMENT without the option.
+   * @example
+   * await redis.mset('user:1:name', 'Ada', 'user:1:cart', '[]');
+   * server.clusterHazards(); // [{ kind: 'cross-slot', command: 'MSET', count: 1, keys: [...], remedy: '... {user:1}:name ...' }]
+   */
+  clusterHazards(): readonly ClusterHazard[] {
+    return this.parts.clients.hazards.entries;
   }
 
   // Events

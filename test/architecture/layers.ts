@@ -42,7 +42,7 @@ const ALLOWED: Record<string, readonly string[]> = {
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
   remote: ['base', 'fixtures', 'releases', 'io', 'protocol'],
   index: library,
-  hooks: ['base', 'index'],
+  hooks: ['base', 'protocol', 'index'],
   'command-line': library,
   cli: [...library, 'command-line'],
   page: library,

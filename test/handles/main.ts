@@ -75,10 +75,10 @@ function hasVerb(cluster: Cluster, name: string): boolean {
   return verb in (name.startsWith('node.') ? (cluster.nodes[0] as object) : cluster);
 }
 
-const own = await startCluster({ clock: 'manual' });
-const shared = await startCluster({ clock: 'manual' });
-const servers = await startCluster({ engine });
-const others = await startCluster({ engine });
+const own = await startCluster({ hazards: true, clock: 'manual' });
+const shared = await startCluster({ hazards: true, clock: 'manual' });
+const servers = await startCluster({ hazards: true, engine });
+const others = await startCluster({ hazards: true, engine });
 const { address } = await shareCluster(shared);
 const attached = [
   await attachCluster(others.seeds),

@@ -94,6 +94,7 @@ export const OF_CLUSTER: TrialsOf<Cluster> = {
     await blocked;
     socket.destroy();
   },
+  clusterHazards: (cluster) => cluster.clusterHazards(),
   lostWrites: (cluster) => cluster.lostWrites(),
   failover: {
     '': (cluster) => cluster.failover(first(cluster)),

@@ -133,6 +133,10 @@ export class BuiltInBackend implements Backend {
           'cluster-enabled': topology === 'cluster',
           'cluster-port': busPort,
           bind: host,
+          get replicaof() {
+            const master = plan.replicaOf?.();
+            return master == null ? config['replicaof'] : `${master.ip} ${master.port}`;
+          },
         },
       },
       this.#observe(ports),

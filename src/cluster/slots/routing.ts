@@ -84,6 +84,13 @@ export function servesLocally(state: ClusterState, slot: number): boolean {
   );
 }
 
+/** The first key that is not in the slot of `keys[0]`, which makes the request fail with CROSSSLOT. */
+export function keyOfOtherSlot(keys: readonly ByteString[]): ByteString | undefined {
+  if (keys.length < 2) return undefined;
+  const slot = hashSlotOfBytes(keys[0]!);
+  return keys.find((key, index) => index > 0 && hashSlotOfBytes(key) !== slot);
+}
+
 export function routeRequest(state: ClusterState, request: RoutingRequest): RoutingResult {
   const { keys } = request;
   const firstKey = keys[0];
@@ -95,9 +102,10 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
   if (owner === null) {
     const isCrossSlot =
       (request.isInScript === true ? seesOtherSlotsInScripts : seesOtherSlotsFirst)(state.version) &&
-      keys.some((key) => hashSlotOfBytes(key) !== slot);
+      keyOfOtherSlot(keys) !== undefined;
     return { kind: isCrossSlot ? 'crossslot' : 'unbound' };
   }
+  if (keyOfOtherSlot(keys) !== undefined) return { kind: 'crossslot' };
   const isReadHere = request.readonlyMode && isReplicaOf(myself, owner) && replicasAsk(state.version);
   const target = owner === myself || isReadHere ? state.slots.migratingTo.get(slot) : undefined;
   const isBystander = myself.isReplica && replicasAsk(state.version);
@@ -114,10 +122,7 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
     !(request.isQueued === true && looksAtKeysInExec(state.version));
   for (let index = 0; index < keys.length; index++) {
     const key = keys[index]!;
-    if (index > 0 && key !== firstKey) {
-      if (hashSlotOfBytes(key) !== slot) return { kind: 'crossslot' };
-      hasOtherKeys = true;
-    }
+    hasOtherKeys ||= key !== firstKey;
     if (!countsKeys) continue;
     if (state.host.keys.keyExists(key, request.dbIndexes?.[index])) existingKeys++;
     else missingKeys++;

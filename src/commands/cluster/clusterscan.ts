@@ -6,6 +6,7 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { hashTagForSlot } from '../../../fixtures/keys.js';
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { SLOT_COUNT } from '../../cluster/constants.js';
+import { slotOfPattern } from '../../keyspace/pattern-slot.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
   CURSOR_OF_OTHER_SLOT,
@@ -16,7 +17,6 @@ import {
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { slotOfPattern } from '../generic/pattern-slot.js';
 import { keysThatMatch } from '../generic/scan.js';
 import { parseScanOptions } from '../generic/scan-arguments.js';
 import { inClusterMode, isError, slotOrError } from './subcommand.js';

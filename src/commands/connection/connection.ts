@@ -1,4 +1,5 @@
 /** PING, ECHO, SELECT, RESET and QUIT. https://redis.io/docs/latest/commands/?group=connection */
+
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
@@ -11,6 +12,7 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { OK, PONG, type Reply, SimpleString } from '../../resp/reply.js';
+import { hasDatabasesInCluster } from '../cluster-limits.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { discardTransaction } from '../transactions/multi.js';
@@ -90,9 +92,6 @@ export const basicCommands = [
     },
   },
 ] as const satisfies readonly Command[];
-
-/** A cluster may have several databases. */
-export const hasDatabasesInCluster = since({ valkey: '9.0.0' });
 
 function select({ node, session }: CommandContext, argv: readonly ByteString[]): Reply {
   const index = parseInteger(argv[1]!);

@@ -1,4 +1,5 @@
 /** COPY and MOVE. https://redis.io/docs/latest/commands/copy/ https://redis.io/docs/latest/commands/move/ */
+
 import type { Database } from '../../keyspace/database.js';
 import { copyOfValue } from '../../keyspace/values/stored-value.js';
 import { VectorSetValue } from '../../keyspace/values/vector-set-value.js';
@@ -15,8 +16,8 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
+import { hasDatabasesInCluster } from '../cluster-limits.js';
 import type { Command } from '../command.js';
-import { hasDatabasesInCluster } from '../connection/connection.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 

@@ -1,6 +1,6 @@
 /** The options of SORT and SORT_RO. */
-import { slotOfKey } from '../../keyspace/slot-of-key.js';
-import { perRelease, since } from '../../releases/since.js';
+
+import { perRelease } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   NOT_AN_INTEGER,
@@ -15,12 +15,14 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { mayReadEveryKey } from '../acl/permission.js';
+import { isSortPatternRefused, sortKnowsSlots } from '../cluster-limits.js';
 import type { CommandContext } from '../context.js';
-import { slotOfPattern } from './pattern-slot.js';
 
-const knowsSlots = since({ redis: '7.4.0', valkey: '8.0.0' });
-const SORT_BY_IN_CLUSTER_MODE = perRelease(SORT_BY_DENIED_IN_CLUSTER, [knowsSlots, SORT_BY_ACROSS_SLOTS]);
-const SORT_GET_IN_CLUSTER_MODE = perRelease(SORT_GET_DENIED_IN_CLUSTER, [knowsSlots, SORT_GET_ACROSS_SLOTS]);
+const SORT_BY_IN_CLUSTER_MODE = perRelease(SORT_BY_DENIED_IN_CLUSTER, [sortKnowsSlots, SORT_BY_ACROSS_SLOTS]);
+const SORT_GET_IN_CLUSTER_MODE = perRelease(SORT_GET_DENIED_IN_CLUSTER, [
+  sortKnowsSlots,
+  SORT_GET_ACROSS_SLOTS,
+]);
 
 export interface SortOptions {
   readonly isDescending: boolean;
@@ -41,9 +43,8 @@ export function parseSortOptions(
   argv: readonly ByteString[],
 ): SortOptions | ErrorReply {
   const isReadOnly = command.fullName === 'sort_ro';
-  // Since patterns may name one slot: whether keys of this one can be in another.
-  const mayLeaveSlot = (pattern: ByteString): boolean =>
-    node.cluster !== null && !(knowsSlots(node.version) && slotOfPattern(pattern) === slotOfKey(argv[1]!));
+  const mayLeaveSlot = (option: 'by' | 'get', pattern: ByteString): boolean =>
+    node.cluster !== null && isSortPatternRefused(node.version, argv[1]!, option, pattern);
   const mayReadAll = mayReadEveryKey(session, command, argv, node.keyspace.databases.length);
   const gets: ByteString[] = [];
   let isDescending = false;
@@ -73,12 +74,11 @@ export function parseSortOptions(
       by = argument;
       // Once it is set it stays, whatever another BY says.
       if (!asCString(argument).includes('*')) isUnsorted = true;
-      else if (mayLeaveSlot(argument)) return SORT_BY_IN_CLUSTER_MODE(node.version);
+      else if (mayLeaveSlot(option, argument)) return SORT_BY_IN_CLUSTER_MODE(node.version);
       else if (!mayReadAll) return SORT_BY_DENIED;
       position++;
     } else if (option === 'get' && argument !== undefined) {
-      const isElement = argument === '#' && knowsSlots(node.version);
-      if (!isElement && mayLeaveSlot(argument)) return SORT_GET_IN_CLUSTER_MODE(node.version);
+      if (mayLeaveSlot(option, argument)) return SORT_GET_IN_CLUSTER_MODE(node.version);
       if (!mayReadAll) return SORT_GET_DENIED;
       gets.push(argument);
       position++;

@@ -1,7 +1,7 @@
 /** What somebody outside of the node may do to its clients: look at each command, and decide what becomes of it and of its reply. Tests put faults in here; without them there is no gate. */
 
 import type { KnownCommand } from '../../commands/known-command.js';
-import type { Session } from '../../commands/session.js';
+import type { QueuedCommand, Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 
@@ -27,7 +27,15 @@ export type CommandFate =
   | { readonly kind: 'end'; readonly how: Ending }
   | { readonly kind: 'run'; readonly reply: ReplyFate };
 
+/** A command that a client's script is about to run. */
+export interface ScriptCommand extends QueuedCommand {
+  readonly script: QueuedCommand;
+  /** Whether a cluster would keep this script from using the slot. */
+  isRefused(slot: number): boolean;
+}
+
 export interface ClientGate {
+  readonly onScriptCall?: ((call: ScriptCommand) => void) | undefined;
   /** A client sent this; nothing was done with it yet. @returns null = it goes its way. */
   onCommand(session: Session, argv: readonly ByteString[]): CommandFate | null;
   /** A client is answered with an error, whatever the reason. */

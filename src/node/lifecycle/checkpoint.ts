@@ -36,7 +36,7 @@ type Unaffected =
       | 'pause'
     )
   | ('hotKeys' | 'scripting' | 'functions' | 'debugSwitches' | 'propagation' | 'executor' | 'ownOutput')
-  | ('loading' | 'asyncLoading' | 'replaying' | 'halted' | 'isReplica' | 'isStarting' | 'isInScript')
+  | ('loading' | 'asyncLoading' | 'replaying' | 'halted' | 'gate' | 'isReplica' | 'isStarting' | 'isInScript')
   | (
       | 'sessions'
       | 'masterClient'

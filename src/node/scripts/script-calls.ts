@@ -29,6 +29,7 @@ import {
   ReplicationFlag,
   type ScriptRun,
 } from '../../scripting/script-run.js';
+import type { ClientGate } from '../clients/client-gate.js';
 import type { ClientSession } from '../clients/client-session.js';
 import type { Executor } from '../execution/execution.js';
 import type { PropagationTarget } from '../execution/propagation.js';
@@ -46,6 +47,7 @@ const STUCK_MS = 10_000;
 export interface ScriptCallHost {
   readonly context: NodeContext;
   readonly executor: Executor;
+  readonly gate: ClientGate | null;
   onErrorReply(session: ClientSession, error: ErrorReply): void;
 }
 
@@ -322,6 +324,13 @@ export class RunningScript implements ScriptRun {
 
   #clusterRefusalOf(command: KnownCommand, argv: readonly ByteString[]): ByteString | null {
     const { cluster } = this.#host.context;
+    if (this.caller.session.isGated)
+      this.#host.gate?.onScriptCall?.({
+        command,
+        argv,
+        script: this.called,
+        isRefused: (slot) => this.#crossSlotRefusalOf(slot) !== null,
+      });
     if (cluster === null || !command.mayHaveKeys || this.obeys) return null;
     const fixedSlot = slotOfFixedKeys(command, argv);
     if (fixedSlot !== null && servesLocally(cluster.state, fixedSlot))

@@ -1,4 +1,5 @@
 /** Methods that watch clients or inject faults into their connections. */
+
 import * as v from 'valibot';
 import type { Methods } from '../method.js';
 import {
@@ -21,6 +22,7 @@ import {
   slot,
   text,
 } from '../schema.js';
+import { HAZARD_KINDS } from '../types/hazards.js';
 import { delay, hitOptions } from './faults.js';
 import { client, commandCall, commandFields, count, fault } from './results.js';
 
@@ -200,6 +202,25 @@ export const CLIENT_METHODS = {
     result: () => v.union([count(), v.record(v.string(), count())]),
     effect: 'none',
     only: 'control',
+  },
+  clusterHazards: {
+    summary: 'Lists what clients did that fails or misbehaves on a cluster. It needs the option hazards.',
+    result: () =>
+      list(
+        named(
+          'ClusterHazard',
+          v.object({
+            kind: oneOf(...HAZARD_KINDS),
+            command: text(),
+            count: v.number(),
+            keys: list(text()),
+            remedy: text(),
+          }),
+        ),
+      ),
+    form: 'sync',
+    effect: 'none',
+    worksStopped: true,
   },
   lostWrites: {
     summary: 'Lists acknowledged writes that a failover or restart lost, with the reason.',

@@ -195,3 +195,20 @@ export interface MissedNewsOf<Node> {
     | ('ping' | 'pong' | 'meet' | 'fail' | 'publish' | 'auth-req' | 'auth-ack')
     | ('update' | 'mfstart' | 'module' | 'publishshard');
 }
+
+/** The options of `server.failover()`. */
+export interface ServerFailoverOptionsOf<Node> {
+  /** The replica to promote. Default: the running one with the most data. */
+  readonly to?: Node;
+  /**
+   * - `graceful`: writes pause until the replica has caught up, so nothing is lost. The default while the primary runs.
+   * - `force`: the replica is promoted at once. Writes that it has not received are lost.
+   * - `crash`: like `force`, but the primary is killed first.
+   */
+  readonly mode?: 'graceful' | 'force' | 'crash';
+  /**
+   * What becomes of the old primary. A `partitioned` one keeps accepting writes from its open connections until the partition
+   * heals. Default: `dead` after a crash or kill(), otherwise `replica`.
+   */
+  readonly oldMaster?: 'replica' | 'dead' | 'partitioned';
+}

@@ -23,7 +23,8 @@ import { type CommandCall, shownArguments } from '../faults/command-call.js';
 import type { FaultBook } from '../faults/fault-book.js';
 import type { LatestCommand } from '../faults/latest-commands.js';
 import { type MessageNames, messageOf } from '../faults/message.js';
-import { framePredicate, type MessageFilter } from '../faults/message-filter.js';
+import { framePredicate, type MessageFilter, withDefaultScope } from '../faults/message-filter.js';
+import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { type ClientCounters, Counters } from './counters.js';
 import { memoryConnector } from './ioredis-connector.js';
@@ -61,6 +62,7 @@ export class Clients {
   readonly #watchers = new Set<CallWatcher>();
   readonly #doors = new Map<TestNode, NodeDoor>();
   readonly #ledger: WriteLedger;
+  #hazards: HazardDetector | null = null;
   readonly counters = new Counters(() => [...this.#doors.values()].map(({ counters }) => counters));
 
   constructor(owner: ClientsOwner) {
@@ -157,6 +159,21 @@ export class Clients {
     return this.#ledger.lost;
   }
 
+  get hazards(): HazardDetector {
+    return (
+      this.#hazards ??
+      invalid(
+        'clusterHazards()',
+        'hazards are not recorded. Start with the option hazards: true, or with --hazards.',
+      )
+    );
+  }
+
+  recordHazards(detector: HazardDetector): void {
+    this.#hazards = detector;
+    for (const door of this.#doors.values()) door.hazards = detector;
+  }
+
   countersOf(node: TestNode): Counters {
     return new Counters(() => this.#countersOf(node));
   }
@@ -167,6 +184,7 @@ export class Clients {
     const door = new NodeDoor(node, this.faults, this.#watchers, nowMs, (session, command, argv) =>
       this.#ledger.onWrite(node, session, command, argv, nowMs()),
     );
+    door.hazards = this.#hazards;
     this.#doors.set(node, door);
     node.instance.gate = door;
   }
@@ -176,6 +194,7 @@ export class Clients {
     this.#ledger.clear();
     const members = new Set(this.#owner.nodes);
     for (const node of this.#doors.keys()) if (!members.has(node)) this.#doors.delete(node);
+    this.#hazards?.reset();
     for (const { counters, latest } of this.#doors.values()) {
       counters.reset();
       latest.clear();
@@ -210,7 +229,11 @@ export class Clients {
   }
 
   #recordMessages(filter: MessageFilter): () => void {
-    const isMeant = framePredicate('record()', filter, this.#owner.names);
+    const isMeant = framePredicate(
+      'record()',
+      withDefaultScope(filter, this.#owner.nodes),
+      this.#owner.names,
+    );
     return this.#owner.network.addTap((frame, fate) => {
       if (!isMeant(frame)) return false;
       const { type, to, summary } = messageOf(frame, this.#owner.names);

@@ -114,7 +114,8 @@ export class WriteLedger {
       if (write.holder !== former) return true;
       // Not asked when it is written: most writes never get lost.
       const slot = slotOfCommand(write.command, write.argv);
-      if (slot !== null && cluster?.state.slots.ownerOf(slot)?.id !== winner.id) return true;
+      if (slot !== null && cluster !== null && cluster.state.slots.ownerOf(slot)?.id !== winner.id)
+        return true;
       const sameHistory = write.replicationId === replication.secondReplicationId;
       if (sameHistory && write.offset <= got) {
         write.holder = winner;
@@ -160,13 +161,13 @@ export class WriteLedger {
 
   #onStart(node: TestNode, atMs: number): void {
     if (!node.isRunning) return;
-    const database = node.process.node.keyspace.databases[0];
+    const { databases } = node.process.node.keyspace;
     this.#keep((write) => {
       if (write.holder !== node) return true;
       const keys = write.command
         .keyPositions(write.argv)
         .map((position) => write.argv[position] as ByteString);
-      if (keys.some((key) => database?.isStored(key) === true)) return true;
+      if (keys.some((key) => databases.some((database) => database.isStored(key)))) return true;
       this.#lose(
         write,
         atMs,

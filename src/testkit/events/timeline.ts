@@ -95,6 +95,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'election-won':
       return `won the election of epoch ${event.epoch}`;
     case 'promoted':
+      if (event.slotCount === 0) return `is now master in place of ${nameOf(event.formerMaster)}`;
       return `is now master of ${event.slotCount} slots, in place of ${nameOf(event.formerMaster)} (epoch ${event.epoch})`;
     case 'became-replica':
       return `is now a replica of ${nameOf(event.of)}`;

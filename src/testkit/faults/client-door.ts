@@ -4,10 +4,11 @@ import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { ClientDoor } from '../../network/node-process.js';
-import type { CommandFate } from '../../node/clients/client-gate.js';
+import type { CommandFate, ScriptCommand } from '../../node/clients/client-gate.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { ClientCounters } from '../clients/counters.js';
+import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { IncomingCall } from './call-filter.js';
 import type { ClientFaults } from './client-faults.js';
@@ -22,6 +23,7 @@ export type WriteListener = (session: Session, command: KnownCommand, argv: read
 export class NodeDoor implements ClientDoor {
   readonly counters = new ClientCounters();
   readonly latest = new LatestCommands();
+  hazards: HazardDetector | null = null;
   readonly #node: TestNode;
   readonly #faults: ClientFaults;
   readonly #watchers: ReadonlySet<CallWatcher>;
@@ -55,6 +57,7 @@ export class NodeDoor implements ClientDoor {
       session,
       redactArguments(argv, this.#node.instance.node.commands.get(argv[0] ?? '')?.fullName),
     );
+    this.hazards?.onCommand(this.#node, session, argv);
     if (this.#watchers.size === 0 && this.#faults.isEmpty) return null;
     const command = this.#commandOf(argv);
     let call: CommandCall | null = null;
@@ -71,6 +74,11 @@ export class NodeDoor implements ClientDoor {
     };
     for (const watch of this.#watchers) watch(incoming);
     return this.#faults.fateOf(incoming);
+  }
+
+  get onScriptCall(): ((call: ScriptCommand) => void) | undefined {
+    const { hazards } = this;
+    return hazards === null ? undefined : (call) => hazards.onScriptCall(this.#node, call);
   }
 
   onErrorReply(_session: Session, error: ErrorReply): void {

@@ -1,4 +1,5 @@
 /** Faults between the nodes of a cluster. */
+
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
 import type { Delay, HitOptions, PartitionOptions } from '../../protocol/types/faults.js';
@@ -10,6 +11,7 @@ import { FaultBook } from './fault-book.js';
 import { type Hold, type InFlightMessage, LinkFaults, type Partition } from './link-faults.js';
 import type { Message, MessageNames } from './message.js';
 import type { MessageFilter } from './message-filter.js';
+import { withDefaultScope } from './message-filter.js';
 
 /** Sets the faults' own randomness apart from that of the nodes. */
 const FAULT_SEED = 0x5eed_fa17;
@@ -71,7 +73,7 @@ export class Faults {
   }
 
   delayMessages(by: Delay, filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    return this.links.delay('delayMessages()', by, filter);
+    return this.links.delay('delayMessages()', by, withDefaultScope(filter, this.#owner.nodes));
   }
 
   dropMessages(filter: MessageFilter & HitOptions = {}): Fault<Message> {
@@ -79,10 +81,10 @@ export class Faults {
   }
 
   holdMessages(filter: MessageFilter & HitOptions = {}): Hold {
-    return this.links.hold('holdMessages()', filter);
+    return this.links.hold('holdMessages()', withDefaultScope(filter, this.#owner.nodes));
   }
 
   inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
-    return this.links.inFlight('inFlight()', filter);
+    return this.links.inFlight('inFlight()', withDefaultScope(filter, this.#owner.nodes));
   }
 }

@@ -117,3 +117,11 @@ export function describeFilter(filter: MessageFilter & HitOptions): string {
     .filter((part) => part !== '')
     .join(' ');
 }
+
+/** Nodes without cluster mode have no bus, so a filter means their replication streams. */
+export function withDefaultScope<Filter extends MessageFilter>(
+  filter: Filter,
+  [first]: readonly TestNode[],
+): Filter {
+  return first?.busPort === 0 ? { ...filter, scope: filter.scope ?? 'replication' } : filter;
+}

@@ -23,6 +23,7 @@ const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync
 
 export class ClusterTopology implements Topology {
   readonly kind = 'cluster';
+  readonly endpoint = null;
   readonly moves: ClusterMoves;
   readonly members: ClusterMembers;
   readonly views: ClusterViews;

@@ -11,8 +11,9 @@ import type { FaultBook } from '../../testkit/faults/fault-book.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { zoneDirective } from '../../testkit/nodes/zones.js';
+import { runOn } from '../operator.js';
 import { stateOf } from './cluster-state-of.js';
-import { checkMaster, runOn } from './moves/node-commands.js';
+import { checkMaster } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { readinessProblem } from './readiness.js';
 

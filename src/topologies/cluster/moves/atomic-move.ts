@@ -6,7 +6,7 @@ import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
 import { checkCalls } from '../../../protocol/check-calls.js';
 import type { AtomicMovePoint } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { runOn } from './node-commands.js';
+import { runOn } from '../../operator.js';
 import type { SlotMoveOwner } from './slot-move.js';
 
 /** States of either end in which a migration can be held, in the order in which it comes through them. */

@@ -6,9 +6,9 @@ import type { ClientFault } from '../../../testkit/faults/client-fault.js';
 import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
 import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { runOn } from '../../operator.js';
 import { electableAtMs, followsWell } from './calm.js';
 import type { FailoverPlan } from './failover-plan.js';
-import { runOn } from './node-commands.js';
 
 /** The outcome of a failover. */
 export type FailoverResult = FailoverResultOf<TestNode, Partition>;

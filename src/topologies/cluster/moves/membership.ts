@@ -1,8 +1,9 @@
 /** Nodes that join and leave, as redis-cli --cluster add-node and del-node let them. */
+
 import type { RealTimePump } from '../../../io/real-time-pump.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { runOn } from '../../operator.js';
 import { assertAdmitted } from '../formation-wait.js';
-import { runOn } from './node-commands.js';
 
 /** What joining and leaving need of their cluster. */
 export interface MembershipOwner {

@@ -1,48 +1,15 @@
-/** Commands that the test kit itself sends to nodes, as an operator's redis-cli would: each on a connection of its own. */
+/** Moves keys between nodes and checks the nodes that a topology change is given. */
 
 import { invalid } from '../../../base/arguments.js';
-import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
 import type { Database } from '../../../keyspace/database.js';
-import type { CommandArgument, CommandReply } from '../../../protocol/types/nodes.js';
+import type { CommandArgument } from '../../../protocol/types/nodes.js';
 import type { ByteString } from '../../../resp/byte-string.js';
-import { CommandClient } from '../../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { pipelineOn } from '../../operator.js';
 
 /** That of redis-cli, ms. */
 export const MIGRATE_TIMEOUT_MS = 60_000;
-
-/** @returns the reply. @throws as pipelineOn */
-export async function runOn(
-  node: TestNode,
-  pump: RealTimePump,
-  ...args: readonly CommandArgument[]
-): Promise<CommandReply> {
-  const [reply] = await pipelineOn(node, pump, [args]);
-  return reply as CommandReply;
-}
-
-/**
- * Not on the connection of command(): that one may be in the middle of something.
- * @throws RedisTestClusterError COMMAND_FAILED, also when the node is paused and would never answer; STOPPED.
- */
-export async function pipelineOn(
-  node: TestNode,
-  pump: RealTimePump,
-  commands: readonly (readonly CommandArgument[])[],
-): Promise<CommandReply[]> {
-  if (node.state === 'paused')
-    throw new RedisTestClusterError(
-      'COMMAND_FAILED',
-      `${node.name} is paused and answers nothing; resume() it`,
-    );
-  const client = new CommandClient(node.instance, pump, { isOperator: true });
-  try {
-    return await client.runAll(commands);
-  } finally {
-    client.close();
-  }
-}
 
 /** MIGRATE of some keys, in every database that has one of them. @param options such as REPLACE. */
 export async function migrateKeys(

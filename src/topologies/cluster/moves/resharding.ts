@@ -1,8 +1,10 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
+
 import { SLOT_COUNT } from '../../../cluster/constants.js';
 import { nextLoopTurn } from '../../../io/natives.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { keysOfSlot, migrateKeys, pipelineOn } from './node-commands.js';
+import { pipelineOn } from '../../operator.js';
+import { keysOfSlot, migrateKeys } from './node-commands.js';
 import type { SlotMoveOwner } from './slot-move.js';
 
 /** One slot on its way. */

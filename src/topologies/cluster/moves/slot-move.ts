@@ -6,7 +6,8 @@ import { checkCalls } from '../../../protocol/check-calls.js';
 import type { SlotMovePoint, SlotMoveState } from '../../../protocol/types/topology.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { keysOfSlot, migrateKeys, runOn } from './node-commands.js';
+import { runOn } from '../../operator.js';
+import { keysOfSlot, migrateKeys } from './node-commands.js';
 
 /** What a move needs of its cluster. */
 export interface SlotMoveOwner {

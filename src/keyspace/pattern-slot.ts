@@ -1,6 +1,7 @@
 /** The hash slot of all keys that a pattern can match (patternHashSlot of cluster.c). */
-import { slotOfKey } from '../../keyspace/slot-of-key.js';
-import type { ByteString } from '../../resp/byte-string.js';
+
+import type { ByteString } from '../resp/byte-string.js';
+import { slotOfKey } from './slot-of-key.js';
 
 /** Null: they may be in any slot, or nobody looks closer, as where something is escaped. */
 export function slotOfPattern(pattern: ByteString): number | null {

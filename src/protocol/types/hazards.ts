@@ -1,0 +1,35 @@
+/** What clusterHazards() reports. */
+
+export const HAZARD_KINDS = ['cross-slot', 'undeclared-key', 'database', 'single-node', 'hot-slot'] as const;
+
+/**
+ * - `cross-slot`: a command, transaction or script uses keys of several hash slots. A cluster refuses it.
+ * - `undeclared-key`: a script or a SORT pattern uses a key outside the slot of its declared keys.
+ * - `database`: it needs a database that a cluster does not have.
+ * - `single-node`: it sees or affects only the master that receives it.
+ * - `hot-slot`: one hash slot gets more than half of the traffic.
+ */
+export type HazardKind = (typeof HAZARD_KINDS)[number];
+
+/** Something that clients did and that fails or silently misbehaves on a cluster. There is one entry per kind and command. */
+export interface ClusterHazard {
+  readonly kind: HazardKind;
+  /** In capitals: `MSET`, `SCRIPT LOAD`. A transaction is `EXEC`; a script is the command that ran it. */
+  readonly command: string;
+  /** How often it happened. */
+  readonly count: number;
+  /** Up to 8 example keys or patterns, each cut to 128 bytes. */
+  readonly keys: readonly string[];
+  /** What to change. */
+  readonly remedy: string;
+}
+
+/** A known hazard: a whole kind, or the entries that match all given fields. */
+export type AcceptedHazard =
+  | HazardKind
+  | {
+      /** Default: any kind. */
+      readonly kind?: HazardKind;
+      /** In any case. Default: any command. */
+      readonly command?: string;
+    };

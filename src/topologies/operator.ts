@@ -1,0 +1,39 @@
+/** Commands that the test kit sends as an operator would, each on its own connection. */
+
+import { RedisTestClusterError } from '../base/error.js';
+import type { RealTimePump } from '../io/real-time-pump.js';
+import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
+import { CommandClient } from '../testkit/nodes/command-client.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+
+/** @returns the reply. @throws as pipelineOn */
+export async function runOn(
+  node: TestNode,
+  pump: RealTimePump,
+  ...args: readonly CommandArgument[]
+): Promise<CommandReply> {
+  const [reply] = await pipelineOn(node, pump, [args]);
+  return reply as CommandReply;
+}
+
+/**
+ * Not on the connection of command(): that one may be in the middle of something.
+ * @throws RedisTestClusterError COMMAND_FAILED, also when the node is paused and would never answer; STOPPED.
+ */
+export async function pipelineOn(
+  node: TestNode,
+  pump: RealTimePump,
+  commands: readonly (readonly CommandArgument[])[],
+): Promise<CommandReply[]> {
+  if (node.state === 'paused')
+    throw new RedisTestClusterError(
+      'COMMAND_FAILED',
+      `${node.name} is paused and answers nothing; resume() it`,
+    );
+  const client = new CommandClient(node.instance, pump, { isOperator: true });
+  try {
+    return await client.runAll(commands);
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,75 @@
+/** The handle that startServer() returns. The methods that it shares with a cluster are in ../deployment.ts. */
+
+import { acrossBuilds } from '../../base/realms.js';
+import { checkCalls } from '../../protocol/check-calls.js';
+import type { FailoverResultOf } from '../../protocol/types/topology.js';
+import type { Partition } from '../../testkit/faults/link-faults.js';
+import type { Foundation, Kit } from '../../testkit/kit.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Services } from '../deployment.js';
+import { Deployment } from '../deployment.js';
+import type { ServerFailoverOptions } from './server-failover.js';
+import { failOver } from './server-failover.js';
+import { StandaloneTopology } from './standalone-topology.js';
+
+/**
+ * A Redis server without cluster mode, and its replicas. It inherits the methods for time, faults, clients, events and data
+ * from Deployment.
+ *
+ * @example
+ * await using server = await startServer();
+ * const redis = new Redis(server.url);
+ * await redis.set('session', 'open', 'EX', 1800);
+ * await server.advance('31m');
+ */
+export class Server extends Deployment {
+  static {
+    acrossBuilds(Server, 'Server');
+    checkCalls(Server, '', ({ parts }) => parts.callTarget);
+  }
+
+  /** @internal */
+  declare readonly parts: Kit<StandaloneTopology>;
+
+  /** @internal */
+  constructor(foundation: Foundation, services: Services) {
+    super(foundation, services, (kit) => new StandaloneTopology(kit));
+  }
+
+  /** The IP address for clients. */
+  get host(): string {
+    return this.primary.host;
+  }
+
+  /** The port for clients. It never changes: with replicas it is a primary endpoint that leads to the current primary. */
+  get port(): number {
+    return this.parts.topology.endpoint.port;
+  }
+
+  /** `redis://host:port`, or `rediss://host:port` with TLS. It contains no password. */
+  get url(): string {
+    return this.primary.uri.replace(/\d+$/, String(this.port));
+  }
+
+  /** The node that new connections to `url` reach, running or not. */
+  get primary(): TestNode {
+    return this.parts.topology.primary;
+  }
+
+  /**
+   * Promotes a replica and makes the other nodes replicate it. As on managed services, new connections to `url` reach the new
+   * primary, while open ones stay with the old primary and get READONLY for writes. There is no automatic failover.
+   * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster: 'partitioned'`.
+   * @throws RedisTestClusterError INVALID_ARGUMENT without a running replica; TIMEOUT when it does not catch up; STOPPED.
+   * @example
+   * const { promoted } = await server.failover({ mode: 'crash' });
+   */
+  failover(options: ServerFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
+    return failOver(this.parts, options);
+  }
+
+  /** Its URL and seed, and one line per node. */
+  override toString(): string {
+    return [`Server ${this.url} (seed ${this.seed})`, ...this.nodes].join('\n  ');
+  }
+}

@@ -1,0 +1,111 @@
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import { REDIS_VERSIONS, type Server, startServer } from '../../src/index.js';
+import { failure, freePorts, isListening, takePort } from '../testkit/testkit.js';
+import { behavesAsServer } from './on-every-backend.js';
+import { clientOf, serverFor } from './standalone.js';
+
+describe('startServer()', () => {
+  behavesAsServer(() => ({}));
+
+  it('offers no method that needs cluster mode', async () => {
+    expectTypeOf<
+      Extract<keyof Server, 'seeds' | 'migrateSlot' | 'nodeForKey' | 'dropMessages'>
+    >().toBeNever();
+    expect(await serverFor()).not.toHaveProperty('migrateSlot');
+  });
+
+  it.each([
+    { masters: 1 },
+    { replicas: -1 },
+    { config: { replicaof: '127.0.0.1 1' } },
+    { config: { nonsense: 1 } },
+    3,
+  ])('refuses %j in its own name', async (options) => {
+    await expect(startServer(options as never)).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', /^startServer\(\): (?!startCluster)/),
+    );
+  });
+
+  it('gives the wanted port to the endpoint, and releases all ports', async () => {
+    const port = await freePorts(3);
+    const server = await serverFor({ port, replicas: 1 });
+    expect([server, ...server.nodes].map((one) => one.port - port)).toEqual([0, 1, 2]);
+    await server.stop();
+    await takePort(port);
+    await expect(startServer({ port, replicas: 1 })).rejects.toMatchObject(failure('PORT_IN_USE'));
+    expect(await isListening(port + 1)).toBe(false);
+  });
+
+  it('holds the replication stream when a filter names no scope', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.holdMessages();
+    await server.primary.command('SET', 'a', 1);
+    await server.advance(10);
+    expect(await server.replicas[0]?.command('GET', 'a')).toBeNull();
+    expect(server.inFlight()).not.toEqual([]);
+  });
+});
+
+describe('server.failover()', () => {
+  it.each(REDIS_VERSIONS)('waits for a lagging replica on %s', async (version) => {
+    const server = await serverFor({ replicas: 1, version });
+    server.replicas[0]?.lag('2s');
+    await server.primary.command('SET', 'a', 1);
+    expect((await server.failover()).ms).toBeGreaterThanOrEqual(2000);
+    expect(await clientOf(server, { Connector: server.Connector }).incr('a')).toBe(2);
+    expect(server.lostWrites()).toEqual([]);
+  });
+
+  it('leaves the primary writable when the replica never catches up', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.replicas[0]?.pauseReplication();
+    await server.primary.command('SET', 'a', 1);
+    await expect(server.failover()).rejects.toMatchObject(failure('TIMEOUT', 'catch up'));
+    expect(await clientOf(server).incr('a')).toBe(2);
+  });
+
+  it('is needed after a kill, and loses what was not replicated', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.replicas[0]?.pauseReplication();
+    await server.primary.command('SET', 'a', 1);
+    await server.primary.kill();
+    expect(server.problem('ok')).toContain('Call failover()');
+    await server.failover();
+    expect(await clientOf(server).get('a')).toBeNull();
+    expect(server.lostWrites()).toMatchObject([{ keys: ['a'], reason: 'not-replicated' }]);
+  });
+
+  it('demotes a partitioned primary when the partition heals', async () => {
+    const server = await serverFor({ replicas: 1 });
+    const { demoted, partition } = await server.failover({ mode: 'force', oldMaster: 'partitioned' });
+    expect(await demoted.command('SET', 'a', 1)).toBe('OK');
+    partition?.heal();
+    await server.waitFor('ok');
+    expect(await demoted.command('GET', 'a')).toBeNull();
+    expect(server.lostWrites()).toMatchObject([{ keys: ['a'], reason: 'stale-master' }]);
+  });
+
+  it('demotes a paused primary when it resumes', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.primary.pause();
+    const { demoted, promoted } = await server.failover();
+    demoted.resume();
+    await server.waitFor('ok');
+    expect(demoted.master).toBe(promoted);
+  });
+
+  it('is not needed after the command FAILOVER', async () => {
+    const server = await serverFor({ replicas: 1 });
+    await server.primary.command('FAILOVER');
+    await server.advance('2s');
+    expect(server.primary).toBe(server.nodes[1]);
+  });
+
+  it('is refused before the crash when there is no replica', async () => {
+    const server = await serverFor();
+    await expect(server.failover({ mode: 'crash' })).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', 'replicas: 1'),
+    );
+    expect(server.primary.state).toBe('running');
+  });
+});
