@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
-import { buildTestedSources, testedSources } from './build/tested-sources.js';
+import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
 
 interface Kind extends ProjectConfig {
@@ -88,7 +88,6 @@ export default defineConfig(({ mode }) => {
       coverage: {
         provider: 'v8',
         include: ['src/**/*.ts', 'fixtures/**/*.ts'],
-        exclude: ['fixtures/generate.ts'],
         reporter: ['text-summary', 'html'],
       },
       projects: KINDS.filter(({ tier }) => tiers.includes(tier)).map(projectOf),

@@ -1,7 +1,7 @@
 // The recipes of the cookbook on real servers: `.ci/recipes-on-real-servers` says which. Each starts a cluster of its own, and mostly waits.
 import { basename, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { buildTestedSources, testedSources } from '../build/tested-sources.js';
+import { buildTestedSources, testedSources } from '../scripts/build/tested-sources.js';
 
 /** They take six seconds or more, most of them as a master dies and is replaced. By hand they run as all others do. */
 const LONG = [

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { bundle } from '../../build/bundle.js';
+import { bundle } from '../../scripts/build/bundle.js';
 import {
   type Cluster,
   connectCluster,

@@ -58,7 +58,7 @@ const PACKAGE_SOURCES = [
   'src',
   'fixtures',
   'tsconfig.json',
-  'build',
+  'scripts',
   'docs',
   'LICENSE',
   'README.md',
@@ -256,9 +256,13 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 
   it('has a reference that says what its declarations say (npm run docs:generate)', () => {
-    const now = execFileSync(process.execPath, [join(root, 'build/reference.js'), join(work, 'source')], {
-      encoding: 'utf8',
-    });
+    const now = execFileSync(
+      process.execPath,
+      [join(root, 'scripts/build/reference.js'), join(work, 'source')],
+      {
+        encoding: 'utf8',
+      },
+    );
     expect(readFileSync(join(root, 'docs/reference.md'), 'utf8')).toBe(now);
   });
 

@@ -21,7 +21,7 @@ async function reportOf(failing: Promise<unknown>): Promise<string> {
   return pathToFileURL(/\nreport: (.+\.html)$/.exec(error.message)?.[1] ?? error.message).href;
 }
 
-describeWithBrowser('a report', ['src/page/build.mjs'], () => {
+describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
   it('of a wait opens without a network, with seed, timeline and last commands, and text stays text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());

@@ -1,6 +1,6 @@
 /** Each move can begin as soon as the one before it has resolved: `npm run moves` tries hundreds of seeds. */
 import { it } from 'vitest';
-import { runRandomMoves } from '../moves/random-moves.js';
+import { runRandomMoves } from '../../scripts/moves/random-moves.js';
 
 it.each([1, 3, 6, 8])(
   'moves, restarts and faults follow each other without a wait: seed %i',

@@ -9,7 +9,8 @@ export interface Row {
   readonly cells: readonly string[];
 }
 
-const BEGIN = '<!-- Verbs: made by `node build/run.js test/handles/main.ts` from a run of each on each. -->';
+const BEGIN =
+  '<!-- Verbs: made by `node scripts/build/run.js scripts/handles/main.ts` from a run of each on each. -->';
 /** Its lines are too long to be filled up. */
 const AS_IT_IS = '<!-- biome-ignore format: as it is made -->';
 const END = '<!-- End of the verbs. -->';

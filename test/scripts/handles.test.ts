@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { cellOf, PAGE, rowsOf } from '../../scripts/handles/table.js';
+import { allTrials } from '../../scripts/handles/trials.js';
 import { type Abilities, CAPABILITIES } from '../../src/protocol/capabilities.js';
 import { methodOf } from '../../src/protocol/methods/index.js';
 import { assertAble } from '../../src/protocol/refusals.js';
-import { cellOf, PAGE, rowsOf } from './table.js';
-import { allTrials } from './trials.js';
 
 const ENGINE: Abilities = { kind: 'process', capabilities: new Set(CAPABILITIES.process), permissions: null };
 const ATTACHED: Abilities = { kind: 'attached', capabilities: new Set(), permissions: new Set() };
-const STALE = `${PAGE} is stale: node build/run.js test/handles/main.ts`;
+const STALE = `${PAGE} is stale: node scripts/build/run.js scripts/handles/main.ts`;
 
 it('the table of verbs has all of them, with the refusals of today', () => {
   const rows = rowsOf(readFileSync(PAGE, 'utf8'));

@@ -1,4 +1,4 @@
-/** `node build/run.js test/handles/main.ts [server]`: tries every verb on every kind of nodes, and writes the table of docs/real-servers.md. */
+/** `node scripts/build/run.js scripts/handles/main.ts [server]`: tries every verb on every kind of nodes, and writes the table of docs/real-servers.md. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import {
   type AttachPermission,

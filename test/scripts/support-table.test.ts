@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { IDLE_DIRECTIVES } from '../../scripts/support-table/idle-directives.js';
+import { COMPARED_PATH, SUPPORT_PATH, supportTable } from '../../scripts/support-table/table.js';
 import { DIRECTIVE_NAMES } from '../../src/config/directives.js';
-import { IDLE_DIRECTIVES } from './idle-directives.js';
-import { COMPARED_PATH, SUPPORT_PATH, supportTable } from './table.js';
 
 it('the table of commands is up to date (npm run support:generate)', () => {
   const compared = JSON.parse(readFileSync(COMPARED_PATH, 'utf8'));

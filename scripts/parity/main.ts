@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Count, KeptCounts } from '../../support/compared-calls.js';
+import type { Count, KeptCounts } from '../../test/support/compared-calls.js';
 import { askRealServer } from './real-commands.js';
 
 /** Rounds of each of the four random runs: more than 200,000 commands together. */

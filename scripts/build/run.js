@@ -1,4 +1,4 @@
-/** Runs a TypeScript program of this repository: `node build/run.js test/demo/failover.ts [argument...]`. */
+/** Runs a TypeScript program of this repository: `node scripts/build/run.js scripts/demo/failover.ts [argument...]`. */
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { bundle } from './bundle.js';

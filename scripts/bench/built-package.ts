@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Bundled, this file is part of .build/test/bench/main.js. */
+/** Bundled, this file is part of .build/scripts/bench/main.js. */
 const ROOT = join(import.meta.dirname, '../../..');
 const ENTRY = join(ROOT, 'dist/src/index.js');
 

@@ -1,11 +1,11 @@
-// Bundles each page into one HTML file that needs nothing beside itself: `node src/page/build.mjs` makes dist/page/index.html,
+// Bundles each page into one HTML file that needs nothing beside itself: `node scripts/build/pages.js` makes dist/page/index.html,
 // with the argument `playground` dist/playground/index.html, with `page playground` both.
 import { mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 
-const folder = import.meta.dirname;
-const root = resolve(folder, '../..');
+const root = resolve(import.meta.dirname, '../..');
+const folder = join(root, 'src/page');
 
 /** Scripts and styles are in the file; it may talk to where it came from, and to nobody else. */
 const POLICY =

@@ -7,7 +7,7 @@ import { builtPackage } from './built-package.js';
 import { lifeOf, type Steps } from './life.js';
 import { median } from './measure.js';
 
-/** Bundled, this file is part of .build/test/bench/main.js. */
+/** Bundled, this file is part of .build/scripts/bench/main.js. */
 const ROOT = join(import.meta.dirname, '../../..');
 const QUICK_ROUNDS = 6;
 const ROUNDS = 12;
@@ -55,7 +55,7 @@ function build(revision: string, folder: string): string {
   const archive = execFileSync('git', ['archive', revision], { cwd: ROOT, maxBuffer: 1e9 });
   execFileSync('tar', ['x', '-C', folder], { input: archive });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
-  execFileSync(process.execPath, ['build/package.js'], { cwd: folder, stdio: 'inherit' });
+  execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' });
   return join(folder, 'dist/src/index.js');
 }
 

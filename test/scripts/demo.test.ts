@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 
 describe('the demonstration', () => {
   it('shows a failover and ends by itself, without an error', { timeout: 30_000 }, () => {
-    const { status, stdout, stderr } = runNode('build/run.js', 'test/demo/failover.ts');
+    const { status, stdout, stderr } = runNode('scripts/build/run.js', 'scripts/demo/failover.ts');
     expect(stderr).toBe('');
     expect(stdout).toMatch(/3 masters and 3 replicas are up after \d+ ms of wall time \(seed \d+\)/);
     expect(stdout.match(/master \S+:\d+ {2}replica \S+:\d+/g)).toHaveLength(3);

@@ -3,11 +3,11 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { bundle } from './bundle.js';
 
-const root = resolve(import.meta.dirname, '..');
+const root = resolve(import.meta.dirname, '../..');
 const directory = join(root, '.build', `tested-${process.pid}`);
 
 /** These end or begin something when they are imported, or belong to another build. */
-const APART = /^src\/(cli\.ts|page\/|hooks\/vitest)|^fixtures\/generate\.ts/;
+const APART = /^src\/(cli\.ts|page\/|hooks\/vitest)/;
 
 export async function buildTestedSources() {
   removeLeftovers();

@@ -10,12 +10,12 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
-import { buildPages } from '../src/page/build.mjs';
 import { bundle, PACKAGES } from './bundle.js';
 import { loadLate } from './late.js';
 import { lateBuiltins } from './late-builtins.js';
 import { LATE_PACKAGES, LATE_PARTS } from './late-parts.js';
 import { collectNotices } from './notices.js';
+import { buildPages } from './pages.js';
 import { plainExports } from './plain-exports.js';
 
 const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
@@ -65,8 +65,8 @@ await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
 await buildPages(['page', 'playground'], [notices.plugin]);
 await writeFile('dist/THIRD-PARTY-NOTICES.md', notices.text());
 
-const compiler = join(import.meta.dirname, '../node_modules/typescript/bin/tsc');
-execFileSync(process.execPath, [compiler, '-p', 'build/tsconfig.json', '--outDir', TYPES], {
+const compiler = join(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
+execFileSync(process.execPath, [compiler, '-p', 'scripts/build/tsconfig.json', '--outDir', TYPES], {
   stdio: 'inherit',
 });
 await declare({ ...FOR_BOTH, ...FOR_VITEST }, 'ts');

@@ -1,6 +1,6 @@
 /** `npm run laws -- [--runs N] [--seed N]` checks the laws on fresh scenarios. `--replay JSON` runs one scenario. */
 import { parseArgs } from 'node:util';
-import { checkLaws, checkScenario, describeFailure } from './check.js';
+import { checkLaws, checkScenario, describeFailure } from '../../test/laws/check.js';
 
 const print = (line: string) => process.stdout.write(`${line}\n`);
 const BATCH = 50;
