@@ -164,7 +164,10 @@ export class ClientListener {
     });
     // The client is gone whatever the reason; 'close' follows and ends the session.
     socket.on('error', () => undefined);
-    socket.on('end', () => output.endAsIs());
+    socket.allowHalfOpen = true;
+    socket.on('end', () => {
+      if (link?.onHalfClose() !== true) output.endAsIs();
+    });
     socket.on('close', () => {
       this.#pump.input(() => link?.onClosed());
     });

@@ -101,6 +101,11 @@ export class ClientLink implements ClientConnection {
     this.#send(true, 'data', chunk, undefined);
   }
 
+  /** The client has stopped sending. @returns true if the node closes the connection after its outstanding replies. */
+  onHalfClose(): boolean {
+    return this.#incoming?.isEmpty !== false && this.#session?.onHalfClose?.() === true;
+  }
+
   onClosed(): void {
     // Nobody is there any more to whom anything could be delivered.
     this.#outgoing?.clear();

@@ -24,7 +24,7 @@ export class ServerCommands {
       returnFatalError: () => this.close(),
     });
     this.#link = new ServerLink(place, {
-      onReply: (bytes) => {
+      onData: (bytes) => {
         this.#patience?.cancel();
         parser.execute(bytes);
       },

@@ -1,26 +1,25 @@
 /** One connection to a real server, on behalf of a client or of the test kit. */
 import type { Socket } from 'node:net';
-import { ReplySplitter } from '../proxy/reply-splitter.js';
+import type { ByteString } from '../../resp/byte-string.js';
 import { dial, type Place } from './place.js';
 
 export interface ServerLinkHandlers {
-  /** A whole reply. */
-  onReply(bytes: Buffer, isPush: boolean): void;
+  onConnected?(): void;
+  onData(chunk: Buffer): void;
   onClosed(): void;
 }
 
 export class ServerLink {
-  #socket: Socket | null = null;
-  /** What was sent before the server served. */
-  readonly #early: (string | Uint8Array)[] = [];
-  #isClosed = false;
-  /** What the system said when the connection failed. */
+  /** The system's error message if the connection failed. */
   problem: string | null = null;
-  readonly #splitter = new ReplySplitter();
-  /** Gets whatever comes in place of the handlers: the stream of a replication. */
+  /** Receives the data in place of the handlers: a replication stream. */
   onRaw: ((bytes: Buffer) => void) | null = null;
+  #socket: Socket | null = null;
+  /** What was sent before the server accepted connections. */
+  readonly #early: ByteString[] = [];
+  #state: 'open' | 'ended' | 'closed' = 'open';
 
-  /** @param serving resolves when the server takes connections. */
+  /** @param serving resolves when the server accepts connections. */
   constructor(place: Place, handlers: ServerLinkHandlers, serving?: Promise<void>) {
     if (serving === undefined) this.#open(place, handlers);
     else
@@ -30,38 +29,67 @@ export class ServerLink {
       );
   }
 
+  /** This end of the connection, as CLIENT LIST prints it. */
+  get localAddress(): string {
+    return addressOf(this.#socket?.localAddress, this.#socket?.localPort);
+  }
+
+  get remoteAddress(): string {
+    return addressOf(this.#socket?.remoteAddress, this.#socket?.remotePort);
+  }
+
   #open(place: Place, handlers: ServerLinkHandlers): void {
-    if (this.#isClosed) return;
+    if (this.#state === 'closed') return;
     const socket = dial(place);
     this.#socket = socket;
+    socket.on('connect', () => handlers.onConnected?.());
     socket.on('data', (chunk) => {
-      if (this.onRaw !== null) this.onRaw(chunk);
-      else for (const { bytes, isPush } of this.#splitter.push(chunk)) handlers.onReply(bytes, isPush);
+      if (this.onRaw === null) handlers.onData(chunk);
+      else this.onRaw(chunk);
     });
-    socket.on('error', (error) => {
-      this.problem = error.message;
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // The error for a name with several addresses has no message.
+      this.problem = error.message || (error.code ?? null);
     });
     socket.on('close', () => handlers.onClosed());
     for (const request of this.#early.splice(0)) this.send(request);
+    if (this.#state === 'ended') socket.end();
   }
 
-  /** What is sent at once leaves in one piece. */
-  send(request: string | Uint8Array): void {
+  /** Requests that are sent in the same tick leave in one write. */
+  send(request: ByteString): void {
     const socket = this.#socket;
     if (socket === null) {
       this.#early.push(request);
       return;
     }
+    if (!socket.writable) return;
     if (socket.writableCorked === 0) {
       socket.cork();
-      queueMicrotask(() => socket.uncork());
+      void Promise.resolve().then(() => socket.uncork());
     }
-    if (typeof request === 'string') socket.write(request, 'latin1');
-    else socket.write(request);
+    socket.write(request, 'latin1');
+  }
+
+  /** While the link does not read, output piles up in the server, whose limits then apply. */
+  setReading(isReading: boolean): void {
+    if (isReading) this.#socket?.resume();
+    else this.#socket?.pause();
+  }
+
+  /** Closes the sending side. The server still runs and answers what it was sent. */
+  end(): void {
+    if (this.#state !== 'open') return;
+    this.#state = 'ended';
+    this.#socket?.end();
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#state = 'closed';
     this.#socket?.destroy();
   }
+}
+
+function addressOf(ip = '', port = 0): string {
+  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

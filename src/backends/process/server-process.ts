@@ -317,6 +317,10 @@ export class ServerProcess implements Instance, RelayHost {
     this.#replicaAddresses.delete(address);
   }
 
+  get hidesAddresses(): boolean {
+    return this.#server.placeOf !== undefined;
+  }
+
   addressOf(id: string): ToldAddress | null {
     return this.toldAddresses?.(id) ?? this.#server.placeOf?.(id) ?? null;
   }

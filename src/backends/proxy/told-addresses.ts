@@ -1,96 +1,113 @@
-/** Has the clients of a real server told other addresses than those that the server announces. */
-
-import type { ClusterState } from '../../cluster/cluster-state.js';
+/** Replaces the node addresses in a real server's replies with those that its clients should use. */
 import type { ToldAddress, ToldAddresses } from '../../cluster/describe/endpoint.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { encodeItem, parseReply, type ReplyItem } from './reply-tree.js';
+import { decodeItem, encodeItem, type ReplyFrame, type ReplyItem } from '../../resp/reply-decoder.js';
+
+export interface NodeAddresses {
+  /** Called with an empty id for an address that belongs to no known node. */
+  readonly told: ToldAddresses;
+  /** Whether host names are replaced as well as IP addresses. */
+  readonly replacesNames: boolean;
+  readonly nodes: readonly ClusterNode[];
+}
 
 const REDIRECTION = /^-(MOVED|ASK) (\d+) (.*):(\d+)\r\n$/;
-const NODE_ID = /^[0-9a-f]{40}$/;
-const ERROR_MARK = '-'.charCodeAt(0);
+/** `id ip:port@busPort,hostname`, after `txt:` on the first line in RESP3. */
+const NODE_LINE = /(?<=^|^txt:)([0-9a-f]{40}) \S*?(@\d+)(,[^, ]+)?/gm;
 
-/** @param told by node id; null: the client is told what the server says. */
+export function withToldRedirection(error: ByteString, addresses: NodeAddresses): ByteString {
+  const [, word, slot, host = '', port] = REDIRECTION.exec(error) ?? [];
+  if (word === undefined) return error;
+  const candidates = addresses.nodes.filter(
+    (node) =>
+      [node.port, node.tlsPort, node.clientPort, node.clientTlsPort].includes(Number(port)) &&
+      [node.ip, node.hostname, node.clientIpv4, node.clientIpv6, '', '?'].includes(host),
+  );
+  // Without a host, nodes that share a port differ only in their slots.
+  const target = candidates.find(({ slots }) => slots.has(Number(slot))) ?? candidates[0];
+  const address = addresses.told(target?.id ?? '');
+  if (address === null) return error;
+  return `-${word} ${slot} ${endpointOf(host, target?.ip, address, addresses)}:${address.port}\r\n`;
+}
+
+/** @param subcommand of CLUSTER, in lower case. */
 export function withToldAddresses(
-  argv: readonly ByteString[],
-  bytes: Buffer,
-  state: ClusterState | null,
-  told: ToldAddresses,
-): Buffer {
-  if (state === null) return bytes;
-  if (bytes[0] === ERROR_MARK) return redirection(bytes, state, told);
-  if (argv[0]?.toLowerCase() !== 'cluster') return bytes;
-  const rewrite = REWRITERS[argv[1]?.toLowerCase() ?? ''];
-  if (rewrite === undefined) return bytes;
-  const reply = parseReply(bytes);
-  rewrite(reply, state, told);
-  return Buffer.from(encodeItem(reply), 'latin1');
+  subcommand: string,
+  frame: ReplyFrame,
+  addresses: NodeAddresses,
+): ReplyFrame {
+  const rewrite = REWRITERS.get(subcommand);
+  if (rewrite === undefined) return frame;
+  const reply = decodeItem(frame);
+  for (const item of reply.items ?? [reply]) rewrite(item, addresses);
+  return [encodeItem(reply)];
 }
 
-function redirection(bytes: Buffer, state: ClusterState, told: ToldAddresses): Buffer {
-  const [, word, slot, host = '', port] = REDIRECTION.exec(bytes.toString('latin1')) ?? [];
-  if (word === undefined) return bytes;
-  const isMeant = (node: ClusterNode): boolean =>
-    (node.port === Number(port) || node.tlsPort === Number(port)) &&
-    (host === node.ip || host === node.hostname || host === '' || host === '?');
-  const address = addressOf(state.nodes.list.find(isMeant)?.id, told);
-  return address === null ? bytes : Buffer.from(`-${word} ${slot} ${address.host}:${address.port}\r\n`);
+const REWRITERS = new Map([
+  ['slots', rewriteSlotRange],
+  ['shards', rewriteShard],
+  ['nodes', rewriteNodeLines],
+  ['replicas', rewriteNodeLines],
+  ['slaves', rewriteNodeLines],
+]);
+
+function endpointOf(
+  endpoint: ByteString,
+  ip: string | null | undefined,
+  address: ToldAddress,
+  { replacesNames }: NodeAddresses,
+): ByteString {
+  return replacesNames || endpoint === ip ? address.host : endpoint;
 }
 
-function addressOf(id: string | undefined, told: ToldAddresses): ToldAddress | null {
-  return id === undefined ? null : told(id);
+function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
+  for (const node of range.items?.slice(2) ?? []) {
+    const [endpoint, port, id, metadata] = node.items ?? [];
+    const address = addresses.told(id?.text ?? '');
+    if (address === null || endpoint === undefined || port === undefined) continue;
+    // The metadata has the IP address exactly when the endpoint is something else. A null endpoint means "this host".
+    const ip = fieldOf(metadata, 'ip')?.text ?? endpoint.text;
+    if (endpoint.type === '$' && endpoint.text !== null)
+      endpoint.text = endpointOf(endpoint.text, ip, address, addresses);
+    port.text = String(address.port);
+    rewriteFields(metadata, address, addresses);
+  }
 }
 
-type Rewriter = (reply: ReplyItem, state: ClusterState, told: ToldAddresses) => void;
+function rewriteShard(shard: ReplyItem, addresses: NodeAddresses): void {
+  for (const node of fieldOf(shard, 'nodes')?.items ?? []) {
+    const address = addresses.told(fieldOf(node, 'id')?.text ?? '');
+    if (address === null) continue;
+    const endpoint = fieldOf(node, 'endpoint');
+    if (endpoint?.text != null)
+      endpoint.text = endpointOf(endpoint.text, fieldOf(node, 'ip')?.text, address, addresses);
+    rewriteFields(node, address, addresses);
+  }
+}
 
-const REWRITERS: Readonly<Record<string, Rewriter>> = {
-  slots: (reply, state, told) => {
-    for (const range of reply.items ?? []) {
-      for (const node of range.items?.slice(2) ?? []) {
-        const [endpoint, port, id] = node.items ?? [];
-        const address = addressOf(id?.text ?? undefined, told);
-        if (address === null || endpoint === undefined || port === undefined) continue;
-        // A name stays one.
-        if (endpoint.text === state.nodes.get(id?.text ?? '')?.ip || endpoint.text === '')
-          endpoint.text = address.host;
-        port.text = String(address.port);
-      }
-    }
-  },
-  shards: (reply, _state, told) => {
-    for (const shard of reply.items ?? []) {
-      const nodes = fieldOf(shard, 'nodes');
-      for (const node of nodes?.items ?? []) {
-        const address = addressOf(fieldOf(node, 'id')?.text ?? undefined, told);
-        if (address === null) continue;
-        const ip = fieldOf(node, 'ip');
-        const endpoint = fieldOf(node, 'endpoint');
-        if (endpoint !== undefined && endpoint.text === ip?.text) endpoint.text = address.host;
-        if (ip !== undefined) ip.text = address.host;
-        for (const name of ['port', 'tls-port']) {
-          const port = fieldOf(node, name);
-          if (port !== undefined) port.text = String(address.port);
-        }
-      }
-    }
-  },
-  nodes: (reply, _state, told) => {
-    if (reply.text === null) return;
-    // `id ip:port@busPort,hostname flags ...`
-    reply.text = reply.text
-      .split('\n')
-      .map((line) => {
-        const [id = '', , ...rest] = line.split(' ');
-        const address = NODE_ID.test(id) ? told(id) : null;
-        const tail = /@\S*/.exec(line)?.[0] ?? '';
-        return address === null ? line : [id, `${address.host}:${address.port}${tail}`, ...rest].join(' ');
-      })
-      .join('\n');
-  },
-};
+function rewriteFields(
+  map: ReplyItem | undefined,
+  { host, port }: ToldAddress,
+  addresses: NodeAddresses,
+): void {
+  const values = { ip: host, port, 'tls-port': port, ...(addresses.replacesNames ? { hostname: host } : {}) };
+  for (const [name, value] of Object.entries(values)) {
+    const field = fieldOf(map, name);
+    if (field !== undefined && (field.text !== '' || name === 'ip')) field.text = String(value);
+  }
+}
 
-/** Of a map, which RESP2 has as a list. */
-function fieldOf({ items }: ReplyItem, name: string): ReplyItem | undefined {
-  const index = items?.findIndex((item, place) => place % 2 === 0 && item.text === name) ?? -1;
-  return index < 0 ? undefined : items?.[index + 1];
+function rewriteNodeLines(lines: ReplyItem, { told, replacesNames }: NodeAddresses): void {
+  lines.text &&= lines.text.replace(NODE_LINE, (start, id: string, bus: string, name = '') => {
+    const address = told(id);
+    if (address === null) return start;
+    return `${id} ${address.host}:${address.port}${bus}${replacesNames && name !== '' ? `,${address.host}` : name}`;
+  });
+}
+
+/** A value of a map, which RESP2 sends as a flat array. */
+function fieldOf(map: ReplyItem | undefined, name: string): ReplyItem | undefined {
+  const index = map?.items?.findIndex((item, place) => place % 2 === 0 && item.text === name) ?? -1;
+  return index < 0 ? undefined : map?.items?.[index + 1];
 }

@@ -55,6 +55,8 @@ export interface SessionOwner {
   /** The session ended; called once. */
   onClosed(session: ClientSession): void;
   onErrorReply(session: ClientSession, error: ErrorReply): void;
+  /** Takes over reporting the error and closing, for an owner that still has earlier replies to send. */
+  onProtocolError?(session: ClientSession, error: ErrorReply): void;
   countInput(bytes: number): void;
   /** More output waits than the buffer for small replies takes. */
   onOutputGrew(session: ClientSession): void;
@@ -119,6 +121,8 @@ export class ClientSession implements Session {
   callerTls = false;
   /** What the gate let pass. */
   admitted: readonly ByteString[] | null = null;
+  /** Called when the client stops sending. Returns true to keep the connection open for outstanding replies. */
+  onHalfClose: (() => boolean) | null = null;
   readonly decoder: RequestDecoder;
   readonly buffers: ClientBuffers;
   /** Unix ms since when its output is over the soft limit; null = it is not. */
@@ -289,10 +293,15 @@ export class ClientSession implements Session {
       this.#blocked === null &&
       (isReading || !tellsErrorsWhenReading(this.#owner.version))
     ) {
-      this.reply(this.decoder.protocolError);
-      this.closeAfterReply = true;
-      this.#owner.onOutput(this);
+      this.#reportProtocolError(this.decoder.protocolError);
     }
+  }
+
+  #reportProtocolError(error: ErrorReply): void {
+    if (this.#owner.onProtocolError === undefined) {
+      this.reply(error);
+      this.endWith('close');
+    } else this.#owner.onProtocolError(this, error);
   }
 
   /** The answer to the command in hand; CLIENT REPLY decides whether the client sees it. */

@@ -1,0 +1,34 @@
+/** What a relay needs from the process of its server. */
+import type { ToldAddress } from '../../cluster/describe/endpoint.js';
+import type { ClientGate } from '../../node/clients/client-gate.js';
+import type { ClientSession } from '../../node/clients/client-session.js';
+import type { NodeHost } from '../../node/ports.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import type { ErrorReply } from '../../resp/reply.js';
+import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
+
+export interface RelayHost extends NodeHost {
+  readonly gate: ClientGate | null;
+  /** The arguments of AUTH for the test kit; empty if it needs no login. */
+  readonly login: readonly ByteString[];
+  /** Whether the servers announce their own addresses, so that a client which learned one would bypass the relay. */
+  readonly hidesAddresses?: boolean;
+  /** Whether a connection comes from another server of the cluster. */
+  isPeer(address: string): boolean;
+  /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by the port it announces. */
+  notePeer(address: string, listeningPort: number): void;
+  forgetPeer(address: string): void;
+  connect(handlers: ServerLinkHandlers): ServerLink;
+  /** Runs something that produces output for clients. */
+  input(run: () => void): void;
+  /** Updates what is known about the server. */
+  refresh(): Promise<void>;
+  /** Opens relays for nodes that have joined the cluster. */
+  discoverNodes?(): Promise<void>;
+  /** Sends a replica's request for the stream. From then on, faults on replication apply to the connection. */
+  replicate(session: ClientSession, link: ServerLink, request: ByteString, listeningPort: number): void;
+  /** The address that clients are given for a node; null for the one that the server reports. */
+  addressOf(id: string): ToldAddress | null;
+  /** Why a command must not reach the server; null if it may. */
+  refusalOf(argv: readonly ByteString[]): ErrorReply | null;
+}

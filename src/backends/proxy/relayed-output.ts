@@ -1,0 +1,170 @@
+/** The way back from a server to one client: translates addresses, applies faults on replies and CLIENT REPLY, and keeps the order. */
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import type { ReplyFate } from '../../node/clients/client-gate.js';
+import type { ClientSession } from '../../node/clients/client-session.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { ErrorReply } from '../../resp/reply.js';
+import { type ReplyFrame, startOf } from '../../resp/reply-decoder.js';
+import type { ClientAddresses } from './client-addresses.js';
+import type { RelayHost } from './relay-host.js';
+import { MONITOR_LINE, type ReplyPart, type SentCommand } from './reply-matcher.js';
+import { type NodeAddresses, withToldAddresses, withToldRedirection } from './told-addresses.js';
+
+export interface RelayedCommand extends SentCommand {
+  readonly sentAtMs: number;
+  readonly fate?: ReplyFate | undefined;
+  /** Runs in place of forwarding the server's reply. */
+  readonly instead?: () => void;
+  /** The reply is held until the handle knows what the command changed. */
+  readonly needsRefresh?: boolean;
+}
+
+/** What the connections of one relay share. */
+export interface RelayContext {
+  readonly host: RelayHost;
+  readonly clientAddresses: ClientAddresses;
+  nodes(): readonly ClusterNode[];
+}
+
+type Part = ReplyPart<RelayedCommand>;
+
+const REPORTS_ADDRESSES = new Set(['acl', 'client', 'cluster', 'commandlog', 'slowlog']);
+
+export class RelayedOutput {
+  readonly #context: RelayContext;
+  readonly #session: ClientSession;
+  /** Output that is held behind an update of the handle's view; null if there is no such update. */
+  #held: (Part | (() => void))[] | null = null;
+  /** The parts so far of a reply that a fault applies to as a whole. */
+  readonly #collected: ByteString[] = [];
+  #sawUnknownNode = false;
+
+  constructor(context: RelayContext, session: ClientSession) {
+    this.#context = context;
+    this.#session = session;
+  }
+
+  get isEmpty(): boolean {
+    return this.#held === null;
+  }
+
+  /** @param item a function runs when all output before it has been written. */
+  add(item: Part | (() => void), isViewCurrent = false): void {
+    if (this.#session.closed) return;
+    if (this.#held !== null) this.#held.push(item);
+    else if (typeof item === 'function') item();
+    else {
+      this.#sawUnknownNode = false;
+      const frame = this.#translate(item);
+      if (isViewCurrent || !(this.#sawUnknownNode || item.command?.needsRefresh === true))
+        this.#write(item, frame);
+      else void this.#updateView(item);
+    }
+  }
+
+  async #updateView(first: Part): Promise<void> {
+    const { host } = this.#context;
+    const held: (Part | (() => void))[] = [first];
+    this.#held = held;
+    // One update serves all replies that arrived together.
+    await Promise.resolve();
+    const covered = held.length;
+    await host.refresh();
+    await host.discoverNodes?.();
+    this.#held = null;
+    host.input(() => {
+      for (const [index, item] of held.entries()) this.add(item, index < covered);
+    });
+  }
+
+  #translate({ frame, source }: Part): ReplyFrame {
+    const { host, clientAddresses } = this.#context;
+    const type = frame[0]?.[0];
+    if (source === null)
+      return MONITOR_LINE.test(startOf(frame, 32))
+        ? [clientAddresses.inMonitorLine(frame.join(''))]
+        : this.#redirected(frame);
+    if (type === '-' || !REPORTS_ADDRESSES.has(source.name)) return this.#redirected(frame);
+    if (host.isPeer(this.#session.address)) return frame;
+    const subcommand = source.argv[1]?.toLowerCase() ?? '';
+    if (source.name === 'cluster') return withToldAddresses(subcommand, frame, this.#nodeAddresses());
+    return clientAddresses.inReply(`${source.name} ${subcommand}`, frame, this.#session);
+  }
+
+  #redirected(frame: ReplyFrame): ReplyFrame {
+    if (frame[0]?.[0] !== '-' || this.#context.host.isPeer(this.#session.address)) return frame;
+    return [withToldRedirection(frame.join(''), this.#nodeAddresses())];
+  }
+
+  #nodeAddresses(): NodeAddresses {
+    const { host } = this.#context;
+    const replacesNames = host.hidesAddresses === true;
+    return {
+      replacesNames,
+      nodes: this.#context.nodes(),
+      told: (id) => {
+        const address = host.addressOf(id);
+        if (address === null && replacesNames) this.#sawUnknownNode = true;
+        return address;
+      },
+    };
+  }
+
+  #write({ command, source, isPush, isLast }: Part, frame: ReplyFrame): void {
+    const session = this.#session;
+    if (command?.instead === undefined) {
+      if (source !== null) this.#observe(source, frame);
+      const shown = isPush || session.replyMode === 'on' ? frame : [];
+      if (command?.fate === undefined) for (const piece of shown) session.sendRaw(piece);
+      else this.#collect(shown, isLast ? command.fate : null);
+    } else command.instead();
+    if (isLast) session.endCommand(false);
+  }
+
+  #collect(frame: ReplyFrame, fate: ReplyFate | null): void {
+    for (const piece of frame) this.#collected.push(piece);
+    if (fate === null) return;
+    const session = this.#session;
+    // A blocked session would keep the fate for the command that it is blocked on, which is a later one.
+    const { blocked } = session;
+    if (blocked !== null) session.resume();
+    session.runUnder(fate, () => {
+      for (const piece of this.#collected.splice(0)) session.sendRaw(piece);
+    });
+    if (blocked !== null) session.block(blocked);
+  }
+
+  #observe(source: RelayedCommand, frame: ReplyFrame): void {
+    const session = this.#session;
+    if (frame[0]?.[0] === '-') {
+      if (session.isGated)
+        this.#context.host.gate?.onErrorReply(session, new ErrorReply(frame.join('').slice(1, -2)));
+    } else if (startOf(frame, 7) !== '+QUEUED') followCommand(session, source);
+  }
+}
+
+/** Copies the effect of a successful command to the relay's session, where faults and filters look for it. */
+function followCommand(session: ClientSession, { name, argv }: SentCommand): void {
+  if (name === 'client') followClientCommand(session, argv);
+  else if (name === 'hello' && argv.length > 1) {
+    session.protocol = argv[1] === '3' ? 3 : 2;
+    const place = argv.findIndex((word) => word.toLowerCase() === 'setname');
+    if (place > 0) session.name = argv[place + 1] ?? '';
+  } else if (name === 'reset') {
+    session.protocol = 2;
+    session.name = '';
+    if (session.replyMode === 'off') session.replyMode = 'on';
+  }
+}
+
+function followClientCommand(
+  session: ClientSession,
+  [, subcommand = '', value = '', detail = '']: readonly ByteString[],
+): void {
+  const call = `${subcommand} ${value}`.toLowerCase();
+  if (call.startsWith('setname ')) session.name = value;
+  else if (call === 'setinfo lib-name') session.libName = detail;
+  else if (call === 'reply on') session.replyMode = 'on';
+  else if (call === 'reply off') session.replyMode = 'off';
+  else if (call === 'reply skip' && session.replyMode !== 'off') session.replyMode = 'skip-next';
+}
