@@ -4,6 +4,7 @@ import type { BusMessage } from '../cluster/bus/message.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { ToldAddresses } from '../cluster/describe/endpoint.js';
 import type { BornState } from '../cluster/membership/formed-view.js';
+import type { SlotMigrations } from '../cluster/slots/slot-migrations.js';
 import type { KnownCommand } from '../commands/known-command.js';
 import type { Session } from '../commands/session.js';
 import type { CommandTable } from '../commands/table.js';
@@ -122,6 +123,8 @@ export interface Instance extends ClientHost {
   readonly hasAnswered: boolean;
   /** @param loadingMs the minimum time for which it answers LOADING. */
   start(loadingMs?: number): void;
+  /** Resolves when a real server has started, and rejects if it could not. */
+  settled?(): Promise<void>;
   kill(): void;
   /** Asks a server that this process did not start to exit. @returns null when kill() is enough. */
   shutDown(): Promise<void> | null;
@@ -131,6 +134,8 @@ export interface Instance extends ClientHost {
   saveData(): void;
   /** Deletes its nodes.conf. It must be stopped. */
   loseIdentity(): void;
+  /** The databases in which a real server has keys. */
+  readonly filledDatabases?: readonly number[];
   /** Those of the slots in which it has keys. */
   filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>>;
   /** Up to `most` keys of a slot that is being migrated. */
@@ -149,6 +154,8 @@ export interface NodeView {
     isMasterLinkUp(): boolean;
     masterAddress(): { readonly host: string; readonly port: number } | null;
   };
+  /** Null if its release has no atomic slot migration. */
+  readonly slotMigrations: Pick<SlotMigrations, 'family' | 'latestOf'> | null;
   readonly config: Pick<Config, 'values'>;
   readonly commands: Pick<CommandTable, 'get' | 'resolve'>;
   readonly sessions: ReadonlyMap<number, ClientSession>;

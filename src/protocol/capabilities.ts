@@ -38,10 +38,19 @@ export const CAPABILITIES: Readonly<Record<BackendKind, readonly Capability[]>> 
  * - `failover`: `failover()`, CLUSTER FAILOVER
  * - `move`: `migrateSlot()`, `reshard()`, `rebalance()`, CLUSTER SETSLOT, MIGRATE
  * - `members`: `removeNode()`, CLUSTER FORGET, MEET, REPLICATE and RESET
- * - `config`: `announce()`, CONFIG SET, ACL SETUSER
- * - `kill`: `kill()`, SHUTDOWN, DEBUG, CLIENT PAUSE, SAVE
+ * - `config`: `announce()`, CONFIG SET, ACL SETUSER, FUNCTION LOAD
+ * - `kill`: `kill()`, SHUTDOWN, DEBUG, CLIENT PAUSE, CLIENT KILL, SAVE, BGSAVE
+ * - `unclassified`: commands that are not known to be harmless and belong to none of the above, such as FT.CREATE
  */
-export type AttachPermission = 'flush' | 'expire' | 'failover' | 'move' | 'members' | 'config' | 'kill';
+export type AttachPermission =
+  | 'flush'
+  | 'expire'
+  | 'failover'
+  | 'move'
+  | 'members'
+  | 'config'
+  | 'kill'
+  | 'unclassified';
 
 /** What a backend can do and may do. Every call of a handle is checked against it before it has any effect. */
 export interface Abilities {

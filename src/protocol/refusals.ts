@@ -3,6 +3,9 @@
 import { RedisTestClusterError } from '../base/error.js';
 import type { Abilities, AttachPermission, BackendKind, Capability } from './capabilities.js';
 
+/** The error prefix of a command that must not reach an attached cluster. */
+export const NOT_ALLOWED = 'NOTALLOWED';
+
 const BACKENDS: Readonly<Record<BackendKind, string>> = {
   'built-in': 'built-in nodes',
   process: 'real servers',

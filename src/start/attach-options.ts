@@ -1,7 +1,8 @@
 /** What attachCluster() is given, checked. */
 
 import type { ConnectionOptions } from 'node:tls';
-import type { Address, AttachSettings } from '../backends/attached/first-contact.js';
+import type { AttachSettings } from '../backends/attached/first-contact.js';
+import type { Address } from '../backends/attached/node-place.js';
 import { permissionsOf } from '../backends/attached/permissions.js';
 import { checkOptions, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';

@@ -22,8 +22,8 @@ const PIPELINES = [
 ];
 
 it.each([
-  [{ handler: () => undefined }, 'GET'],
-  [{ handler: () => 'made up' }, 'GET'],
+  [{ handler: (): undefined => undefined }, 'GET'],
+  [{ handler: (): string => 'made up' }, 'GET'],
   [{ error: 'LOADING' }, 'GET'],
   [{ error: 'LOADING' }, 'EXEC'],
   [{ close: 'command' }, 'GET'],

@@ -283,6 +283,6 @@ it('is refused in words where the release has no such migrations', async () => {
   const cluster = await startScenario();
   const [, target] = masters(cluster);
   await expect(cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target })).rejects.toThrow(
-    "how: 'atomic' needs Valkey 9 or Redis 8.4",
+    "how: 'atomic' needs version '8.6', 'valkey-9.0' or later",
   );
 });

@@ -2,16 +2,16 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+import { commandTableOf } from '../../commands/index.js';
 import type { AttachPermission } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
+import { toByteString } from '../../resp/byte-string.js';
 import { releaseOf } from '../process/engine.js';
-import { ServerCommands, type ServerReply } from '../process/server-commands.js';
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
+import { infoField, ServerCommands, type ServerReply } from '../process/server-commands.js';
+import { memberLines } from '../process/server-view.js';
+import { within } from '../process/while-awake.js';
+import { type CommandCatalog, catalogOfReply, catalogOfTable } from './command-guard.js';
+import { type Address, type Announced, tlsForNames } from './node-place.js';
 
 export interface AttachSettings {
   readonly seeds: readonly Address[];
@@ -24,7 +24,7 @@ export interface AttachSettings {
   readonly host: string;
 }
 
-export interface ListedNode extends Address {
+export interface ListedNode extends Announced {
   readonly id: string;
   /** The cluster as that node would have it in its nodes.conf. */
   readonly nodesConf: string;
@@ -33,6 +33,9 @@ export interface ListedNode extends Address {
 export interface Listing {
   readonly version: RedisVersion;
   readonly nodeTimeoutMs: number;
+  readonly catalog: CommandCatalog;
+  readonly seed: Address;
+  readonly prefersHostnames: boolean;
   /** Masters by their slots, then their replicas. */
   readonly nodes: readonly ListedNode[];
 }
@@ -45,9 +48,12 @@ const PATIENCE_MS = 3000;
 export async function firstContact(options: AttachSettings): Promise<Listing> {
   const problems: string[] = [];
   for (const seed of options.seeds) {
-    const commands = new ServerCommands({ ...seed, tls: options.tls }, PATIENCE_MS);
+    const commands = new ServerCommands(
+      { ...seed, tls: tlsForNames(options.tls, [seed.host]) },
+      options.login.map(toByteString),
+    );
     try {
-      return await ask(commands, options, seed);
+      return await ask(commands, seed);
     } catch (error) {
       problems.push(`${seed.host}:${seed.port}: ${(error as Error).message}`);
     } finally {
@@ -56,30 +62,45 @@ export async function firstContact(options: AttachSettings): Promise<Listing> {
   }
   throw new RedisTestClusterError(
     'START_FAILED',
-    `attachCluster(): no seed answers as a node of a cluster; ${problems.join('; ')}`,
+    `attachCluster(): cannot attach to any seed. ${problems.join('; ')}`,
   );
 }
 
-async function ask(commands: ServerCommands, { login }: AttachSettings, seed: Address): Promise<Listing> {
-  if (login.length > 0) textOf(await commands.run('AUTH', ...login));
-  const nodes = textOf(await commands.run('CLUSTER', 'NODES'));
-  const info = textOf(await commands.run('INFO', 'server'));
-  const timeout = await commands.run('CONFIG', 'GET', 'cluster-node-timeout');
-  const field = (name: string): string => new RegExp(`^${name}:(.*?)\\r?$`, 'm').exec(info)?.[1] ?? '';
-  const valkey = field('valkey_version');
+async function ask(commands: ServerCommands, seed: Address): Promise<Listing> {
+  const run = async (limitMs: number, ...lines: string[]): Promise<ServerReply[]> => {
+    const replies = await within(limitMs, Promise.all(lines.map((line) => commands.run(...line.split(' ')))));
+    if (replies === undefined) throw new Error(`no reply within ${limitMs / 1000} s`);
+    return replies;
+  };
+  const [server] = await run(PATIENCE_MS, 'INFO server');
+  const info = textOf(commands.loginError ?? server);
+  const valkey = infoField(info, 'valkey_version');
+  const version = releaseOf(valkey === '' ? 'redis' : 'valkey', valkey || infoField(info, 'redis_version'));
+  const [members, slots, timeout, known] = await run(
+    5 * PATIENCE_MS,
+    'CLUSTER NODES',
+    'CLUSTER SLOTS',
+    'CONFIG GET cluster-node-timeout',
+    'COMMAND',
+  );
+  const nodes = listedNodes(textOf(members), seed);
+  const endpoint = (slots as ServerReply[][][] | null)?.[0]?.[2]?.[0];
   return {
-    version: releaseOf(valkey === '' ? 'redis' : 'valkey', valkey || field('redis_version')),
-    // Clouds keep CONFIG for themselves.
+    version,
+    seed,
+    nodes,
+    prefersHostnames: nodes.some(({ hostname }) => hostname !== '' && hostname === endpoint),
+    // Managed services disable CONFIG.
     nodeTimeoutMs: (Array.isArray(timeout) && Number(timeout[1])) || DEFAULT_NODE_TIMEOUT_MS,
-    nodes: listedNodes(nodes, seed),
+    catalog: Array.isArray(known) ? catalogOfReply(known) : catalogOfTable(commandTableOf(version)),
   };
 }
 
 /** @throws Error with what to do, where the reply tells. */
-function textOf(reply: ServerReply): string {
+function textOf(reply: ServerReply | undefined): string {
   if (typeof reply === 'string') return reply;
-  const text = reply instanceof Error ? reply.message : 'it answers as no Redis does';
-  if (text.startsWith('NOAUTH')) throw new Error(`${text} Give attachCluster() a password`);
+  const text = reply instanceof Error ? reply.message : 'the reply is not that of a Redis server';
+  if (text.startsWith('NOAUTH')) throw new Error(`${text} Pass a password to attachCluster()`);
   if (text.startsWith('NOPERM'))
     throw new Error(`${text}; the user needs +info +cluster|nodes +cluster|info +cluster|slots +ping`);
   throw new Error(text);
@@ -87,18 +108,14 @@ function textOf(reply: ServerReply): string {
 
 interface Line {
   readonly id: string;
-  readonly address: Address;
+  readonly address: Announced;
   readonly flags: readonly string[];
   readonly master: string;
   readonly firstSlot: number;
 }
 
 function listedNodes(text: string, seed: Address): ListedNode[] {
-  const lines = text
-    .split('\n')
-    .filter((line) => line !== '')
-    .map((line) => lineOf(line, seed))
-    .filter(({ flags }) => !flags.includes('noaddr') && !flags.includes('handshake'));
+  const lines = memberLines(text).map((line) => lineOf(line, seed));
   const masters = lines
     .filter(({ master }) => master === '-')
     .sort((one, other) => one.firstSlot - other.firstSlot);
@@ -121,7 +138,10 @@ function lineOf(line: string, seed: Address): Line {
   return {
     id,
     // A node that never met another one does not know its own address.
-    address: flags.includes('myself') && ip === '' ? seed : { host, port: Number(port) },
+    address: {
+      ...(flags.includes('myself') && ip === '' ? seed : { host, port: Number(port) }),
+      hostname: name,
+    },
     flags: flags.split(','),
     master,
     firstSlot: Number.parseInt(slots.find((slot) => /^\d/.test(slot)) ?? '16384', 10),
@@ -130,9 +150,7 @@ function lineOf(line: string, seed: Address): Line {
 
 /** The list as another node has it: it is «myself» there. */
 function nodesConfFor(id: string, text: string): string {
-  const lines = text
-    .split('\n')
-    .filter((line) => line !== '' && !/ (?:\S+,)?(?:handshake|noaddr)[, ]/.test(line));
+  const lines = memberLines(text);
   const own = lines.map((line) => {
     const [first = '', where = '', flags = '', ...rest] = line.split(' ');
     const plain = flags.replace('myself,', '');
@@ -141,14 +159,4 @@ function nodesConfFor(id: string, text: string): string {
     return [first, where, first === id ? `myself,${plain}` : plain, ...known].join(' ');
   });
   return `${own.join('\n')}\nvars currentEpoch 0 lastVoteEpoch 0\n`;
-}
-
-/** A node that others told of, until it is asked itself. */
-export function nodesConfOfNew({
-  id,
-  ip,
-  port,
-  busPort,
-}: Pick<ClusterNode, 'id' | 'ip' | 'port' | 'busPort'>): string {
-  return `${id} ${ip}:${port}@${busPort} myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n`;
 }

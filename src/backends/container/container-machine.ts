@@ -10,17 +10,19 @@ import { releaseOfText } from '../process/engine.js';
 import type { InnerPorts, Machine, ServerPlan } from '../process/machine.js';
 import { ServerGuard } from '../process/server-guard.js';
 import type { ServerRunner } from '../process/server-runner.js';
-import { ContainerServer } from './container-server.js';
+import { ContainerServer, MOUNT } from './container-server.js';
 
 /** What is used of a container that runs. */
 export interface StartedContainer {
   exec(command: string[]): Promise<{ readonly output: string; readonly exitCode: number }>;
-  /** @param options `timeout`: ms in which it may end; without it nobody waits for that. */
+  /** `timeout` is in seconds in testcontainers 10, and in milliseconds from 11 on. */
   stop(options: { readonly timeout: number }): Promise<unknown>;
 }
 
 /** What is used of one that is about to. */
 interface Container {
+  /** Docker's HostConfig, which the package exposes to subclasses. It has no method for the address of a binding. */
+  readonly hostConfig?: { readonly PortBindings?: Record<string, Record<string, string>[]> };
   withEntrypoint(entrypoint: string[]): this;
   withCommand(command: string[]): this;
   withUser(user: string): this;
@@ -40,7 +42,7 @@ export interface Testcontainers {
 const SPARE_SERVERS = 4;
 /** It stays until it is ended, and says so. */
 const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $!; done';
-const END_MS = 10_000;
+const LOOPBACK = '127.0.0.1';
 /** Images have one or both of them. */
 const SERVER = '$(command -v valkey-server || command -v redis-server)';
 
@@ -68,6 +70,15 @@ export class ContainerMachine implements Machine {
     return '0.0.0.0';
   }
 
+  /** A server is started in its folder, whose path differs inside the container. */
+  directoryOf(): string {
+    return '.';
+  }
+
+  hostOf(): string {
+    return LOOPBACK;
+  }
+
   async begin(): Promise<void> {
     const { GenericContainer, Wait } = await testcontainers();
     for (let index = 0; index < this.#servers + SPARE_SERVERS; index++)
@@ -77,13 +88,13 @@ export class ContainerMachine implements Machine {
       .withEntrypoint(['sh', '-c'])
       .withCommand([IDLE])
       .withExposedPorts(...this.#ports.map(({ port }) => ({ container: port, host: port })))
-      // At the same path inside, so that its files are those of this machine.
-      .withBindMounts([{ source: this.directory, target: this.directory, mode: 'rw' }])
+      .withBindMounts([{ source: this.directory, target: MOUNT, mode: 'rw' }])
       .withWaitStrategy(Wait.forLogMessage('ready') as never);
+    bindToLoopback(container);
     try {
       this.#container = await (user === null ? container : container.withUser(user)).start();
     } catch (error) {
-      throw failed(`the container of ${this.#image} does not start: ${(error as Error).message}`, error);
+      throw failed(`the container of ${this.#image} did not start: ${(error as Error).message}`, error);
     }
   }
 
@@ -96,7 +107,7 @@ export class ContainerMachine implements Machine {
     if (ports !== undefined) return Promise.resolve(ports);
     return Promise.reject(
       failed(
-        `a container has room for ${SPARE_SERVERS} nodes more than it began with, as its ports are fixed`,
+        `at most ${SPARE_SERVERS} nodes can be added to a container, because its ports are fixed at the start`,
       ),
     );
   }
@@ -108,19 +119,34 @@ export class ContainerMachine implements Machine {
   /** @returns what it printed. @throws RedisTestClusterError when it failed. */
   async run(script: string): Promise<string> {
     const container = this.#container;
-    if (container === null) throw failed('the container does not run');
+    if (container === null) throw failed('the container is not running');
     const { output, exitCode } = await container.exec(['sh', '-c', script]);
     if (exitCode !== 0) throw failed(`in the container: ${output.trim() || `exit code ${exitCode}`}`);
     return output;
   }
 
   async end(): Promise<void> {
-    await this.#container?.stop({ timeout: END_MS });
+    const container = this.#container;
     this.#container = null;
-    await this.#guard.end();
+    try {
+      // The servers are gone, so there is nothing to wait for, and 0 means the same in either unit.
+      await container?.stop({ timeout: 0 });
+    } finally {
+      await this.#guard.end();
+    }
     const ports = this.#ports.splice(0).flatMap(({ port, busPort }) => [port, busPort]);
     await Promise.all(ports.map((port) => giveBackPort(port)));
   }
+}
+
+/** The servers have no password and allow DEBUG, so they must not be reachable from the network. */
+function bindToLoopback({ hostConfig }: Container): void {
+  const bindings = Object.values(hostConfig?.PortBindings ?? {}).flat();
+  if (bindings.length === 0)
+    throw failed(
+      'cannot restrict the ports to loopback with this version of testcontainers. Use version 10, 11 or 12.',
+    );
+  for (const binding of bindings) binding['HostIp'] = LOOPBACK;
 }
 
 async function testcontainers(): Promise<Testcontainers> {
@@ -130,13 +156,16 @@ async function testcontainers(): Promise<Testcontainers> {
     const found = (await import(name)) as Testcontainers & { readonly default?: Testcontainers };
     return found.default?.GenericContainer === undefined ? found : found.default;
   } catch (error) {
+    const { message } = error as Error;
     throw failed(
-      'an image as engine needs the package testcontainers: npm install --save-dev testcontainers',
+      /Cannot find (?:package|module) ['"]testcontainers['"]/.test(message)
+        ? 'a container engine needs the package testcontainers: npm install --save-dev testcontainers'
+        : `testcontainers is installed but failed to load: ${message}`,
       error,
     );
   }
 }
 
 function failed(message: string, cause?: unknown): RedisTestClusterError {
-  return new RedisTestClusterError('START_FAILED', `startCluster(): ${message}`, { cause });
+  return new RedisTestClusterError('START_FAILED', message, { cause });
 }

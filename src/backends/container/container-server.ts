@@ -1,19 +1,28 @@
 /** A server in a container, started and ended by commands there. */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { LogFile } from '../process/log-file.js';
 import type { ServerPlan } from '../process/machine.js';
 import type { Place } from '../process/place.js';
-import type { RunnerEvents, ServerRunner } from '../process/server-runner.js';
+import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from '../process/server-runner.js';
 import { prepareLoading } from '../process/slow-loading.js';
 
-const CONFIG_FILE = 'server.conf';
-const PID_FILE = 'server.pid';
+/** Where the container sees the cluster's directory. */
+export const MOUNT = '/mnt/redis-test-cluster';
+const LOG_FILE = 'server.log';
+/**
+ * Collects the modules that the entrypoints of redis:8 and valkey-bundle load, unless the configuration has them already.
+ * The entrypoints themselves would change the user and the owner of the mounted files.
+ */
+const FIND_MODULES = `for module in /usr/local/lib/redis/modules/*.so /usr/lib/valkey/*.so; do
+  if [ -s "$module" ] && ! grep -qF "$module" ${CONFIG_FILE}; then set -- "$@" --loadmodule "$module"; fi
+done`;
 /** Real time in which it has to serve. */
 const PATIENCE_MS = 10_000;
 
 export class ContainerServer implements ServerRunner {
   readonly bus = null;
   readonly patienceMs = PATIENCE_MS;
+  readonly startLimitMs = PATIENCE_MS;
   readonly #plan: ServerPlan;
   readonly #program: string;
   readonly #run: (script: string) => Promise<string>;
@@ -24,7 +33,7 @@ export class ContainerServer implements ServerRunner {
     this.#plan = plan;
     this.#program = program;
     this.#run = run;
-    this.#log = new LogFile(join(plan.disk.path, 'server.log'));
+    this.#log = new LogFile(join(plan.disk.path, LOG_FILE));
   }
 
   get place(): Place {
@@ -37,10 +46,12 @@ export class ContainerServer implements ServerRunner {
 
   async start(events: RunnerEvents, loadingMs: number): Promise<void> {
     const { disk, configuration } = this.#plan;
-    const files = `pidfile ${this.#pidFile}\nlogfile ${this.#log.path}\n`;
-    disk.save(CONFIG_FILE, prepareLoading(disk, `${configuration}${files}`, loadingMs));
+    const files = `pidfile ${PID_FILE}\nlogfile ${LOG_FILE}\n`;
+    disk.save(CONFIG_FILE, prepareLoading(disk, `${configuration()}${files}`, loadingMs));
     this.#log.follow((line) => events.onLine(line));
-    await this.#run(`cd '${disk.path}' && ${this.#program} ${CONFIG_FILE} --daemonize yes`);
+    await this.#run(
+      `cd '${this.#folder}' && ${FIND_MODULES} && ${this.#program} ${CONFIG_FILE} --daemonize yes "$@"`,
+    );
   }
 
   problem(): null {
@@ -56,7 +67,7 @@ export class ContainerServer implements ServerRunner {
   }
 
   async end(): Promise<void> {
-    const script = `pid=$(cat '${this.#pidFile}'); kill -KILL $pid
+    const script = `pid=$(cat '${this.#pidFile}'); rm -f '${this.#pidFile}'; kill -KILL $pid
       for look in 1 2 3 4 5 6 7 8 9 10; do kill -0 $pid || exit 0; sleep 0.05; done`;
     // It may have ended by itself. Its port has to be free when it is started again.
     await this.#run(script).catch(() => undefined);
@@ -64,7 +75,11 @@ export class ContainerServer implements ServerRunner {
   }
 
   get #pidFile(): string {
-    return join(this.#plan.disk.path, PID_FILE);
+    return `${this.#folder}/${PID_FILE}`;
+  }
+
+  get #folder(): string {
+    return `${MOUNT}/${basename(this.#plan.disk.path)}`;
   }
 
   async #signal(name: string): Promise<void> {

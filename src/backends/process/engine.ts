@@ -1,5 +1,8 @@
 /** Which servers the nodes of a cluster are: ours, or processes of a real one. */
+
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { resolve as resolvePath } from 'node:path';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nearestVersion } from '../../releases/read-version.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -10,11 +13,11 @@ export type EngineOption =
   | {
       /** The program and its first arguments: `['nice', 'redis-server']`. */
       readonly command: readonly string[];
-      /** Variables of its environment, beside those of this process. */
+      /** Environment variables, in addition to those of this process. */
       readonly env?: Readonly<Record<string, string>>;
     }
   | {
-      /** A container for each node: `'valkey/valkey:9.1'`. */
+      /** The image of the container in which all nodes run: `'valkey/valkey:9.1'`. */
       readonly image: string;
     };
 
@@ -30,7 +33,7 @@ export interface Program {
 export const ENGINE_VARIABLE = 'REDIS_TEST_CLUSTER_ENGINE';
 
 /** Nodes of our own, also where the variable says something else. */
-export const OURS = 'built-in';
+const OURS = 'built-in';
 /** Before an image, where there is only room for a text. */
 const IN_CONTAINER = 'docker:';
 
@@ -41,7 +44,7 @@ export function engineOf(option: unknown): Engine | null {
   if (typeof given === 'string')
     return given.startsWith(IN_CONTAINER)
       ? { image: given.slice(IN_CONTAINER.length) }
-      : { command: [given], env: {} };
+      : { command: [absolute(given)], env: {} };
   if (typeof given === 'object') {
     const {
       command,
@@ -54,7 +57,7 @@ export function engineOf(option: unknown): Engine | null {
     if (typeof image === 'string' && image !== '' && command === undefined) return { image };
     if (isTexts(command) && command.length > 0 && typeof env === 'object' && env !== null)
       return {
-        command: command as [string, ...string[]],
+        command: command.map(absolute) as [string, ...string[]],
         env: env as Readonly<Record<string, string>>,
       };
   }
@@ -63,12 +66,18 @@ export function engineOf(option: unknown): Engine | null {
   );
 }
 
+/** Servers run in directories of their own, where a relative path would lead nowhere. */
+function absolute(word: string, position = 0): string {
+  const canBePath = /[\\/]/.test(word) || (position > 0 && word.includes('.'));
+  return canBePath && existsSync(word) ? resolvePath(word) : word;
+}
+
 function isTexts(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }
 
 function fail(message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', `startCluster(): ${message}`);
+  throw new RedisTestClusterError('INVALID_ARGUMENT', message);
 }
 
 /** What was asked already: a server takes as long to tell it as to start. */
@@ -86,33 +95,45 @@ export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
 async function askRelease({ command, env }: Program): Promise<RedisVersion> {
   const [program, ...args] = command;
   const text = await new Promise<string>((resolve, reject) => {
-    execFile(program, [...args, '--version'], { env: { ...process.env, ...env } }, (error, stdout) => {
-      if (error === null) resolve(stdout);
-      else reject(missing(program, error));
-    });
+    execFile(
+      program,
+      [...args, '--version'],
+      { env: { ...process.env, ...env }, timeout: 30_000 },
+      (error, stdout) => {
+        if (error === null) resolve(stdout);
+        else reject(missing(program, error));
+      },
+    );
   });
   return releaseOfText(program, text);
 }
 
 /** @param text what the server prints for --version. @throws RedisTestClusterError START_FAILED */
 export function releaseOfText(program: string, text: string): RedisVersion {
-  const found = /^(\w+) server v=(\d+)\.(\d+)/im.exec(text);
+  const found = /^(?:(\w+) )?server v=(\d+\.[\d.]+)/im.exec(text);
   if (found === null)
     throw new RedisTestClusterError(
       'START_FAILED',
-      `startCluster(): ${program} --version does not look like a Redis or Valkey server: ${text.trim()}`,
+      `${program} --version does not look like a Redis or Valkey server: ${text.trim()}`,
     );
-  const [, family = '', major, minor] = found;
-  return releaseOf(family, `${major}.${minor}`);
+  // Valkey 7.2 prints no name.
+  const [, family = 'valkey', version = ''] = found;
+  return releaseOf(family, version);
 }
 
-/** The nearest that this library knows. @param version `9.1.2` */
+/** The nearest built-in release. @param version such as `9.1.2`. @throws RedisTestClusterError START_FAILED if it is too old. */
 export function releaseOf(family: string, version: string): RedisVersion {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  return nearestVersion(family.toLowerCase() === 'valkey' ? 'valkey' : 'redis', major, minor);
+  if (major < 7)
+    throw new RedisTestClusterError(
+      'START_FAILED',
+      `Redis ${version} is not supported. The oldest supported releases are Redis 7.0 and Valkey 7.2.`,
+    );
+  // Valkey 7.2 has the commands and file formats of Redis 7.2.
+  return nearestVersion(family.toLowerCase() === 'valkey' && major > 7 ? 'valkey' : 'redis', major, minor);
 }
 
 function missing(program: string, cause: Error): RedisTestClusterError {
-  const message = `startCluster(): cannot run the engine ${program}: ${cause.message.trim()}; install it, or give its path`;
+  const message = `cannot run the engine ${program}: ${cause.message.trim()}. Install it, or pass its path.`;
   return new RedisTestClusterError('START_FAILED', message, { cause });
 }

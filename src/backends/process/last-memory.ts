@@ -34,11 +34,13 @@ export class LastMemory {
   }
 
   async #save(commands: ServerCommands): Promise<boolean> {
-    while (commands.isOpen) {
-      const answer = await commands.run('SAVE').catch(() => null);
-      if (answer === 'OK') return true;
+    for (;;) {
+      const answer = await commands
+        .run('SAVE')
+        .catch(() => commands.run('SAVE'))
+        .catch(() => null);
+      if (!(answer instanceof Error)) return answer === 'OK';
       await pause(RETRY_MS);
     }
-    return false;
   }
 }

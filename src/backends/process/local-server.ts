@@ -1,26 +1,36 @@
-/** A server that is a process of this machine. */
+/** A server that is a process on this machine, possibly behind a wrapper that forks it. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { realNowMs } from '../../io/natives.js';
 import type { Program } from './engine.js';
 import type { ServerPlan } from './machine.js';
 import type { Place } from './place.js';
-import { unsupported } from './refusals.js';
 import type { ServerGuard } from './server-guard.js';
-import type { RunnerEvents, ServerRunner } from './server-runner.js';
+import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './server-runner.js';
 import { prepareLoading } from './slow-loading.js';
+import { pause, within } from './while-awake.js';
 
-export interface LocalServerOptions extends ServerPlan {
+interface LocalServerOptions extends ServerPlan {
   readonly engine: Program;
   readonly guard: ServerGuard;
 }
 
-const CONFIG_FILE = 'server.conf';
+/** How long a server that has left its wrapper may take to write its pid file, or to exit. */
+const DAEMON_MS = 3000;
 
 export class LocalServer implements ServerRunner {
-  readonly patienceMs = Number.POSITIVE_INFINITY;
+  readonly patienceMs = 5000;
+  readonly startLimitMs = 30_000;
   readonly #options: LocalServerOptions;
   #child: ChildProcess | null = null;
+  #exited: Promise<unknown> = Promise.resolve();
   #problem: string | null = null;
+  /** When a wrapper exited successfully before its server was up. */
+  #detachedAtMs = Number.POSITIVE_INFINITY;
+  #isServing = false;
+  #unguard: () => void = () => undefined;
 
   constructor(options: LocalServerOptions) {
     this.#options = options;
@@ -41,12 +51,17 @@ export class LocalServer implements ServerRunner {
   start(events: RunnerEvents, loadingMs: number): Promise<void> {
     const { engine, guard, disk, configuration } = this.#options;
     const [program, ...args] = engine.command;
-    disk.save(CONFIG_FILE, prepareLoading(disk, configuration, loadingMs));
+    disk.erase(PID_FILE);
+    disk.save(CONFIG_FILE, prepareLoading(disk, `pidfile ${PID_FILE}\n${configuration()}`, loadingMs));
     this.#problem = null;
+    this.#isServing = false;
+    this.#detachedAtMs = Number.POSITIVE_INFINITY;
     const child = spawn(program, [...args, join(disk.path, CONFIG_FILE)], {
       cwd: disk.path,
       env: { ...process.env, ...engine.env },
       stdio: ['ignore', 'pipe', 'pipe'],
+      // In a process group of its own, so that signals reach whatever a wrapper forks.
+      detached: process.platform !== 'win32',
     });
     guard.watch(child);
     child.unref();
@@ -54,43 +69,73 @@ export class LocalServer implements ServerRunner {
     child.once('error', (error) => {
       this.#problem = error.message;
     });
-    for (const stream of [child.stdout, child.stderr]) {
-      (stream as unknown as { unref(): void }).unref();
-      stream.on('data', (text: Buffer) => {
-        for (const line of text.toString('utf8').split('\n')) if (line !== '') events.onLine(line);
-      });
+    for (const input of [child.stdout, child.stderr]) {
+      (input as unknown as { unref(): void }).unref();
+      createInterface({ input }).on('line', (line) => line !== '' && events.onLine(line));
     }
-    child.once('exit', (code, signal) => {
-      this.#problem ??= `it ended with ${signal ?? code}`;
+    // Unlike 'exit', 'close' comes after the last log line, and after a server that outlives its wrapper.
+    this.#exited = new Promise((resolve) => child.once('close', resolve));
+    child.once('close', (code, signal) => {
       if (this.#child !== child) return;
       this.#child = null;
-      // It ended by itself, as by SHUTDOWN.
-      events.onEnd();
+      if (code !== 0) this.#problem ??= `the process exited with ${signal ?? `code ${code}`}`;
+      else this.#detachedAtMs = realNowMs();
+      if (this.#isServing && this.#serverPid() === null) events.onEnd();
     });
     return Promise.resolve();
   }
 
+  onServing(): void {
+    this.#isServing = true;
+    const pid = this.#serverPid();
+    if (pid !== null && pid !== this.#child?.pid) this.#unguard = this.#options.guard.watchPid(pid);
+  }
+
+  isAlive(): boolean {
+    return this.#child !== null;
+  }
+
   problem(): string | null {
-    return this.#problem;
+    const isGone = realNowMs() > this.#detachedAtMs + DAEMON_MS && this.#serverPid() === null;
+    return this.#problem ?? (isGone ? 'the process exited with code 0' : null);
   }
 
   pause(): void {
-    if (process.platform === 'win32')
-      throw unsupported('node.pause()', 'Windows has no SIGSTOP, so use node.blackhole()');
-    this.#child?.kill('SIGSTOP');
+    this.#signal('SIGSTOP');
   }
 
   resume(): void {
-    this.#child?.kill('SIGCONT');
+    this.#signal('SIGCONT');
   }
 
   async end(): Promise<void> {
-    const child = this.#child;
+    this.#signal('SIGKILL');
     this.#child = null;
-    if (child === null || child.exitCode !== null || child.signalCode !== null) return;
-    child.ref();
-    const gone = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGKILL');
-    await gone;
+    await within(this.patienceMs, this.#exited);
+    for (const endMs = realNowMs() + DAEMON_MS; this.#serverPid() !== null && realNowMs() < endMs; )
+      await pause(10);
+    this.#unguard();
+  }
+
+  #signal(signal: NodeJS.Signals): void {
+    const leader = this.#child?.pid;
+    for (const pid of [leader && -leader, this.#serverPid()])
+      try {
+        if (pid != null) process.kill(pid, signal);
+      } catch {
+        // It has exited, or the system has no process groups.
+        this.#child?.kill(signal);
+      }
+  }
+
+  /** The pid file may be stale or from another pid namespace, so it counts only if that process works in our directory (Linux). */
+  #serverPid(): number | null {
+    const { disk } = this.#options;
+    try {
+      const pid = Number(disk.load(PID_FILE).toString());
+      return readlinkSync(`/proc/${pid}/cwd`) === realpathSync(disk.path) ? pid : null;
+    } catch {
+      return null;
+    }
   }
 }

@@ -14,8 +14,8 @@ export interface ServerPlan {
   readonly disk: ServerDisk;
   readonly place: Place;
   readonly bus: Place;
-  /** The text of its configuration file. */
-  readonly configuration: string;
+  /** The text of its configuration file for the next start. */
+  configuration(): string;
 }
 
 export interface InnerPorts {
@@ -30,6 +30,10 @@ export interface Machine {
   readonly reachesUs: boolean;
   /** Address that its servers listen on. */
   bindOf(host: string): string;
+  /** The address at which its servers are reached, if it is not the one for clients. */
+  hostOf?(): string;
+  /** How a server's configuration refers to its folder. */
+  directoryOf(disk: ServerDisk): string;
   begin(): Promise<void>;
   release(): Promise<RedisVersion>;
   /** Ports for one more server. */
@@ -55,6 +59,10 @@ export class LocalMachine implements Machine {
 
   bindOf(host: string): string {
     return host;
+  }
+
+  directoryOf({ path }: ServerDisk): string {
+    return path;
   }
 
   begin(): Promise<void> {

@@ -14,7 +14,7 @@ import { Network } from '../../network/network.js';
 import type { BackendKind, Capability } from '../../protocol/capabilities.js';
 import { CAPABILITIES } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import type { ByteString } from '../../resp/byte-string.js';
+import { toByteString } from '../../resp/byte-string.js';
 import { Random } from '../../time/random.js';
 import { VirtualClock } from '../../time/virtual-clock.js';
 import type {
@@ -32,6 +32,7 @@ import { BusProxy } from '../proxy/bus-proxy.js';
 import { identityFor, tlsFor } from '../tls.js';
 import type { Engine } from './engine.js';
 import { type InnerPorts, LocalMachine, type Machine } from './machine.js';
+import { OwnUser } from './own-user.js';
 import type { Place } from './place.js';
 import { captureServers } from './server-baseline.js';
 import { configurationOf, TLS_FILES } from './server-configuration.js';
@@ -57,7 +58,9 @@ export function openProcessBackend(
       'image' in engine ? new ContainerMachine(engine.image, nodeCount) : new LocalMachine(engine);
     try {
       await machine.begin();
-      return new ProcessBackend({ ...options, version: await machine.release() }, machine, observer);
+      // A server cannot have both an ACL file and users in its configuration.
+      const user = 'command' in engine && engine.command.includes('--aclfile') ? null : new OwnUser();
+      return new ProcessBackend({ ...options, version: await machine.release() }, machine, user, observer);
     } catch (error) {
       await machine.end();
       throw error instanceof RedisTestClusterError ? error : startError(error as Error);
@@ -66,7 +69,7 @@ export function openProcessBackend(
 }
 
 function startError(cause: Error): RedisTestClusterError {
-  return new RedisTestClusterError('START_FAILED', `startCluster(): ${cause.message}`, { cause });
+  return new RedisTestClusterError('START_FAILED', cause.message, { cause });
 }
 
 /** Where clients find a node, and where its server listens. */
@@ -92,12 +95,17 @@ class ProcessBackend implements Backend {
   readonly #observer: NodeObserver;
   readonly #ports: NodePorts[] = [];
   readonly #processes = new Set<ServerProcess>();
+  readonly #time = new ServerTime(this.pump, this.#processes);
+  readonly #user: OwnUser | null;
   #folders = 0;
   #stopLooking: (() => void) | null = null;
 
-  constructor(options: BackendOptions, machine: Machine, observer: NodeObserver) {
+  constructor(options: BackendOptions, machine: Machine, user: OwnUser | null, observer: NodeObserver) {
+    this.#user = user;
     this.kind = machine.reachesUs ? 'process' : 'container';
-    this.capabilities = new Set(CAPABILITIES[this.kind]);
+    // Windows has no SIGSTOP.
+    const canPause = this.kind === 'container' || process.platform !== 'win32';
+    this.capabilities = new Set(CAPABILITIES[this.kind].filter((name) => canPause || name !== 'pause-nodes'));
     this.#observer = observer;
     this.#options = options;
     this.#machine = machine;
@@ -122,7 +130,7 @@ class ProcessBackend implements Backend {
   }
 
   createTime(underWay: () => UnderWay | null): BackendTime {
-    const time = new ServerTime(this.#processes);
+    const time = this.#time;
     time.underWay = underWay;
     this.#stopLooking = time.lookEvery(LOOK_MS);
     return time;
@@ -154,7 +162,7 @@ class ProcessBackend implements Backend {
   /** Where the other servers are told that it is. */
   #announcedOf({ ports, inner }: Site): NodeAddress {
     const { port, busPort } = this.#machine.reachesUs ? ports : inner;
-    return { ip: ports.host, port, busPort };
+    return { ip: this.#machine.hostOf?.() ?? ports.host, port, busPort };
   }
 
   #newDisk(nodesConf: string): ServerDisk {
@@ -175,7 +183,7 @@ class ProcessBackend implements Backend {
     const machine = this.#machine;
     const config = withNodeTimeout(this.#options.config);
     const placeAt = (innerPort: number): Place => ({
-      host,
+      host: machine.hostOf?.() ?? host,
       port: innerPort,
       tls: this.#tls?.client ?? null,
     });
@@ -188,17 +196,21 @@ class ProcessBackend implements Backend {
           disk,
           place: placeAt(inner.port),
           bus: placeAt(inner.busPort),
-          configuration: configurationOf({
-            announced: this.#announcedOf(site),
-            // Who was never met does not know where he is.
-            tellsIp: this.#options.formed,
-            inner,
-            bind: machine.bindOf(host),
-            directory: disk.path,
-            peerSource,
-            identity: this.identity,
-            config: { ...plan.config, ...config },
-          }),
+          configuration: () =>
+            configurationOf({
+              master: plan.replicaOf?.() ?? null,
+              announced: this.#announcedOf(site),
+              // Who was never met does not know where he is.
+              tellsIp: this.#options.formed,
+              inner,
+              bind: machine.bindOf(host),
+              directory: machine.directoryOf(disk),
+              topology: this.#options.topology,
+              users: this.#user?.declareOn(disk, directive(config, 'aclfile')) ?? '',
+              peerSource,
+              identity: this.identity,
+              config: { ...plan.config, ...config },
+            }),
         }),
         version: this.version,
         ports,
@@ -207,10 +219,13 @@ class ProcessBackend implements Backend {
         announced: this.#announcedOf(site),
         pump: this.pump,
         config,
-        login: () => passwordOf(process),
+        time: this.#time,
+        login: this.#user?.login ?? [toByteString(directive(config, 'requirepass'))],
+        ownUser: this.#user?.name,
         peerSource,
-        nameOfInnerPort: (wanted) =>
-          [...this.#processes].find(({ runner }) => runner.place.port === wanted)?.name ?? 'outside',
+        nameOfPeer: (wanted) =>
+          [...this.#processes].find(({ addressForNodes }) => addressForNodes.port === wanted)?.name ??
+          'outside',
         ...(machine.reachesUs ? {} : { placeOf: (id: string) => this.#placeOf(id) }),
       },
       this.#observer,
@@ -236,14 +251,14 @@ function peerSourceOf(host: string): string | null {
   return process.platform === 'linux' && host === '127.0.0.1' ? '127.0.0.99' : null;
 }
 
-function passwordOf(server: ServerProcess): readonly ByteString[] {
-  const { requirepass } = server.node.config.values;
-  return requirepass === '' ? [] : [requirepass];
+/** Empty if it is not set. */
+function directive(config: BackendOptions['config'], wanted: string): string {
+  return String(Object.entries(config).find(([name]) => name.toLowerCase() === wanted)?.[1] ?? '');
 }
 
 function withNodeTimeout(
   config: Readonly<Record<string, ConfigValue>>,
 ): Readonly<Record<string, ConfigValue>> {
-  const isGiven = Object.keys(config).some((name) => name.toLowerCase() === 'cluster-node-timeout');
+  const isGiven = directive(config, 'cluster-node-timeout') !== '';
   return isGiven ? config : { ...config, 'cluster-node-timeout': NODE_TIMEOUT_MS };
 }

@@ -1,11 +1,6 @@
-/** What real servers cannot do, and what to do instead. */
+/** Refusals that depend on the state of real servers. Those that depend only on the call are declared in protocol/methods. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { OURS } from './engine.js';
 
-/** @returns the refusal of what only nodes of our own can do. @param instead what to do there. */
-export function unsupported(call: string, instead: string): RedisTestClusterError {
-  return new RedisTestClusterError(
-    'UNSUPPORTED',
-    `${call}: a real server cannot do that; ${instead}. Skip the test with test.skipIf(!cluster.hasVirtualTime), or start it with engine: '${OURS}'`,
-  );
+export function unsupported(call: string, remedy: string): RedisTestClusterError {
+  return new RedisTestClusterError('UNSUPPORTED', `${call}: not supported on real servers. ${remedy}`);
 }

@@ -1,80 +1,146 @@
-/** reset() on real servers: deletes what tests left, and restarts the servers where that is not enough. */
+/** reset() on real servers: undoes a test's changes with commands, and restarts the servers where that is not enough. */
+
 import type { Baseline, BaselineHost, BaselineNode } from '../backend.js';
+import { mapOf, stringsOf } from './server-commands.js';
 import type { ServerDisk } from './server-disk.js';
 import type { ServerProcess } from './server-process.js';
+import { whileAwake } from './while-awake.js';
 
-interface Beginning {
-  readonly node: BaselineNode;
-  readonly nodesConf: Uint8Array;
-  readonly view: string;
+interface Settings {
   readonly directives: ReadonlyMap<string, string>;
+  /** The lines of ACL LIST. */
+  readonly users: readonly string[];
+}
+
+interface InitialState extends Settings {
+  readonly node: BaselineNode;
+  readonly server: ServerProcess;
+  readonly topology: string;
+  /** nodes.conf and the ACL file. */
+  readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
 const DATA_FILES = /\.(?:rdb|aof)$|^appendonlydir$/;
+/** Errors are ignored, because no release has all of these commands. */
+const CLEAR_STATISTICS = [
+  'DEBUG SET-ACTIVE-EXPIRE 1',
+  'HOTKEYS STOP',
+  'HOTKEYS RESET',
+  'COMMANDLOG RESET large-request',
+  'COMMANDLOG RESET large-reply',
+  'ACL LOG RESET',
+  'LATENCY RESET',
+  'SLOWLOG RESET',
+  'CONFIG RESETSTAT',
+];
 
 export async function captureServers(host: BaselineHost): Promise<Baseline> {
-  const beginnings = await Promise.all(
-    host.nodes.map(async (node) => ({
-      node,
-      nodesConf: (node.instance.disk as ServerDisk).load('nodes.conf'),
-      view: viewOf(node),
-      directives: await directivesOf(node),
-    })),
-  );
+  const states = await Promise.all(host.nodes.map(capture));
   return {
     restore: async () => {
       await host.settle();
-      const isCleared = await clearAll(beginnings);
+      const isCleared = await clearAll(states);
       host.assertRunning();
       if (isCleared) return await host.untilReady();
-      await Promise.all(beginnings.map(wipe));
+      await Promise.all(states.map(wipe));
       await host.startNodes();
     },
   };
 }
 
-/** @returns false when that is not enough: the topology has changed, or a server refuses, as while it loads. */
-async function clearAll(beginnings: readonly Beginning[]): Promise<boolean> {
-  if (!beginnings.every(({ node, view }) => node.instance.isRunning && viewOf(node) === view)) return false;
-  const cleared = await Promise.allSettled(beginnings.map(clear));
-  return cleared.every(({ status }) => status === 'fulfilled');
+async function capture(node: BaselineNode): Promise<InitialState> {
+  const server = node.instance as ServerProcess;
+  const disk = server.disk as ServerDisk;
+  const settings = await settingsOf(server);
+  const names = disk.files.filter(
+    (name) => name === 'nodes.conf' || name === settings.directives.get('aclfile'),
+  );
+  return {
+    node,
+    server,
+    ...settings,
+    topology: topologyOf(server),
+    files: new Map(names.map((name) => [name, disk.load(name)])),
+  };
 }
 
-async function wipe({ node, nodesConf }: Beginning): Promise<void> {
-  (node.instance as ServerProcess).forgetData();
+/** @returns false if commands are not enough: the topology has changed, or a server refuses them, as while it loads. */
+async function clearAll(states: readonly InitialState[]): Promise<boolean> {
+  if (
+    !states.every(
+      ({ server, topology }) => server.isRunning && !server.node.isFrozen && topologyOf(server) === topology,
+    )
+  )
+    return false;
+  const results = await Promise.allSettled(states.map(clear));
+  return results.every(({ status }) => status === 'fulfilled');
+}
+
+async function wipe({ node, server, files }: InitialState): Promise<void> {
+  server.forgetData();
   await node.kill();
-  const disk = node.instance.disk as ServerDisk;
+  const disk = server.disk as ServerDisk;
   for (const file of disk.files) if (DATA_FILES.test(file)) disk.erase(file);
-  disk.save('nodes.conf', nodesConf);
+  for (const [name, content] of files) disk.save(name, content);
 }
 
-/** Roles, slots, epochs and addresses, as the node sees them. */
-function viewOf(node: BaselineNode): string {
-  const state = node.instance.isRunning ? node.instance.node.cluster?.state : undefined;
-  const lines = (state?.nodes.list ?? []).map(
+/** Roles, slots, migrations, epochs and addresses, as the server sees them. */
+function topologyOf({ node }: ServerProcess): string {
+  const { state, keys, migrations } = node.view;
+  const members = (state?.nodes.list ?? []).map(
     ({ id, port, isReplica, replicaOf, configEpoch, slots }) =>
       `${id} ${port} ${isReplica} ${replicaOf?.id} ${configEpoch} ${slots.ranges.join(' ')}`,
   );
-  return lines.sort().join('\n');
+  return JSON.stringify([members.sort(), keys.size, migrations.length, node.replication.masterAddress()]);
 }
 
-async function directivesOf(node: BaselineNode): Promise<ReadonlyMap<string, string>> {
-  const texts = (await node.command('CONFIG', 'GET', '*')) as string[];
-  const directives = new Map<string, string>();
-  for (let index = 0; index < texts.length; index += 2)
-    directives.set(texts[index] as string, texts[index + 1] as string);
-  return directives;
+async function settingsOf({ control }: ServerProcess): Promise<Settings> {
+  const [directives, users] = await whileAwake(() =>
+    Promise.all([control.run('CONFIG', 'GET', '*'), control.run('ACL', 'LIST')]),
+  );
+  return { directives: mapOf(directives), users: stringsOf(users) };
 }
 
-async function clear({ node, directives }: Beginning): Promise<void> {
-  if (node.role === 'master') {
-    await node.command('FLUSHALL');
-    await node.command('FUNCTION', 'FLUSH');
-  }
-  await node.command('SCRIPT', 'FLUSH');
-  await node.command('SLOWLOG', 'RESET');
-  for (const [name, value] of await directivesOf(node)) {
-    const before = directives.get(name);
-    if (before !== undefined && before !== value) await node.command('CONFIG', 'SET', name, before);
-  }
+async function clear(initial: InitialState): Promise<void> {
+  const { server, files } = initial;
+  const { control, node } = server;
+  const current = await settingsOf(server);
+  const changed = [...initial.directives].filter(([name, value]) => current.directives.get(name) !== value);
+  await control.runAll([
+    ['CLIENT', 'UNPAUSE'],
+    ...changed.map((directive) => ['CONFIG', 'SET', ...directive]),
+    ...commandsToRestoreUsers(initial.users, current.users),
+    ...(node.isReplica ? [] : [['FLUSHALL'], ['FUNCTION', 'FLUSH']]),
+    ['SCRIPT', 'FLUSH'],
+  ]);
+  await control.runAll(CLEAR_STATISTICS.map((line) => line.split(' '))).catch(() => undefined);
+  node.relay.observers.reset();
+  const disk = server.disk as ServerDisk;
+  disk.erase('dump.rdb');
+  for (const [name, content] of files) if (name !== 'nodes.conf') disk.save(name, content);
+}
+
+function commandsToRestoreUsers(initial: readonly string[], current: readonly string[]): string[][] {
+  const nameOf = (line: string): string => line.split(' ')[1] ?? '';
+  const names = new Set(initial.map(nameOf));
+  return [
+    ...current
+      .map(nameOf)
+      .filter((name) => !names.has(name))
+      .map((name) => ['ACL', 'DELUSER', name]),
+    // The rule `reset` would add the flag sanitize-payload on Redis 7.0.
+    ...initial
+      .filter((line) => !current.includes(line))
+      .map((line) => [
+        'ACL',
+        'SETUSER',
+        nameOf(line),
+        'resetpass',
+        'resetkeys',
+        'resetchannels',
+        'clearselectors',
+        '-@all',
+        ...line.split(' ').slice(2),
+      ]),
+  ];
 }

@@ -3,10 +3,16 @@
 import type { ConfigValue } from '../../config/config.js';
 import { linesOf } from '../../config/config-file.js';
 import type { Identity } from '../../io/certificate.js';
+import type { TopologyKind } from '../../protocol/capabilities.js';
 import type { NodeAddress } from '../backend.js';
 import type { InnerPorts } from './machine.js';
 
 export interface ConfigurationOptions {
+  readonly topology: TopologyKind;
+  /** The line that declares the handle's user. */
+  readonly users: string;
+  /** The master of a replica without cluster mode. */
+  readonly master: NodeAddress | null;
   /** What others are told. */
   readonly announced: NodeAddress;
   /** Else it learns its address from the first who meets it. */
@@ -53,14 +59,16 @@ export function configurationOf(options: ConfigurationOptions): string {
           'cluster-announce-tls-port': announced.port,
         }),
     bind,
+    ...(options.master === null ? {} : { replicaof: `${options.master.ip} ${options.master.port}` }),
     'protected-mode': 'no',
     dir: directory,
     daemonize: 'no',
-    'cluster-enabled': 'yes',
+    'replica-announce-port': announced.port,
+    'cluster-enabled': options.topology === 'cluster' ? 'yes' : 'no',
     'cluster-port': inner.busPort,
     ...(options.tellsIp ? { 'cluster-announce-ip': announced.ip } : {}),
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
   });
-  return `${lines.map(({ text }) => text).join('\n')}\n`;
+  return `${lines.map(({ text }) => text).join('\n')}\n${options.users}`;
 }

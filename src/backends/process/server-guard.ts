@@ -14,7 +14,7 @@ const servers = new Set();
 require('node:readline').createInterface({ input: process.stdin })
   .on('line', (line) => (line > 0 ? servers.add(+line) : servers.delete(-line)))
   .on('close', () => {
-    for (const pid of servers) try { process.kill(pid, 'SIGKILL'); } catch {}
+    for (const pid of servers) for (const target of [-pid, pid]) try { process.kill(target, 'SIGKILL'); } catch {}
     const remove = (attempts) => require('node:fs').rm(process.argv[1], { recursive: true, force: true }, (error) => {
       if (error && attempts > 0) setTimeout(remove, 100, attempts - 1);
     });
@@ -49,9 +49,13 @@ export class ServerGuard {
 
   watch(server: ChildProcess): void {
     const { pid } = server;
-    if (pid === undefined) return;
+    if (pid !== undefined) server.once('close', this.watchPid(pid));
+  }
+
+  /** Covers the process group that it leads too. @returns a function to call when the process has exited. */
+  watchPid(pid: number): () => void {
     this.#guard.stdin?.write(`+${pid}\n`);
-    server.once('exit', () => this.#guard.stdin?.write(`-${pid}\n`));
+    return () => void this.#guard.stdin?.write(`-${pid}\n`);
   }
 
   /** Nothing is left when it resolves. */

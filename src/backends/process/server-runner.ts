@@ -2,6 +2,9 @@
 import type { Place } from './place.js';
 import type { ServerCommands } from './server-commands.js';
 
+export const CONFIG_FILE = 'server.conf';
+export const PID_FILE = 'server.pid';
+
 export interface RunnerEvents {
   /** It logged that. */
   onLine(line: string): void;
@@ -14,8 +17,10 @@ export interface ServerRunner {
   readonly place: Place;
   /** Where its bus port is, for the proxy before it; null: servers reach each other by themselves. */
   readonly bus: Place | null;
-  /** Real ms after which a server that does not answer counts as one that does not run. */
+  /** Real time after which a server that does not reply counts as frozen. */
   readonly patienceMs: number;
+  /** Real time in which it has to reply for the first time. */
+  readonly startLimitMs: number;
   /** What it knows of its cluster before it is asked, as nodes.conf has it. */
   identity(): Uint8Array;
   /**
@@ -24,13 +29,17 @@ export interface ServerRunner {
    * @throws Error when it cannot be started.
    */
   start(events: RunnerEvents, loadingMs: number): Promise<void>;
+  /** Called when it has replied for the first time. */
+  onServing?(): void;
+  /** Whether its process is known to exist. Otherwise a server that cannot be reached counts as stopped. */
+  isAlive?(): boolean;
   /** In words, why it will never serve; null: it may. */
   problem(): string | null;
-  /** As SIGSTOP and SIGCONT. @throws RedisTestClusterError UNSUPPORTED where that cannot be had. */
+  /** As SIGSTOP and SIGCONT. */
   pause(): void | Promise<void>;
   resume(): void | Promise<void>;
   /** Asks a server to end that is no process of ours; absent: end() does that. */
   shutDown?(commands: ServerCommands): Promise<void>;
-  /** Resolves when it is gone. @param commands to it, when there is a connection. */
-  end(commands: ServerCommands | null): Promise<void>;
+  /** Resolves when it is gone. */
+  end(): Promise<void>;
 }

@@ -1,7 +1,9 @@
-/** The time of real servers is that of the clock on the wall: it can be waited for, and not moved. Only lives of keys can. */
+/** Time on real servers. Their clocks cannot be moved, so advance() ages their data, waits, or refuses. */
 
 import { nextLoopTurn, type RealTimer, realNowMs, startRealTimer } from '../../io/natives.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
+import { ageData, agingObstacle } from './aging.js';
 import { unsupported } from './refusals.js';
 import type { ServerProcess } from './server-process.js';
 import { pause, whileAwake } from './while-awake.js';
@@ -10,7 +12,7 @@ import { pause, whileAwake } from './while-awake.js';
 const FIRST_LOOK_MS = 10;
 const LAST_LOOK_MS = 40;
 const GROWTH = 1.1;
-/** What advance() waits for, at most, where more is under way than lives of keys. */
+/** The longest that advance() waits in real time. */
 const LONGEST_WAIT_MS = 10_000;
 
 export class ServerTime implements BackendTime {
@@ -24,36 +26,64 @@ export class ServerTime implements BackendTime {
   /** After each look at all servers: who is there may have changed. */
   afterLook: () => Promise<void> = () => Promise.resolve();
 
-  constructor(processes: ReadonlySet<ServerProcess>) {
+  /** The time that advance() has skipped. The cluster's clock is that far ahead of the servers'. */
+  aheadMs = 0;
+  readonly #pump: RealTimePump;
+
+  constructor(pump: RealTimePump, processes: ReadonlySet<ServerProcess>) {
+    this.#pump = pump;
     this.#processes = processes;
   }
 
   get nowMs(): number {
-    return Math.floor(realNowMs());
+    return Math.floor(realNowMs() + this.aheadMs);
   }
 
-  /** Keys get older at once. Where more than that is under way, that takes its time: it is waited for, when it is short. */
   async advanceBy(durationMs: number, timers: SteppedTimers | null = null): Promise<void> {
     await this.settle();
     if (durationMs <= 0) return;
-    if (durationMs > LONGEST_WAIT_MS && this.underWay()?.isPassing === true)
-      await this.advanceUntil(() => this.underWay()?.isPassing !== true, LONGEST_WAIT_MS);
-    const reason = this.underWay();
-    if (reason === null) this.beforeAging();
-    if (reason !== null && durationMs > LONGEST_WAIT_MS)
-      throw unsupported(
-        `advance() by more than ${LONGEST_WAIT_MS / 1000} s while ${reason.words}`,
-        'wait for what is to happen by waitFor() or when(), with short timeouts in config',
-      );
+    const isShort = durationMs <= LONGEST_WAIT_MS;
+    const waits =
+      isShort && (this.#obstacle() !== null || [...this.#processes].some(({ isRunning }) => !isRunning));
+    if (!waits) this.beforeAging();
+    let waitedMs = isShort ? 0 : await this.#untilSkippable();
     for (let leftMs = durationMs; leftMs > 0; ) {
-      const toNextMs = timers?.msToNext() ?? leftMs;
-      const stepMs = Math.min(leftMs, Math.max(1, toNextMs));
-      if (reason === null) await this.#age(stepMs);
-      else await whileAwake(() => pause(stepMs));
+      const stepMs = Math.min(leftMs, Math.max(1, timers?.msToNext() ?? leftMs));
+      const restMs = stepMs - waitedMs;
+      waitedMs = Math.max(0, -restMs);
+      if (restMs > 0) await whileAwake(() => (waits ? pause(restMs) : this.#skip(restMs)));
       await timers?.advance(stepMs);
       leftMs -= stepMs;
       await this.settle();
     }
+  }
+
+  /** Lets a failover or a synchronization finish. @returns how long that took. */
+  async #untilSkippable(): Promise<number> {
+    const startMs = this.nowMs;
+    const isPassing = (): boolean => this.#obstacle()?.isPassing === true;
+    if (isPassing()) await this.advanceUntil(() => !isPassing(), LONGEST_WAIT_MS);
+    const obstacle = this.#obstacle();
+    if (obstacle === null) return this.nowMs - startMs;
+    throw unsupported(
+      `advance() by more than ${LONGEST_WAIT_MS / 1000} s while ${obstacle.words}`,
+      'Their clocks cannot be moved. Use short timeouts with waitFor() or when(), or skip the test unless cluster.hasVirtualTime.',
+    );
+  }
+
+  #obstacle(): UnderWay | null {
+    const words = this.#running.map(agingObstacle).find((reason) => reason !== null);
+    return words === undefined ? this.underWay() : { words, isPassing: false };
+  }
+
+  get #running(): ServerProcess[] {
+    return [...this.#processes].filter(({ state }) => state === 'running');
+  }
+
+  async #skip(durationMs: number): Promise<void> {
+    await ageData(this.#running, durationMs);
+    this.aheadMs += durationMs;
+    this.#pump.jumpTo(Math.max(this.nowMs, this.#pump.clock.nowMs()));
   }
 
   /** Looks at the servers now and then, for whoever asks without waiting. @returns what ends that. */
@@ -74,34 +104,30 @@ export class ServerTime implements BackendTime {
     };
   }
 
-  async advanceUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<boolean> {
+  async advanceUntil(
+    condition: () => boolean | Promise<boolean>,
+    limitMs: number,
+    timers: SteppedTimers | null = null,
+  ): Promise<boolean> {
     const endMs = realNowMs() + limitMs;
     for (let lookMs = FIRST_LOOK_MS; ; lookMs = Math.min(lookMs * GROWTH, LAST_LOOK_MS)) {
       await this.settle();
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
       await whileAwake(() => pause(lookMs));
+      await timers?.advance(Math.round(lookMs));
     }
   }
 
   /** Until every server serves or has ended, and is known as it is now. */
   async settle(): Promise<void> {
     await nextLoopTurn();
+    await Promise.all([...this.#processes].map((process) => process.settled()));
     await whileAwake(() => this.#lookAtAll());
   }
 
   async #lookAtAll(): Promise<void> {
-    await Promise.all(
-      [...this.#processes].map(async (process) => {
-        await process.settled();
-        await process.refresh();
-      }),
-    );
+    await Promise.all([...this.#processes].map((process) => process.refresh()));
     await this.afterLook();
-  }
-
-  async #age(byMs: number): Promise<void> {
-    const masters = [...this.#processes].filter(({ state, isRunning }) => isRunning && state === 'running');
-    await whileAwake(() => Promise.all(masters.map((process) => process.age(byMs))));
   }
 }

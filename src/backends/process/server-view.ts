@@ -1,58 +1,109 @@
-/** What a real server knows of its cluster, in the form in which our own nodes know it: so that whoever looks at one can look at the other. */
-
+/** Reads a real server's state into the form that built-in nodes have, so that waits and lookups work on both. */
 import type { ClusterState } from '../../cluster/cluster-state.js';
 import type { BusLink, ClusterNode } from '../../cluster/membership/cluster-node.js';
 import { readNodesConf } from '../../cluster/nodes-conf/nodes-conf.js';
-import type { ClusterHost } from '../../cluster/ports.js';
+import type { ClusterConfig, ClusterHost } from '../../cluster/ports.js';
+import { realNowMs } from '../../io/natives.js';
+import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { ServerCommands, ServerReply } from './server-commands.js';
+import { Random } from '../../time/random.js';
+import { infoField, type ServerCommands, type ServerReply, stringsOf } from './server-commands.js';
+import { type ListedMigration, listMigrations } from './server-migrations.js';
 
 export interface ServerView {
-  readonly state: ClusterState;
-  readonly offset: number;
-  readonly isMasterLinkUp: boolean;
-  /** Of slots that are on their way from or to this node. */
+  /** Null without cluster mode. */
+  readonly state: ClusterState | null;
+  /** INFO replication and INFO keyspace. */
+  readonly info: string;
+  /** The keys of the slots that are migrating from or to this node. */
   readonly keys: ReadonlyMap<number, readonly ByteString[]>;
+  readonly migrations: readonly ListedMigration[];
 }
 
 const MOST_KEYS = '1000000';
 
-export async function lookAt(server: ServerCommands, host: ClusterHost): Promise<ServerView | null> {
-  const [nodes, info, replication, slots] = await Promise.all([
-    server.run('CLUSTER', 'NODES'),
-    server.run('CLUSTER', 'INFO'),
-    server.run('INFO', 'replication'),
-    server.run('CLUSTER', 'SLOTS'),
+/** @param host null without cluster mode. @returns the server's error if it refuses. Rejects if the connection fails. */
+export async function lookAt(server: ServerCommands, host: ClusterHost | null): Promise<ServerView | Error> {
+  const [migrations, ...replies] = await Promise.all([
+    host?.version === undefined ? [] : listMigrations(server, host.version),
+    server.run('INFO', 'replication', 'keyspace'),
+    ...(host === null
+      ? []
+      : ['NODES', 'INFO', 'SLOTS'].map((subcommand) => server.run('CLUSTER', subcommand))),
   ]);
-  if (typeof nodes !== 'string' || typeof info !== 'string' || typeof replication !== 'string') return null;
-  const epoch = fieldOf(info, 'cluster_current_epoch');
-  // nodes.conf has the same lines, but for nodes that are not known yet.
-  const lines = nodes.split('\n').filter((line) => !/ (?:\S+,)?(?:handshake|noaddr)[, ]/.test(line));
-  const state = readNodesConf(`${lines.join('\n')}\nvars currentEpoch ${epoch} lastVoteEpoch 0\n`, host);
-  state.ok = fieldOf(info, 'cluster_state') === 'ok';
-  state.todo = 0;
-  const listed = new Set(textsOf(slots ?? null));
-  for (const node of state.nodes.list) if (listed.has(node.id)) node.replicationOffset = 1;
-  const fields = lines.map((line) => line.split(' '));
-  const connected = new Set(fields.filter(([, , , , , , , link]) => link === 'connected').map(([id]) => id));
-  for (const node of state.nodes.list) if (!node.isMyself && connected.has(node.id)) node.link = linkTo(node);
-  const open = [...state.slots.migratingTo, ...state.slots.importingFrom].map(([slot]) => slot);
+  const refusal = replies.slice(0, 3).find((reply) => reply instanceof Error);
+  if (refusal !== undefined) return refusal;
+  const info = String(replies[0]);
+  const state = host === null ? null : stateOf(replies.slice(1), host);
+  const open = state === null ? [] : [...state.slots.migratingTo, ...state.slots.importingFrom];
   const keys = await Promise.all(
-    open.map(async (slot) => {
-      const found = await server.run('CLUSTER', 'GETKEYSINSLOT', String(slot), MOST_KEYS);
-      return [slot, textsOf(found)] as const;
-    }),
+    open.map(async ([slot]) => [slot, await keysOf(server, slot, info)] as const),
   );
-  const isReplica = fieldOf(replication, 'role') === 'slave';
-  return {
-    state,
-    offset: Number(fieldOf(replication, isReplica ? 'slave_repl_offset' : 'master_repl_offset')),
-    isMasterLinkUp: fieldOf(replication, 'master_link_status') === 'up',
-    keys: new Map(keys),
-  };
+  return { state, info, migrations, keys: new Map(keys) };
 }
 
-/** To be looked at: the server itself has the real one. */
+/** The databases that have keys, according to INFO. */
+export function databasesOf(info: string): number[] {
+  return [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
+}
+
+async function keysOf(server: ServerCommands, slot: number, info: string): Promise<ByteString[]> {
+  const command = ['CLUSTER', 'GETKEYSINSLOT', String(slot), MOST_KEYS];
+  return stringsOf(
+    await Promise.all(databasesOf(info).map((index) => server.runAll([command], index).catch(() => null))),
+  );
+}
+
+function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost): ClusterState {
+  const lines = memberLines(String(nodes));
+  const state = readNodesConf(
+    `${lines.join('\n')}\nvars currentEpoch ${infoField(info, 'cluster_current_epoch')} lastVoteEpoch 0\n`,
+    host,
+  );
+  state.ok = infoField(info, 'cluster_state') === 'ok';
+  state.todo = 0;
+  const listed = new Set(stringsOf(slots));
+  const connected = new Set(
+    lines
+      .map((line) => line.split(' '))
+      .filter((fields) => fields[7] === 'connected')
+      .map(([id]) => id),
+  );
+  for (const node of state.nodes.list) {
+    if (listed.has(node.id)) node.replicationOffset = 1;
+    if (!node.isMyself && connected.has(node.id)) node.link = linkTo(node);
+  }
+  return state;
+}
+
+/** The lines of CLUSTER NODES, without nodes that have no address or are still in the handshake. */
+export function memberLines(nodes: string): string[] {
+  return nodes.split('\n').filter((line) => line !== '' && !/ (?:\S+,)?(?:handshake|noaddr)[, ]/.test(line));
+}
+
+/** The nodes.conf of a node that knows only itself. */
+export function nodesConfOfNew({
+  id,
+  ip,
+  port,
+  busPort,
+}: Pick<ClusterNode, 'id' | 'ip' | 'port' | 'busPort'>): string {
+  return `${id} ${ip}:${port}@${busPort} myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n`;
+}
+
+/** The host of a cluster state that is only read. It lacks what the state machine would act through. */
+export function readOnlyHost(version: RedisVersion, config: ClusterConfig): ClusterHost {
+  const host: Partial<ClusterHost> = {
+    version,
+    config,
+    random: new Random(0),
+    nowMs: realNowMs,
+    log: () => undefined,
+  };
+  return host as ClusterHost;
+}
+
+/** Only marks the node as connected. */
 function linkTo(node: ClusterNode): BusLink {
   return {
     node,
@@ -64,13 +115,4 @@ function linkTo(node: ClusterNode): BusLink {
     send: () => undefined,
     close: () => undefined,
   };
-}
-
-function fieldOf(text: string, name: string): string {
-  return new RegExp(`^${name}:(.*?)\\r?$`, 'm').exec(text)?.[1] ?? '';
-}
-
-function textsOf(reply: ServerReply): ByteString[] {
-  if (Array.isArray(reply)) return reply.flatMap(textsOf);
-  return typeof reply === 'string' ? [reply] : [];
 }

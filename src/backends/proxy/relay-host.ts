@@ -1,18 +1,26 @@
 /** What a relay needs from the process of its server. */
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
-import type { ClientGate } from '../../node/clients/client-gate.js';
+import type { Config } from '../../config/config.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
-import type { NodeHost } from '../../node/ports.js';
+import type { NodeEvent } from '../../node/ports.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
+import type { Instance, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
-export interface RelayHost extends NodeHost {
-  readonly gate: ClientGate | null;
-  /** The arguments of AUTH for the test kit; empty if it needs no login. */
-  readonly login: readonly ByteString[];
+export interface RelayHost
+  extends Pick<Instance, 'version' | 'state' | 'network' | 'node' | 'gate' | 'login'> {
+  readonly config: Config;
+  readonly commands: NodeView['commands'];
+  /** How far advance() has moved the cluster's clock ahead of the server's. */
+  readonly aheadMs: number;
+  /** The ACL user that the handle has added to the server. */
+  readonly ownUser: string | undefined;
+  /** The address of the connection on which the handle polls the server. */
+  readonly ownAddress: string | undefined;
+  emit(event: NodeEvent): void;
   /** Whether the servers announce their own addresses, so that a client which learned one would bypass the relay. */
-  readonly hidesAddresses?: boolean;
+  readonly hidesAddresses: boolean;
   /** Whether a connection comes from another server of the cluster. */
   isPeer(address: string): boolean;
   /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by the port it announces. */
@@ -24,7 +32,7 @@ export interface RelayHost extends NodeHost {
   /** Updates what is known about the server. */
   refresh(): Promise<void>;
   /** Opens relays for nodes that have joined the cluster. */
-  discoverNodes?(): Promise<void>;
+  discoverNodes(): Promise<void>;
   /** Sends a replica's request for the stream. From then on, faults on replication apply to the connection. */
   replicate(session: ClientSession, link: ServerLink, request: ByteString, listeningPort: number): void;
   /** The address that clients are given for a node; null for the one that the server reports. */

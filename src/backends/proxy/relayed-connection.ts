@@ -11,6 +11,7 @@ import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
 import type { ServerLink } from '../process/server-link.js';
 import { type RelayContext, type RelayedCommand, RelayedOutput } from './relayed-output.js';
 import { ReplyMatcher } from './reply-matcher.js';
+import { withServerTimestamps } from './timestamps.js';
 
 /** No server has this command. Like any rejected command, it aborts a transaction and uses up ASKING. */
 const PLACEHOLDER = 'refused-by-redis-test-cluster';
@@ -64,6 +65,12 @@ export class RelayedConnection {
     this.#sendOwn(['auth', ...login], () => undefined);
   }
 
+  /** Resolves when everything that the server has written to this connection so far has passed through. */
+  roundTrip(): Promise<void> {
+    const canPing = this.isIdle && !this.#matcher.isInTransaction && this.#session.replyMode !== 'skip';
+    return new Promise((resolve) => this.#sendOwn(canPing ? ['ping'] : [], resolve));
+  }
+
   /** Carries out what a fault decided for a command. */
   apply(fate: CommandFate, argv: readonly ByteString[]): void {
     const session = this.#session;
@@ -96,7 +103,11 @@ export class RelayedConnection {
     else if (this.#isStream) this.#send(argv);
     else if (startsStream(name, argv)) this.#afterReplies(() => this.#startStream(name, argv));
     else {
-      this.#send(name === 'client' ? this.#clientCommand(argv) : argv);
+      this.#send(
+        name === 'client'
+          ? this.#clientCommand(argv)
+          : withServerTimestamps(name, argv, this.#context.host.aheadMs),
+      );
       this.#matcher.expect({ name, argv, sentAtMs: realNowMs(), ...options });
       if (name === 'quit') this.#stopReading();
     }

@@ -1,13 +1,16 @@
 /** The way back from a server to one client: translates addresses, applies faults on replies and CLIENT REPLY, and keeps the order. */
-import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
+
 import type { ReplyFate } from '../../node/clients/client-gate.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { type ReplyFrame, startOf } from '../../resp/reply-decoder.js';
 import type { ClientAddresses } from './client-addresses.js';
+import { withoutOwnTraces } from './own-traces.js';
 import type { RelayHost } from './relay-host.js';
 import { MONITOR_LINE, type ReplyPart, type SentCommand } from './reply-matcher.js';
+import type { TimeObservers } from './time-observers.js';
+import { withClusterTimestamps } from './timestamps.js';
 import { type NodeAddresses, withToldAddresses, withToldRedirection } from './told-addresses.js';
 
 export interface RelayedCommand extends SentCommand {
@@ -23,7 +26,7 @@ export interface RelayedCommand extends SentCommand {
 export interface RelayContext {
   readonly host: RelayHost;
   readonly clientAddresses: ClientAddresses;
-  nodes(): readonly ClusterNode[];
+  readonly observers: TimeObservers;
 }
 
 type Part = ReplyPart<RelayedCommand>;
@@ -66,42 +69,43 @@ export class RelayedOutput {
     const { host } = this.#context;
     const held: (Part | (() => void))[] = [first];
     this.#held = held;
+    const needsDiscovery = this.#sawUnknownNode;
     // One update serves all replies that arrived together.
     await Promise.resolve();
     const covered = held.length;
     await host.refresh();
-    await host.discoverNodes?.();
+    if (needsDiscovery) await host.discoverNodes();
     this.#held = null;
     host.input(() => {
       for (const [index, item] of held.entries()) this.add(item, index < covered);
     });
   }
 
-  #translate({ frame, source }: Part): ReplyFrame {
+  #translate({ frame, source, isPush }: Part): ReplyFrame {
     const { host, clientAddresses } = this.#context;
-    const type = frame[0]?.[0];
-    if (source === null)
-      return MONITOR_LINE.test(startOf(frame, 32))
-        ? [clientAddresses.inMonitorLine(frame.join(''))]
-        : this.#redirected(frame);
-    if (type === '-' || !REPORTS_ADDRESSES.has(source.name)) return this.#redirected(frame);
-    if (host.isPeer(this.#session.address)) return frame;
+    if (frame.length === 0 || host.isPeer(this.#session.address)) return frame;
+    if (frame[0]?.[0] === '-') return [withToldRedirection(frame.join(''), this.#nodeAddresses())];
+    if (source === null) return isPush ? this.#translateMessage(frame) : frame;
+    if (!REPORTS_ADDRESSES.has(source.name)) return withClusterTimestamps(source.name, frame, host.aheadMs);
     const subcommand = source.argv[1]?.toLowerCase() ?? '';
     if (source.name === 'cluster') return withToldAddresses(subcommand, frame, this.#nodeAddresses());
-    return clientAddresses.inReply(`${source.name} ${subcommand}`, frame, this.#session);
+    const command = `${source.name} ${subcommand}`;
+    return clientAddresses.inReply(command, withoutOwnTraces(command, frame, host), this.#session);
   }
 
-  #redirected(frame: ReplyFrame): ReplyFrame {
-    if (frame[0]?.[0] !== '-' || this.#context.host.isPeer(this.#session.address)) return frame;
-    return [withToldRedirection(frame.join(''), this.#nodeAddresses())];
+  #translateMessage(frame: ReplyFrame): ReplyFrame {
+    const { host, clientAddresses, observers } = this.#context;
+    if (!MONITOR_LINE.test(startOf(frame, 32))) return observers.isFalseEvent(frame) ? [] : frame;
+    const line = frame.join('');
+    return line.split(' ', 3)[2] === `${host.ownAddress}]` ? [] : [clientAddresses.inMonitorLine(line)];
   }
 
   #nodeAddresses(): NodeAddresses {
     const { host } = this.#context;
-    const replacesNames = host.hidesAddresses === true;
+    const replacesNames = host.hidesAddresses;
     return {
       replacesNames,
-      nodes: this.#context.nodes(),
+      nodes: host.node.cluster?.state.nodes.list ?? [],
       told: (id) => {
         const address = host.addressOf(id);
         if (address === null && replacesNames) this.#sawUnknownNode = true;
@@ -118,7 +122,9 @@ export class RelayedOutput {
       if (command?.fate === undefined) for (const piece of shown) session.sendRaw(piece);
       else this.#collect(shown, isLast ? command.fate : null);
     } else command.instead();
-    if (isLast) session.endCommand(false);
+    if (!isLast || command === null) return;
+    this.#context.observers.onAnswered(session, command);
+    session.endCommand(false);
   }
 
   #collect(frame: ReplyFrame, fate: ReplyFate | null): void {
@@ -139,7 +145,10 @@ export class RelayedOutput {
     if (frame[0]?.[0] === '-') {
       if (session.isGated)
         this.#context.host.gate?.onErrorReply(session, new ErrorReply(frame.join('').slice(1, -2)));
-    } else if (startOf(frame, 7) !== '+QUEUED') followCommand(session, source);
+    } else if (startOf(frame, 7) !== '+QUEUED') {
+      followCommand(session, source);
+      this.#context.observers.follow(session, source);
+    }
   }
 }
 

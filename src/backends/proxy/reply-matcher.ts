@@ -56,6 +56,10 @@ export class ReplyMatcher<Command extends SentCommand> {
     return this.#older.at(-1) ?? null;
   }
 
+  get isInTransaction(): boolean {
+    return this.#queued !== null;
+  }
+
   expect(command: Command): void {
     this.#newer.push(command);
     this.#skipSilent();

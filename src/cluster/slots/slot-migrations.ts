@@ -15,3 +15,9 @@ export function createSlotMigrations(version: RedisVersion, host: MigrationHost)
   if (isOfValkey(version)) return new ValkeyMigrations(host);
   return isOfRedis(version) ? new RedisMigrations(host) : null;
 }
+
+/** Whose kind of atomic slot migration a release has; null if it has none. */
+export function migrationFamilyOf(version: RedisVersion): SlotMigrations['family'] | null {
+  if (isOfValkey(version)) return 'valkey';
+  return isOfRedis(version) ? 'redis' : null;
+}

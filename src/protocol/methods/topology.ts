@@ -105,6 +105,13 @@ export const TOPOLOGY_METHODS = {
     result: () => handle('Move', { slot: slot(), source: node(), target: node(), ...progressFields() }),
     topology,
     allow: ['move'],
+    cases: [
+      {
+        label: 'a paused atomic migration',
+        when: ({ how, pauseAt }) => how === 'atomic' && pauseAt !== undefined,
+        needs: ['node-state'],
+      },
+    ],
   },
   'move.step': { summary: 'Runs the next step of a paused slot migration.', ...moveStep },
   'move.continue': { summary: 'Runs a paused slot migration to its end.', ...moveStep },

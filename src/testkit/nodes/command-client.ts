@@ -7,14 +7,12 @@ import { holdProcessFor } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientHost } from '../../network/client-link.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
+import { NOT_ALLOWED } from '../../protocol/refusals.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../../protocol/types/nodes.js';
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../resp/long-bytes.js';
 import { piecesToBytes } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
-
-/** How the refusal of a command begins that the handle may not send. */
-export const NOT_ALLOWED = 'NOTALLOWED';
 
 /** Gets the reply, or why there is none. */
 type Waiting = (answer: BufferReply | Refusal) => void;

@@ -216,6 +216,7 @@ export class TestNode extends ShownNode {
       await this.ports.close();
       throw startError(this.name, error);
     }
+    if (this.#instance.settled !== undefined) await this.#instance.settled();
   }
 
   /** Closes the connection that command() uses, so that the next command starts a new session. */

@@ -1,6 +1,7 @@
 /** What takes its time in a cluster beside keys that get older. */
 
 import type { UnderWay } from '../../backends/backend.js';
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { Network } from '../../network/network.js';
 import type { BlockedClient } from '../clients/clients.js';
 import { ClientFault } from '../faults/client-fault.js';
@@ -19,7 +20,35 @@ export function whatIsUnderWay(
   const lasting = whatLasts(nodes, faults, blocked, network);
   if (lasting !== null) return { words: lasting, isPassing: false };
   const problem = topology.problem('ok');
-  return problem === null ? null : { words: problem, isPassing: true };
+  if (problem === null) return unnoticedFailure(nodes);
+  const lost = nodes.find((node) => !node.isRunning && isIrreplaceable(node, nodes));
+  return lost === undefined
+    ? { words: problem, isPassing: true }
+    : { words: `${lost.name} is stopped`, isPassing: false };
+}
+
+/** A stopped node changes nothing more once all others have flagged it. */
+function unnoticedFailure(nodes: readonly TestNode[]): UnderWay | null {
+  const stopped = nodes.find(
+    (node) =>
+      !node.isRunning && viewsOf(node, nodes).some((seen) => !seen.isFailing && !seen.isPossiblyFailing),
+  );
+  return stopped === undefined
+    ? null
+    : { words: `the failure of ${stopped.name} has not been detected`, isPassing: true };
+}
+
+/** No automatic failover can make up for this node. */
+function isIrreplaceable(node: TestNode, nodes: readonly TestNode[]): boolean {
+  const views = viewsOf(node, nodes);
+  if (views.length === 0) return node.role === 'master';
+  return views.every(({ slots }) => slots.count > 0) && !node.replicas.some(({ isRunning }) => isRunning);
+}
+
+function viewsOf({ id }: TestNode, nodes: readonly TestNode[]): ClusterNode[] {
+  return nodes
+    .filter(({ isRunning }) => isRunning)
+    .flatMap(({ instance }) => instance.node.cluster?.state.nodes.get(id) ?? []);
 }
 
 function whatLasts(
@@ -28,13 +57,13 @@ function whatLasts(
   blocked: readonly BlockedClient[],
   network: Network,
 ): string | null {
-  const absent = nodes.find(({ state }) => state !== 'running');
+  const absent = nodes.find(({ state }) => state === 'paused');
   if (absent !== undefined) return `${absent.name} is ${absent.state}`;
   // What strikes clients takes no time, unless it holds something back.
   const fault = faults.find((one) => !(one instanceof ClientFault));
-  if (fault !== undefined) return `a fault is in force (${fault.description})`;
+  if (fault !== undefined) return `a fault is active (${fault.description})`;
   const [client] = blocked;
-  if (client !== undefined) return `a client waits in ${client.command}`;
-  if (network.heldUntil.size > 0) return 'something is held back from a client';
+  if (client !== undefined) return `a client is blocked in ${client.command}`;
+  if (network.heldUntil.size > 0) return 'a fault is delaying a command or a reply';
   return null;
 }

@@ -68,7 +68,7 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
     ])
       await expect(refused()).rejects.toMatchObject(failure('NOT_ALLOWED', 'allow: ['));
     await expect(redis.flushall()).rejects.toThrow('NOTALLOWED');
-    await expect(master.restart()).rejects.toMatchObject(failure('UNSUPPORTED', 'found by itself'));
+    await expect(master.restart()).rejects.toMatchObject(failure('UNSUPPORTED', 'discovered automatically'));
     expect(() => cluster.partition([master])).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
     expect(await redis.get(key)).toBe('value');
 

@@ -12,6 +12,8 @@ import { failure } from '../testkit.js';
 
 const key = keyForSlot(0);
 
+const MOUNT = '/mnt/redis-test-cluster';
+
 interface Mapping {
   readonly container: number;
   readonly host: number;
@@ -23,6 +25,7 @@ class GenericContainer {
   readonly image: string;
   readonly told: Record<string, unknown> = {};
   readonly scripts: string[] = [];
+  readonly hostConfig = { PortBindings: {} as Record<string, object[]> };
   isRunning = false;
 
   constructor(image: string) {
@@ -48,6 +51,8 @@ class GenericContainer {
   }
 
   withExposedPorts(...ports: Mapping[]): this {
+    for (const { container, host } of ports)
+      this.hostConfig.PortBindings[`${container}/tcp`] = [{ HostPort: String(host) }];
     return this.#tell('ports', ports);
   }
 
@@ -61,7 +66,7 @@ class GenericContainer {
 
   get directory(): string {
     const [mount] = this.told['mounts'] as { source: string; target: string }[];
-    expect(mount?.target).toBe(mount?.source);
+    expect(mount?.target).toBe(MOUNT);
     return mount?.source ?? '';
   }
 
@@ -71,12 +76,16 @@ class GenericContainer {
       exec: ([program = '', ...args]) => {
         this.scripts.push(args.at(-1) ?? '');
         return new Promise((resolve) => {
-          execFile(program, args, (error, stdout, stderr) =>
-            resolve({ output: `${stdout}${stderr}`, exitCode: error === null ? 0 : 1 }),
+          execFile(
+            program,
+            args.map((word) => word.replaceAll(MOUNT, this.directory)),
+            (error, stdout, stderr) =>
+              resolve({ output: `${stdout}${stderr}`, exitCode: error === null ? 0 : 1 }),
           );
         });
       },
-      stop: () => {
+      stop: (options) => {
+        this.#tell('stop', options);
         // With a container its processes end.
         for (const folder of readdirSync(this.directory)) {
           const file = join(this.directory, folder, 'server.pid');
@@ -95,12 +104,11 @@ class GenericContainer {
 }
 
 /** From now on `import('testcontainers')` gives the stand-in. */
-function standIn(): void {
+function standIn(module = 'export const { GenericContainer, Wait } = globalThis.testcontainers;'): void {
   (globalThis as Record<string, unknown>)['testcontainers'] = {
     GenericContainer,
     Wait: { forLogMessage: (message: string) => ({ message }) },
   };
-  const module = 'export const { GenericContainer, Wait } = globalThis.testcontainers;';
   const url = `data:text/javascript,${encodeURIComponent(module)}`;
   const hooks = `export const resolve = (name, context, next) =>
     name === 'testcontainers' ? { url: '${url}', shortCircuit: true } : next(name, context);`;
@@ -110,6 +118,13 @@ function standIn(): void {
 it('an image needs the package testcontainers', async () => {
   await expect(startCluster({ engine: { image: 'valkey/valkey:9.1' } })).rejects.toMatchObject(
     failure('START_FAILED', 'npm install --save-dev testcontainers'),
+  );
+});
+
+it('reports why an installed testcontainers does not load', async () => {
+  standIn('throw new Error("needs a newer Node.js")');
+  await expect(startCluster({ engine: 'docker:redis:8' })).rejects.toMatchObject(
+    failure('START_FAILED', 'failed to load: needs a newer Node.js'),
   );
 });
 
@@ -132,6 +147,14 @@ it('an image is started as one container, whose ports are mapped one to one', {
   expect(new Set(ports.map(({ host }) => host)).size).toBe(10);
   expect(ports.every((port) => port.container === port.host)).toBe(true);
 
+  expect(Object.values(container.hostConfig.PortBindings).flat()).toEqual(
+    ports.map(({ host }) => ({ HostIp: '127.0.0.1', HostPort: String(host) })),
+  );
+  // No path of the host may be used inside the container.
+  expect(container.scripts.join() + readFileSync(join(container.directory, '1/server.conf'))).not.toContain(
+    container.directory,
+  );
+
   const redis = new IoRedis(cluster.seeds);
   redis.on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
@@ -148,6 +171,7 @@ it('an image is started as one container, whose ports are mapped one to one', {
   const added = await cluster.addNode();
   expect(added.role).toBe('master');
   await cluster.stop();
+  expect(container.told['stop']).toEqual({ timeout: 0 });
   expect(container.isRunning).toBe(false);
   expect(existsSync(container.directory)).toBe(false);
 });

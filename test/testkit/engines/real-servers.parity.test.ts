@@ -84,8 +84,9 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     expect(cluster.hasVirtualTime).toBe(false);
     expect(() => cluster.pause()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
     expect(() => cluster.lostWrites()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
-    await replica.kill();
+    replica.pause();
     await expect(cluster.advance('1d')).rejects.toMatchObject(failure('UNSUPPORTED', 'waitFor()'));
+    await replica.kill();
     await master.restart({ data: 'kept', loadingFor: '1s' });
     await expect(master.command('PING')).rejects.toThrow('LOADING');
     await cluster.when(async () => (await master.command('GET', key).catch(() => null)) === 'value');

@@ -9,6 +9,8 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { runOn } from '../../operator.js';
 import type { SlotMoveOwner } from './slot-move.js';
 
+type Migrations = Pick<SlotMigrations, 'family' | 'latestOf'>;
+
 /** States of either end in which a migration can be held, in the order in which it comes through them. */
 const POINTS: Readonly<Record<SlotMigrations['family'], readonly AtomicMovePoint[]>> = {
   valkey: [
@@ -78,7 +80,7 @@ export class AtomicMove implements AsyncDisposable {
   async begin(point: AtomicMovePoint | undefined): Promise<void> {
     const { family } = this.#migrations;
     for (const end of [this.source, this.target]) {
-      if (end.process.node.slotMigrations?.family === family) continue;
+      if (end.instance.node.slotMigrations?.family === family) continue;
       invalid(
         'migrateSlot()',
         `how: 'atomic' takes two nodes of one family, and ${end.name} is ${end.version}`,
@@ -150,8 +152,8 @@ export class AtomicMove implements AsyncDisposable {
 
   /** Both ends agree: clients are sent on. */
   get #isKnown(): boolean {
-    return [this.source, this.target].every(({ process }) => {
-      const { cluster } = process.node;
+    return [this.source, this.target].every(({ instance }) => {
+      const { cluster } = instance.node;
       return cluster?.state.slots.ownerOf(this.slot)?.id === this.target.id;
     });
   }
@@ -162,20 +164,22 @@ export class AtomicMove implements AsyncDisposable {
 
   get #latest(): ReturnType<SlotMigrations['latestOf']> {
     const leader = this.#migrations.family === 'valkey' ? this.source : this.target;
-    return (leader.process.node.slotMigrations as SlotMigrations).latestOf(this.slot);
+    return (leader.instance.node.slotMigrations as Migrations).latestOf(this.slot);
   }
 
-  get #migrations(): SlotMigrations {
-    const { slotMigrations } = this.source.process.node;
+  get #migrations(): Migrations {
+    const { slotMigrations } = this.source.instance.node;
     if (slotMigrations === null)
       return invalid(
         'migrateSlot()',
-        `how: 'atomic' needs Valkey 9 or Redis 8.4; ${this.source.name} is ${this.source.version}`,
+        `how: 'atomic' needs version '8.6', 'valkey-9.0' or later; ${this.source.name} is ${this.source.version}`,
       );
     return slotMigrations;
   }
 
   get #holds(): SlotMigrations['holds'][] {
-    return [this.source, this.target].flatMap(({ process }) => process.node.slotMigrations?.holds ?? []);
+    return [this.source, this.target].flatMap(
+      ({ instance }) => instance.builtIn?.node.slotMigrations?.holds ?? [],
+    );
   }
 }

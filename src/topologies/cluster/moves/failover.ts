@@ -26,6 +26,7 @@ export interface FailoverOwner {
 
 /** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
 const TIMEOUTS_TO_WAIT = 8;
+const REAL_RETRY_MS = 2000;
 const LEAST_LIMIT_MS = 60_000;
 
 export class Failover {
@@ -35,6 +36,7 @@ export class Failover {
   #partition: Partition | null = null;
   #promoted: TestNode | null = null;
   #isAsking = false;
+  #askedAtMs = 0;
 
   constructor(owner: FailoverOwner, plan: FailoverPlan) {
     this.#owner = owner;
@@ -130,6 +132,7 @@ export class Failover {
 
   async #ask(candidate: TestNode): Promise<void> {
     const { mode } = this.#plan;
+    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#owner.now();
     const word = mode === 'graceful' ? [] : [mode.toUpperCase()];
     await runOn(candidate, this.#owner.pump, 'CLUSTER', 'FAILOVER', ...word);
   }
@@ -154,6 +157,8 @@ export class Failover {
     const state = candidate.instance.node.cluster?.state;
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
+    // A real server does not report a manual failover in progress, and asking again restarts it.
+    if (this.#askedAtMs > 0 && this.#owner.now() < this.#askedAtMs + REAL_RETRY_MS) return;
     this.#isAsking = true;
     const done = (): void => {
       this.#isAsking = false;

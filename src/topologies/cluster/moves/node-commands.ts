@@ -25,12 +25,14 @@ export async function migrateKeys(
     ...['MIGRATE', host, port, '', dbIndex, MIGRATE_TIMEOUT_MS],
     ...[...options, ...loginOf(to), 'KEYS', ...names],
   ];
-  const others = databasesOf(from).filter(
-    (database) => database.index > 0 && keys.some((key) => database.isStored(key)),
-  );
+  const databases =
+    from.instance.filledDatabases ??
+    databasesOf(from)
+      .filter((database) => keys.some((key) => database.isStored(key)))
+      .map(({ index }) => index);
   await pipelineOn(from, pump, [
     migrate(0),
-    ...others.flatMap(({ index }) => [['SELECT', index], migrate(index)]),
+    ...databases.filter((index) => index > 0).flatMap((index) => [['SELECT', index], migrate(index)]),
   ]);
 }
 

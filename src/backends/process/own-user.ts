@@ -1,0 +1,23 @@
+/** The ACL user with which the handle controls the servers that it starts, whatever a test does to the other users. */
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import type { ServerDisk } from './server-disk.js';
+
+export class OwnUser {
+  readonly name = 'redis-test-cluster';
+  readonly login = [this.name, randomBytes(16).toString('hex')] as const;
+
+  /**
+   * A server takes its users either from its configuration or from an ACL file. It gets a copy of that file.
+   * @returns the line to add to its configuration.
+   */
+  declareOn(disk: ServerDisk, aclFile: string): string {
+    const rule = `user ${this.name} on >${this.login[1]} ~* &* +@all\n`;
+    if (aclFile === '') return rule;
+    const copy = basename(aclFile);
+    const users = (disk.find(copy) ?? readFileSync(resolve(disk.path, aclFile))).toString('latin1');
+    if (!users.includes(`user ${this.name} `)) disk.save(copy, Buffer.from(`${users}\n${rule}`, 'latin1'));
+    return `aclfile ${JSON.stringify(copy)}\n`;
+  }
+}
