@@ -27,18 +27,15 @@ export interface ClusterSafeOptions {
 
 /** What the matchers add to `expect()`. */
 export interface ClusterMatchers<Result = void> {
-  /** The node runs, and serves the slot by its own view. */
+  /** The node is running and serves the slot in its own view. */
   toOwnSlot(slot: number): Result;
   /** The node serves the key's slot. */
   toOwnKey(key: string): Result;
-  /** The node runs, and is a master by its own view. */
+  /** The node is running and considers itself a master. */
   toBeMaster(): Result;
-  /** The node is a replica of that master by its own view. */
+  /** The node is running and considers itself a replica of that master. */
   toBeReplicaOf(master: TestNode | RemoteNode): Result;
-  /**
-   * All running nodes of the cluster agree on who serves what, on epochs and on failures, and see each other. Of a shared
-   * cluster it has to be awaited.
-   */
+  /** All running nodes agree on slots, epochs and failures. Await it for a shared cluster. */
   toHaveOneView(): Result;
   /**
    * The clients of a server or cluster that was started with `hazards: true` did nothing that breaks on a cluster. Await it
@@ -89,7 +86,7 @@ export const clusterMatchers: {
   toHaveOneView: (received) => {
     if (received instanceof RemoteCluster) return received.problem('converged').then(oneView);
     if (received instanceof Cluster) return oneView(received.problem('converged'));
-    throw new TypeError('toHaveOneView() is about a cluster of startCluster() or of connectCluster()');
+    throw new TypeError('toHaveOneView() expects a cluster from startCluster() or connectCluster()');
   },
 };
 
@@ -124,6 +121,6 @@ function verdict(pass: boolean, subject: string, expectation: string, fact: stri
 function nodeOf(received: unknown, matcher: string): AnyNode {
   const node = received as Partial<AnyNode> | null;
   if (typeof node?.command !== 'function' || !Array.isArray(node.slots))
-    throw new TypeError(`${matcher}() is about a node of a cluster, such as cluster.masters[0]`);
+    throw new TypeError(`${matcher}() expects a node of a cluster, such as cluster.masters[0]`);
   return node as AnyNode;
 }

@@ -1,4 +1,5 @@
 /** One cluster for all test files, workers and processes of a run: started in the global setup, used by a file at a time. */
+import { checkOptions } from '../base/arguments.js';
 import {
   ADDRESS_VARIABLE,
   type ClusterOptions,
@@ -25,11 +26,12 @@ const TURN_TIMEOUT_MS = 600_000;
 
 const OPTIONS = ['betweenTests', 'turn', 'address', 'timeout', 'timeoutMs'];
 
-/** What a global setup exports, under the names that the runner wants. */
+/** The functions of a global setup. Export them under the names that your runner expects. */
 export interface SharedClusterSetup {
   /**
-   * Starts the cluster, unless one is shared already, and says where it is: in the environment variable
-   * REDIS_TEST_CLUSTER_ADDRESS, and to vitest by `provide`. @returns the teardown.
+   * Starts and shares the cluster, unless one is shared already. It publishes the address in the environment
+   * variable REDIS_TEST_CLUSTER_ADDRESS and with vitest's `provide`.
+   * @returns the teardown function.
    */
   setup(project?: unknown): Promise<() => Promise<void>>;
   /** Stops the cluster that setup() started. */
@@ -82,15 +84,16 @@ export function sharedCluster(
 }
 
 export interface UseSharedClusterOptions {
-  /** As useCluster() takes it. Default 'reset'; with `turn: 'shared'` 'nothing'. */
+  /** As for useCluster(). Default: `'reset'`, or `'nothing'` with `turn: 'shared'`. */
   readonly betweenTests?: BetweenTests;
   /**
-   * `'exclusive'` (default): the file waits until no other one uses the cluster, and has it alone until its last test is over.
-   * `'shared'`: beside other files that say so too, which leave time, nodes and the keys of others alone.
+   * `'exclusive'` (default): the file waits for an exclusive lease on the cluster and holds it until its last test
+   * ends.
+   * `'shared'`: it runs alongside other such files, and must not change the time, the nodes or their keys.
    */
   readonly turn?: 'exclusive' | 'shared';
   /**
-   * Real milliseconds for which it waits for its turn. Default ten minutes.
+   * How long to wait for the lease, in real milliseconds. Default: ten minutes.
    * @example
    * const shared = useSharedCluster({ timeout: 60_000 });
    */
@@ -102,13 +105,12 @@ export interface UseSharedClusterOptions {
 }
 
 /**
- * The cluster that the global setup started, for one test file: see sharedCluster(). It waits for its turn before the first
- * test, finds the cluster as it started before each, and gives it back after the last, with all faults ended.
- *
- * @param hooks the hooks to register with; default: the global ones (Jest, mocha, vitest with `globals`) or those of Bun.
- * @param options before the hooks or after them. `timeout`: how long it waits for its turn, default ten minutes.
- * @returns the cluster. It stands for the one that is connected later: touch it in tests and hooks only.
- * @throws RedisTestClusterError INVALID_ARGUMENT when there are no hooks; in the hook: NOT_STARTED, CONNECTION_LOST.
+ * Connects a test file to the cluster that sharedCluster() started. It takes a lease before the first test, resets
+ * the cluster before each, and releases the lease and ends its faults after the last.
+ * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`) or Bun's.
+ * @param options may come before or after the hooks.
+ * @returns a proxy for the cluster. Use it only inside tests and hooks.
+ * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED or CONNECTION_LOST from the hook.
  * @example
  * const shared = useSharedCluster();
  * test('...', async () => {
@@ -124,8 +126,7 @@ export function useSharedCluster(
   const call = 'useSharedCluster()';
   const hooks = given.find(areHooks);
   const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
-  for (const name of Object.keys(options))
-    if (!OPTIONS.includes(name)) refuse(call, `unknown option ${name}; there are ${OPTIONS.join(', ')}`);
+  checkOptions(call, options, OPTIONS);
   const { turn = 'exclusive', address } = options;
   if (turn !== 'exclusive' && turn !== 'shared')
     refuse(call, `turn must be 'exclusive' or 'shared', got '${String(turn)}'`);

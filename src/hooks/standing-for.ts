@@ -13,7 +13,7 @@ export function standingFor<C extends object>(call: string, prototype: C, curren
     if (typeof property === 'symbol' || property === 'then' || property === 'toJSON') return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',
-      `${call}: the cluster is there in tests and in hooks after beforeAll only; '${property}' was asked for outside of them`,
+      `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll.`,
     );
   };
   return new Proxy(Object.create(prototype) as C, {

@@ -4,7 +4,10 @@ import { type Cluster, type ClusterSnapshot, RedisTestClusterError } from '../in
 
 type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
 
-/** Hooks as the test runners have them; `vitest`, `@vitest/runner`, `node:test`, the globals of Jest and of mocha fit as they are. */
+/**
+ * The hooks of a test runner. You can pass `vitest`, `@vitest/runner`, `node:test`, or the globals of Jest or
+ * Mocha.
+ */
 export interface TestHooks {
   /** Runs once before the tests: vitest and Jest. */
   readonly beforeAll?: Hook;
@@ -26,10 +29,7 @@ const CHOICES: readonly unknown[] = ['reset', 'flush', 'nothing'];
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function checkBetweenTests(call: string, given: unknown): void {
   if (CHOICES.includes(given) || typeof (given as ClusterSnapshot | null)?.format === 'string') return;
-  refuse(
-    call,
-    `betweenTests must be 'reset', 'flush', 'nothing' or what cluster.snapshot() gave, got '${String(given)}'`,
-  );
+  refuse(call, `betweenTests must be 'reset', 'flush', 'nothing' or a snapshot, got '${String(given)}'`);
 }
 
 /** Does it, unless it is nothing. */
@@ -83,10 +83,10 @@ export function hooksOf(
   if (typeof before !== 'function' || typeof after !== 'function')
     refuse(
       call,
-      `no test hooks: call it at the top of a test file, or hand in the hooks of your runner, as in ${example} with { beforeAll, afterAll, beforeEach }`,
+      `no test hooks: call it at the top of a test file, or pass your runner's hooks, as in ${example} with { beforeAll, afterAll, beforeEach }`,
     );
   if (betweenTests !== 'nothing' && typeof beforeEach !== 'function')
-    refuse(call, "no beforeEach among the hooks; or say betweenTests: 'nothing'");
+    refuse(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
   return {
     before: (run, timeoutMs) => {
       if (timeoutMs === undefined) before(run);

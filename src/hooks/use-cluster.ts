@@ -6,24 +6,21 @@ import { useDeployment } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions {
   /**
-   * What is done before each test. `'reset'` (default): faults end, nodes that are away come back, the data goes, and the
-   * topology is the one it started with (`cluster.reset()`). What `cluster.snapshot()` gave: the same, and
-   * then its data are there. `'flush'`: only the data goes. `'nothing'`: the tests build
-   * on each other.
+   * What to do before each test: `'reset'` (default) calls reset(), `'flush'` only deletes the data, and `'nothing'`
+   * lets tests build on each other. A snapshot is restored after a reset.
    */
   readonly betweenTests?: BetweenTests;
 }
 
 /**
- * Starts a cluster before the tests, brings it back to its beginning before each of them, and stops it after the last.
- * Call it where hooks may be called: at the top of a file or in a describe block.
- *
- * @param masters number of masters, default 3; or one object with all options.
+ * Starts a cluster before the tests, resets it before each, and stops it after the last. Call it at the top of a
+ * file or in a describe block.
+ * @param masters the number of masters, default 3; or one object with all options.
  * @param replicasPerMaster default 1.
- * @param hooks the hooks to register with; default: the global ones (Jest, mocha, vitest with `globals`).
- * @param options as startCluster takes them, and `betweenTests`; before the hooks or after them.
- * @returns the cluster. It stands for the one that is started later: touch it in tests and hooks only.
- * @throws RedisTestClusterError INVALID_ARGUMENT when there are no hooks; NOT_STARTED when it is used too early.
+ * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
+ * @param options those of startCluster(), and `betweenTests`. They may come before or after the hooks.
+ * @returns a proxy for the cluster. Use it only inside tests and hooks.
+ * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
  * import test from 'node:test';
  * const cluster = useCluster(3, 1, test);

@@ -1,4 +1,4 @@
-/** `redis-test-cluster/vitest`: clusters that end by themselves, a fixture, and matchers. https://vitest.dev/guide/test-context */
+/** `redis-test-cluster/vitest`: clusters and servers that stop automatically, fixtures, and matchers. https://vitest.dev/guide/test-context */
 
 import {
   afterAll,
@@ -43,12 +43,12 @@ declare module 'vitest' {
 
 expect.extend(clusterMatchers);
 
-/** That of vitest, with the matchers. */
+/** Vitest's `expect`, with the matchers. */
 export { expect };
 
 /**
- * startCluster() of the main entry; and the cluster stops by itself: at the end of the test in which it was started, or
- * of the file when it was started in a hook.
+ * Like startCluster() of the main entry, but the cluster stops automatically at the end of the test or, outside of
+ * one, of the file.
  * @example
  * test('...', async () => {
  *   const cluster = await startCluster(3, 1);
@@ -92,7 +92,7 @@ function reportAfterEach(cluster: Deployment | RemoteCluster): void {
   });
 }
 
-/** useCluster() with the hooks of vitest: see there. */
+/** Starts a cluster before the tests, resets it before each, and stops it after the last. */
 export function useCluster(
   masters?: number,
   replicasPerMaster?: number,
@@ -131,19 +131,22 @@ export function useSharedCluster(options: UseSharedClusterOptions = {}): RemoteC
   return cluster;
 }
 
-/** What the fixtures hand to a test. */
+/** The fixture of clusterTest(). */
 export interface ClusterFixtures {
-  /** One for all tests of a file (or of a worker); each test finds it as it started. */
+  /** Shared by the tests of a file or worker, and reset before each. */
   readonly cluster: Cluster;
 }
 
 export interface ClusterTestOptions extends ClusterOptions {
-  /** `'file'` (default): each file has a cluster of its own. `'worker'`: the files of one worker share it; then call clusterTest outside of describe blocks. */
+  /**
+   * `'file'` (default): one per file. `'worker'`: the files of a worker share one; create the `test` outside of
+   * describe blocks then.
+   */
   readonly scope?: 'file' | 'worker';
 }
 
 /**
- * A `test` whose tests take a `cluster`. It is started with the first test that does.
+ * Returns a `test` with the fixture `cluster`, which starts with the first test that uses it.
  * @example
  * const test = clusterTest({ masters: 3, replicas: 2 });
  * test('...', async ({ cluster }) => { ... });

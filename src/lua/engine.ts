@@ -1,8 +1,12 @@
 /** The Lua interpreter of this process: one WebAssembly instance with many Lua states. */
+
 import type { SliceableBuffer } from '../resp/byte-string.js';
+import type { Interpreter } from './interpreter.js';
+import type { LuaExports } from './lua-api.js';
+import type { HostFunction } from './state.js';
 import { LuaState } from './state.js';
 import { ValueMemory } from './value-memory.js';
-import { type LinkedLua, LONG_JUMP, type LuaExports, linkLua } from './wasm-module.js';
+import { type LinkedLua, LONG_JUMP, linkLua } from './wasm-module.js';
 
 /** Bytes that all states of an engine may take together; a script that wants more gets Lua's "not enough memory". */
 const MEMORY_LIMIT = 1024 * 1024 * 1024;
@@ -24,12 +28,6 @@ const IS_C_OFFSET = 6;
 const HOST_UPVALUE = 1;
 const GUARD_UPVALUE = 2;
 
-/** A function for Lua: its arguments are on the stack of `lua` from index 1 on. @returns how many results it pushed. */
-export type HostFunction = (lua: LuaState) => number;
-
-/** Called by the interpreter between two instructions; see LuaState.setHook(). */
-export type LuaHook = (lua: LuaState) => void;
-
 /** Thrown by a host function: luaL_error(), the message with the place in the script where it was called. */
 export class LuaError extends Error {
   override readonly name = 'LuaError';
@@ -40,7 +38,7 @@ export class LuaErrorValue extends Error {
   override readonly name = 'LuaErrorValue';
 }
 
-export class LuaEngine {
+export class LuaEngine implements Interpreter<LuaState> {
   readonly exports: LuaExports;
   readonly hostFunction: number;
   readonly hookFunction: number;

@@ -1,4 +1,5 @@
 /** The functions of the C API of Lua 5.1 that are used (https://www.lua.org/manual/5.1/manual.html#3), as the compiled interpreter exports them: pointers and integers are numbers. */
+import type { WasmMemory } from './web-assembly.js';
 
 type Pointer = number;
 
@@ -84,4 +85,21 @@ export interface LuaApi {
 /** The pseudo-index of an upvalue of the running C function. */
 export function upvalue(index: number): number {
   return -10002 - index;
+}
+
+/** The exports that are used. */
+export interface LuaExports extends LuaApi {
+  readonly memory: WasmMemory;
+}
+
+export interface LuaCallbacks {
+  /** A function that was pushed with pushFunction() is called. */
+  readonly callHost: (thread: number) => number;
+  /** The function of a guard is asked, see LuaState.pushGuarded(). A negative result: the guarded function goes on. */
+  readonly callGuard: (thread: number) => number;
+  readonly callHook: (thread: number, activation: number) => void;
+  /** Just before the interpreter runs `thread` behind a new recovery point (setjmp). */
+  readonly onProtectedCall: (thread: number) => void;
+  /** Unix milliseconds, for what Lua calls the time. */
+  readonly nowMs: () => number;
 }

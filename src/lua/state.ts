@@ -1,9 +1,10 @@
 /** One Lua state: the stack of values through which a host and its scripts talk. Names and rules are those of the C API of Lua 5.1 (https://www.lua.org/manual/5.1/manual.html#3); strings are byte strings, passed without loss. */
+
 import type { ByteString } from '../resp/byte-string.js';
-import type { HostFunction, LuaEngine, LuaHook } from './engine.js';
+import type { Interpreter } from './interpreter.js';
+import type { LuaExports } from './lua-api.js';
 import { upvalue } from './lua-api.js';
 import type { GuardCondition } from './trampolines.js';
-import type { LuaExports } from './wasm-module.js';
 
 /** Types of values, by the numbers of lua_type(). */
 export const LuaType = {
@@ -55,8 +56,14 @@ export interface LuaActivation {
   readonly line: number;
 }
 
+/** A function for Lua: its arguments are on the stack of `lua` from index 1 on. @returns how many results it pushed. */
+export type HostFunction = (lua: LuaState) => number;
+
+/** Called by the interpreter between two instructions; see LuaState.setHook(). */
+export type LuaHook = (lua: LuaState) => void;
+
 export class LuaState {
-  readonly engine: LuaEngine;
+  readonly engine: Interpreter<LuaState>;
   /** The main thread. */
   readonly main: number;
   /** The thread whose stack every method works on: of a running host function the coroutine that called it. */
@@ -69,7 +76,7 @@ export class LuaState {
   readonly #api: LuaExports;
   #closed = false;
 
-  constructor(engine: LuaEngine, pointer: number) {
+  constructor(engine: Interpreter<LuaState>, pointer: number) {
     this.engine = engine;
     this.#api = engine.exports;
     this.main = pointer;

@@ -1,5 +1,5 @@
 /** A WebAssembly module of our own between the interpreter and its host: only typed functions fit in a function table, and a check that most calls pass need not leave WebAssembly. */
-import type { LuaCallbacks, LuaExports } from './wasm-module.js';
+import type { LuaCallbacks, LuaExports } from './lua-api.js';
 import { instantiate, type WasmTable } from './web-assembly.js';
 
 export interface Trampolines {

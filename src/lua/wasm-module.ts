@@ -1,13 +1,8 @@
 /** What the Lua 5.1 interpreter, compiled to WebAssembly, asks of its host and offers to it. Only what scripts need is served: it gets no files, no environment and no processes. */
 
-import type { LuaApi } from './lua-api.js';
+import type { LuaCallbacks, LuaExports } from './lua-api.js';
 import { type GuardCondition, linkTrampolines } from './trampolines.js';
-import { instantiate, type WasmMemory, type WasmTable } from './web-assembly.js';
-
-/** The exports that are used. */
-export interface LuaExports extends LuaApi {
-  readonly memory: WasmMemory;
-}
+import { instantiate, type WasmTable } from './web-assembly.js';
 
 interface LinkedExports extends LuaExports {
   readonly __indirect_function_table: WasmTable;
@@ -24,18 +19,6 @@ export const LONG_JUMP = Number.POSITIVE_INFINITY;
 /** The interpreter gave up: an error outside of every protected call, or a trap. Its states cannot be used any more. */
 export class LuaPanic extends Error {
   override readonly name = 'LuaPanic';
-}
-
-export interface LuaCallbacks {
-  /** A function that was pushed with pushFunction() is called. */
-  readonly callHost: (thread: number) => number;
-  /** The function of a guard is asked, see LuaState.pushGuarded(). A negative result: the guarded function goes on. */
-  readonly callGuard: (thread: number) => number;
-  readonly callHook: (thread: number, activation: number) => void;
-  /** Just before the interpreter runs `thread` behind a new recovery point (setjmp). */
-  readonly onProtectedCall: (thread: number) => void;
-  /** Unix milliseconds, for what Lua calls the time. */
-  readonly nowMs: () => number;
 }
 
 export interface LinkedLua {

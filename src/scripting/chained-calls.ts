@@ -2,7 +2,9 @@
  * pcall(), xpcall() and coroutines of scripts (luaB_* of lbaselib.c, luaRedisPcall of script_lua.c): each call is a link
  * of the thread chain, so that it can be left in the middle.
  */
-import { type HostFunction, LuaError, LuaErrorValue } from '../lua/engine.js';
+
+import { LuaError, LuaErrorValue } from '../lua/engine.js';
+import type { HostFunction } from '../lua/state.js';
 import { type LuaState, LuaStatus, LuaType, UNGUARDED } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { environmentOf } from './environment-of.js';

@@ -1,6 +1,7 @@
 /** math.random() and math.randomseed() of scripts, which draw the same numbers everywhere (script_lua.c). */
-import { type HostFunction, LuaError } from '../lua/engine.js';
-import type { LuaState } from '../lua/state.js';
+
+import { LuaError } from '../lua/engine.js';
+import type { HostFunction, LuaState } from '../lua/state.js';
 import { environmentOf } from './environment-of.js';
 import { RANDOM48_LIMIT } from './random48.js';
 

@@ -1,6 +1,7 @@
 /** The table `redis` that scripts call their node through (luaRegisterRedisAPI of script_lua.c). https://redis.io/docs/latest/develop/interact/programmability/lua-api/ */
 
-import { type HostFunction, LuaErrorValue } from '../lua/engine.js';
+import { LuaErrorValue } from '../lua/engine.js';
+import type { HostFunction } from '../lua/state.js';
 import { type LuaState, LuaType } from '../lua/state.js';
 import { compatibleNumberOf, type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
 import { inValkey, perRelease, since, until } from '../releases/since.js';

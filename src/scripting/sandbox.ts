@@ -3,7 +3,9 @@
  * a Lua of its own whose tables can be locked. Here a script gets an empty table in front of each locked one, which
  * reads through and refuses to be written; the functions that look past metatables are replaced by some that know them.
  */
-import { type HostFunction, LuaError, LuaErrorValue } from '../lua/engine.js';
+
+import { LuaError, LuaErrorValue } from '../lua/engine.js';
+import type { HostFunction } from '../lua/state.js';
 import { GLOBALS, type LuaState, LuaStatus, LuaType, UNGUARDED } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { CHAINED_CALLS, COROUTINE_CALLS, raiseAtLevel } from './chained-calls.js';

@@ -3,7 +3,7 @@
  * does so; those of the interpreter here have 32. So what does not fit is turned into what comes out there: before the
  * function runs, or, where more bits are printed or read, in its place.
  */
-import type { HostFunction } from '../lua/engine.js';
+import type { HostFunction } from '../lua/state.js';
 import { GLOBALS, type LuaState, LuaType, UNGUARDED } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
 

@@ -17,7 +17,7 @@ import { since } from '../releases/since.js';
 import type { LogListener } from '../testkit/events/logging.js';
 import type { ClientAddresses } from '../testkit/nodes/addresses.js';
 
-/** What a cluster is made of and how it behaves. Every field has a default. */
+/** The options of startCluster(). Every field has a default. */
 export interface ClusterOptions {
   /** Number of masters; each gets an equal share of the 16384 slots. Default 3. */
   readonly masters?: number;
@@ -27,14 +27,14 @@ export interface ClusterOptions {
   readonly host?: string;
   /** Client port of the first node; the others follow it. Default: free ports. */
   readonly port?: number;
-  /** cluster-node-timeout: milliseconds or a text such as '5s'. Default 15000, as in Redis. */
+  /** cluster-node-timeout: milliseconds, or a string such as '5s'. Default 15000, as in Redis. */
   readonly nodeTimeout?: Duration;
   /**
-   * `flowing` (default): virtual time goes with real time and can be fast-forwarded.
-   * `manual`: it moves only by advance() and its relatives.
-   * `skipping`: as `manual`, and when every client that has asked for something waits for time alone (BLPOP with a timeout, a
-   * reply that is delayed, CLIENT PAUSE), it goes on by itself to the moment that they wait for.
-   * `follow`: it goes with the Date and the timers that the test sees, so that fake timers move the cluster as well.
+   * - `flowing` (default): virtual time follows real time and can be fast-forwarded.
+   * - `manual`: it moves only with advance() and the waits.
+   * - `skipping`: like `manual`, but when every pending command waits on a timer (BLPOP with a timeout, a delayed
+   *   reply, CLIENT PAUSE), the clock jumps to the next deadline.
+   * - `follow`: it follows the test's Date and timers, so fake timers move it too.
    */
   readonly clock?: ClockMode | 'skipping';
   /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
@@ -46,56 +46,56 @@ export interface ClusterOptions {
   /** False: nodes are started empty and do not know each other, for CLUSTER MEET or redis-cli --cluster create. Default true. */
   readonly formed?: boolean;
   /**
-   * The nodes speak TLS instead of plain TCP, to clients, over the bus and to their replicas (tls-port, tls-cluster,
-   * tls-replication). They use a certificate made for the cluster, see `cluster.tls`, unless `config` names files
-   * (tls-cert-file, tls-key-file, tls-ca-cert-file). Clients need none of their own unless `config` says
-   * `'tls-auth-clients': 'yes'`. Default false.
+   * Use TLS for clients, the cluster bus and replication. The certificate is generated (see `cluster.tls`) unless
+   * `config` names your own files. Clients need a certificate only with `'tls-auth-clients': 'yes'`. Default false.
    */
   readonly tls?: boolean;
   /**
-   * Real servers in place of nodes in this process: a name on the PATH (`'redis-server'`, `'valkey-server'`), a path, or
-   * `{ command: ['nice', 'redis-server'], env }`. They run in a temporary directory and end with the cluster, or with this
-   * process, whatever ends it. `{ image: 'valkey/valkey:9.1' }` runs them in a container, by the package testcontainers. Time is real then: see `cluster.hasVirtualTime`. Default: what the environment variable
-   * REDIS_TEST_CLUSTER_ENGINE says; without it `'built-in'`, the nodes of this library.
+   * Run real servers instead of built-in nodes: a name on the PATH (`'redis-server'`), a path, `{ command: ['nice',
+   * 'redis-server'], env }`, or `{ image: 'valkey/valkey:9.1' }` for a container (needs the package testcontainers).
+   * They run in a temporary directory and exit on stop() or with this process. Default: the environment variable
+   * REDIS_TEST_CLUSTER_ENGINE, or `'built-in'`.
    */
   readonly engine?: EngineOption;
-  /** The release the nodes behave as: `'7.0'`, `'7.2'` or `'8.6'` of Redis, `'valkey-8.1'` or `'valkey-9.1'`. Default 7.2. */
+  /**
+   * The release that the nodes emulate, such as `'7.4'` or `'valkey-9.1'`. REDIS_VERSIONS lists them. Default
+   * `'7.2'`.
+   */
   readonly version?: VersionInput;
   /**
-   * Availability zones, as Valkey tells them to clients that read from the near replica: the masters are spread over them, and
-   * the members of a shard too. A single node: `CONFIG SET availability-zone`.
+   * Availability zones, which Valkey reports to clients that read from the nearest replica. Masters are spread over
+   * them, and so are the members of each shard.
    * @example
    * await startCluster({ version: 'valkey-9.1', zones: ['a', 'b', 'c'] });
    */
   readonly zones?: readonly string[];
   /**
-   * Any directives of redis.conf, for all nodes. Those that may be several lines there take a list.
+   * redis.conf directives for all nodes. Use an array for a directive that can appear on several lines.
    * @example
    * await startCluster({ config: { maxmemory: '100mb', 'rename-command': ['FLUSHALL ""', 'KEYS ""'] } });
    */
   readonly config?: Readonly<Record<string, ConfigValue>>;
   /**
-   * What lies on the disk of every node when it first starts, by name. Texts are UTF-8.
+   * Files to put on each node's disk before it starts, by name. Strings are written as UTF-8.
    * @example
    * await startCluster({ config: { aclfile: 'users.acl' }, files: { 'users.acl': 'user default on nopass ~* &* +@all\n' } });
    */
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
   /**
-   * Addresses that only clients are told, as behind a NAT: see `cluster.mapAddresses()`. Clients translate by `cluster.natMap`.
+   * Addresses to report to clients, as behind a NAT: see `cluster.mapAddresses()` and `cluster.natMap`.
    * @example
    * await startCluster({ mapAddresses: (_node, index) => `redis-${index}.test:6379` });
    */
   readonly mapAddresses?: ClientAddresses;
   /**
-   * Gets every line the nodes log. Default: nothing is shown, unless REDIS_TEST_CLUSTER_LOG says so.
+   * Receives every line that the nodes log. By default logs are printed only if REDIS_TEST_CLUSTER_LOG is set.
    * @example
    * await startCluster({ onLog: ({ node, level, text }) => console.log(node, level, text) });
    */
   readonly onLog?: LogListener;
   /**
-   * A folder for pages about failures: a wait in vain and, with `redis-test-cluster/vitest`, every failed test leave one HTML
-   * file there that shows the cluster at that moment. Default: what the environment variable REDIS_TEST_CLUSTER_REPORT says;
-   * without it none are written.
+   * A folder for HTML reports. One is written when a wait times out and, with `redis-test-cluster/vitest`, when a
+   * test fails. Default: the environment variable REDIS_TEST_CLUSTER_REPORT; without it, no reports.
    * @example
    * await startCluster({ report: 'reports' });
    */

@@ -26,10 +26,7 @@ export async function pipelineOn(
   commands: readonly (readonly CommandArgument[])[],
 ): Promise<CommandReply[]> {
   if (node.state === 'paused')
-    throw new RedisTestClusterError(
-      'COMMAND_FAILED',
-      `${node.name} is paused and answers nothing; resume() it`,
-    );
+    throw new RedisTestClusterError('COMMAND_FAILED', `${node.name} is paused; resume() it first`);
   const client = new CommandClient(node.instance, pump, { isOperator: true });
   try {
     return await client.runAll(commands);

@@ -36,6 +36,18 @@ describe('startServer()', () => {
     expect(await isListening(port + 1)).toBe(false);
   });
 
+  it('can be blackholed without replicas', async () => {
+    const server = await serverFor();
+    const redis = clientOf(server);
+    await redis.ping();
+    const hole = server.primary.blackhole();
+    const reply = redis.set('a', 1);
+    await hole.whenHit();
+    expect(await server.primary.command('GET', 'a')).toBeNull();
+    hole.heal();
+    expect(await reply).toBe('OK');
+  });
+
   it('holds the replication stream when a filter names no scope', async () => {
     const server = await serverFor({ replicas: 1 });
     server.holdMessages();

@@ -120,9 +120,7 @@ it('is told what is wrong', async () => {
   await expect(bad(master, { oldMaster: 'gone' })).rejects.toMatchObject(refuses('oldMaster must be'));
   await expect(bad(master, { how: 1 })).rejects.toMatchObject(refuses('unknown option how'));
   await expect(bad(master, { after: { commands: 0 } })).rejects.toMatchObject(refuses('after.commands'));
-  await expect(bad(master, { oldMaster: 'partitioned' })).rejects.toMatchObject(
-    refuses("take mode: 'force'"),
-  );
+  await expect(bad(master, { oldMaster: 'partitioned' })).rejects.toMatchObject(refuses("use mode: 'force'"));
   await replica!.kill();
   await expect(bad(master)).rejects.toMatchObject(refuses('has no running replica'));
   await expect(bad(replica)).rejects.toMatchObject(refuses('has no running replica'));

@@ -25,7 +25,7 @@ describe('stop()', () => {
     const [node] = cluster.nodes;
     await cluster.stop();
     await expect(run(cluster, node!)).rejects.toMatchObject(
-      failure('STOPPED', 'this cluster was stopped; start another one'),
+      failure('STOPPED', 'this cluster or server was stopped; start another one'),
     );
   });
 

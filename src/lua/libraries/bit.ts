@@ -1,6 +1,5 @@
 /** The library bit of Redis scripts: BitOp 1.0.2 (lua_bit.c, https://bitop.luajit.org/). */
-import type { HostFunction } from '../engine.js';
-import type { LuaState } from '../state.js';
+import type { HostFunction, LuaState } from '../state.js';
 
 /** Added to a double, this leaves the integer part, rounded half to even, in the low bits of the sum. */
 const ROUNDING = 2 ** 52 + 2 ** 51;

@@ -1,8 +1,9 @@
 /** JSON as Lua values, with the liberties and the error texts of cjson.decode of Redis (lua_cjson.c). */
+
 import type { ByteString } from '../../resp/byte-string.js';
 import { LuaError } from '../engine.js';
+import type { LuaExports } from '../lua-api.js';
 import type { LuaState } from '../state.js';
-import type { LuaExports } from '../wasm-module.js';
 import { readNumber, startsInvalidNumber } from './cjson-number.js';
 import { ARRAY_MARK } from './cjson-settings.js';
 import { pushDouble } from './doubles.js';

@@ -1,5 +1,5 @@
 /** The settings of one cjson module (cjson.new makes more of them); they live in a userdata, so Lua frees them. */
-import type { LuaEngine } from '../engine.js';
+import type { LuaState } from '../state.js';
 
 /** In the metatable of what is an array however it looks. */
 export const ARRAY_MARK = '__is_cjson_array';
@@ -42,10 +42,10 @@ const INTEGER_SIZE = 4;
 export const SETTINGS_SIZE = INTEGER_SIZE * Object.keys(SETTING).length;
 
 export class CjsonSettings {
-  readonly #engine: LuaEngine;
+  readonly #engine: LuaState['engine'];
   readonly #pointer: number;
 
-  constructor(engine: LuaEngine, pointer: number) {
+  constructor(engine: LuaState['engine'], pointer: number) {
     this.#engine = engine;
     this.#pointer = pointer;
   }

@@ -1,7 +1,8 @@
 /** MessagePack as Lua values, with the error texts of cmsgpack.unpack of Redis (lua_cmsgpack.c). */
+
 import { LuaError } from '../engine.js';
+import type { LuaExports } from '../lua-api.js';
 import type { LuaState } from '../state.js';
-import type { LuaExports } from '../wasm-module.js';
 import { pushDouble } from './doubles.js';
 import { MAX_STACK_SLOTS } from './stack-limit.js';
 import { Workspace } from './workspace.js';

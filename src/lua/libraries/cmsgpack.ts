@@ -1,6 +1,7 @@
 /** The library cmsgpack of Redis scripts, version 0.4.0 (lua_cmsgpack.c). */
-import { type HostFunction, LuaError } from '../engine.js';
-import type { LuaState } from '../state.js';
+
+import { LuaError } from '../engine.js';
+import type { HostFunction, LuaState } from '../state.js';
 import { checkInteger, optionalInteger, reserveStack } from './arguments.js';
 import { CmsgpackPacker } from './cmsgpack-packer.js';
 import { CmsgpackUnpacker } from './cmsgpack-unpacker.js';

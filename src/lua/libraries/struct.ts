@@ -1,7 +1,8 @@
 /** The library struct of Redis scripts (lua_struct.c): pack, unpack and size of binary records, as on a 64-bit machine. */
+
 import { asCString } from '../../resp/byte-string.js';
-import { type HostFunction, LuaError } from '../engine.js';
-import type { LuaState } from '../state.js';
+import { LuaError } from '../engine.js';
+import type { HostFunction, LuaState } from '../state.js';
 import { optionalInteger, reserveStack } from './arguments.js';
 import { toUint64 } from './c-integers.js';
 import { pushDouble } from './doubles.js';

@@ -1,5 +1,5 @@
 /** What the libraries of one interpreter share: views on its memory, a buffer for output, a place to hand it over. */
-import { type LuaEngine, LuaError } from '../engine.js';
+import { LuaError } from '../engine.js';
 import type { LuaState } from '../state.js';
 import type { ValueMemory } from '../value-memory.js';
 import { ByteWriter } from './byte-writer.js';
@@ -8,10 +8,10 @@ const HAND_OVER_BYTES = 65536;
 
 export class Workspace {
   readonly out = new ByteWriter();
-  readonly #engine: LuaEngine;
+  readonly #engine: LuaState['engine'];
   readonly #handOver: number;
 
-  private constructor(engine: LuaEngine) {
+  private constructor(engine: LuaState['engine']) {
     this.#engine = engine;
     this.#handOver = engine.exports.malloc(HAND_OVER_BYTES);
   }
@@ -51,4 +51,4 @@ export class Workspace {
   }
 }
 
-const WORKSPACES = new WeakMap<LuaEngine, Workspace>();
+const WORKSPACES = new WeakMap<LuaState['engine'], Workspace>();

@@ -81,7 +81,7 @@ export class Clients {
     const to =
       node ??
       this.#owner.nodes.find(({ isRunning, role }) => isRunning && role === 'master') ??
-      noSuchNode('this cluster has no running master');
+      noSuchNode('there is no running master');
     return to.createConnection();
   }
 

@@ -80,10 +80,11 @@ function countWord(counts: Map<string, CommandCount>, word: string, nameOf: () =
   else count.times++;
 }
 
-/** Reads the counts of some nodes together. */
+/** Counts of what clients did. They survive restarts and are cleared by reset(). `node.command()` is not counted. */
 export class Counters {
   readonly #parts: () => readonly ClientCounters[];
 
+  /** @internal */
   constructor(parts: () => readonly ClientCounters[]) {
     this.#parts = parts;
   }
@@ -109,7 +110,7 @@ export class Counters {
     return Object.fromEntries([...sums].sort((one, other) => other[1] - one[1]));
   }
 
-  /** CLUSTER SLOTS, SHARDS and NODES: what clients learn the topology by. */
+  /** The number of CLUSTER SLOTS, CLUSTER SHARDS and CLUSTER NODES commands. */
   get topologyRequests(): number {
     return this.commands('CLUSTER SLOTS') + this.commands('CLUSTER SHARDS') + this.commands('CLUSTER NODES');
   }
@@ -120,7 +121,7 @@ export class Counters {
     return { opened, closed, refused: this.#sum('refused'), open: opened - closed };
   }
 
-  /** Replies MOVED and ASK, injected ones too. */
+  /** The number of MOVED and ASK replies, including injected ones. */
   get redirects(): RedirectCounts {
     return { moved: this.#sum('moved'), ask: this.#sum('ask') };
   }

@@ -46,8 +46,7 @@ function detailsOf(notice: MaintenanceNotice): Reply[] {
 
 function secondsOf(within: Duration = '15s'): number {
   const seconds = toMilliseconds(within, 'within') / 1000;
-  if (!Number.isInteger(seconds))
-    invalid(CALL, `within goes over the wire in whole seconds, got ${show(within)}`);
+  if (!Number.isInteger(seconds)) invalid(CALL, `within must be whole seconds, got ${show(within)}`);
   return seconds;
 }
 
@@ -74,7 +73,7 @@ function slotsOf(slots: NoticeSlots): string {
   if (!isRight)
     invalid(
       CALL,
-      `slots must be a hash slot, ranges such as [[0, 99], [200, 200]], or a text such as '0-99,200', got ${show(slots)}`,
+      `slots must be a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200', got ${show(slots)}`,
     );
   return text;
 }

@@ -1,10 +1,11 @@
 /** A client's connection to a node without a socket: a Duplex stream that behaves like one of node:net, with no bytes that leave the process. */
+
 import { Duplex } from 'node:stream';
+import type { Instance } from '../../backends/backend.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { ClientLink } from '../../network/client-link.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { TestNode } from '../nodes/test-node.js';
 
 /** Where the connections of this process seem to come from. */
 const CLIENT_IP = '127.0.0.1';
@@ -17,17 +18,17 @@ export class MemorySocket extends Duplex {
   readonly remoteFamily = 'IPv4';
   connecting = true;
   readonly #pump: RealTimePump;
-  readonly #node: TestNode;
+  readonly #node: { readonly instance: Instance };
   #link: ClientLink | null = null;
   #toldEnd = false;
 
   /** It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED. */
-  constructor(pump: RealTimePump, node: TestNode) {
+  constructor(pump: RealTimePump, node: { readonly instance: Instance }) {
     super({ allowHalfOpen: false });
     this.#pump = pump;
     this.#node = node;
-    this.remoteAddress = node.host;
-    this.remotePort = node.port;
+    this.remoteAddress = node.instance.ports.host;
+    this.remotePort = node.instance.ports.port;
     this.localPort = node.instance.network.nextEphemeralPort();
     // As late as a socket: who asked for it has to be able to listen.
     void nextLoopTurn().then(() => this.#connect());
@@ -81,15 +82,15 @@ export class MemorySocket extends Duplex {
 
   #connect(): void {
     if (this.destroyed) return;
-    if (!this.#node.isRunning || !this.#node.ports.admitsClients) {
-      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#node.name}`));
+    if (!this.#node.instance.isRunning || !this.#node.instance.ports.admitsClients) {
+      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#node.instance.name}`));
       return;
     }
     this.connecting = false;
     this.#pump.input(() => {
       this.#link = ClientLink.accept(this.#node.instance, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,
-        localAddress: this.#node.name,
+        localAddress: this.#node.instance.name,
         pendingBytes: 0,
         write: (bytes) => this.#receive(bytes),
         end: () => this.#closedByNode(),

@@ -56,12 +56,12 @@ export class Pushes {
     const push = new PushReply(this.#itemsOf(message));
     const listening = chosen.filter(({ session }) => session.protocol === 3);
     if (chosen.length > 0 && listening.length === 0)
-      invalid(call, `no client that is meant speaks RESP3, and RESP2 has no pushes: connect with HELLO 3`);
+      invalid(call, `no selected client speaks RESP3, and RESP2 has no pushes: connect with HELLO 3`);
     const reached = isNotice ? listening.filter(({ session }) => this.#notified.has(session)) : listening;
     if (listening.length > 0 && reached.length === 0)
       invalid(
         call,
-        'no client that is meant has asked for maintenance notices by CLIENT MAINT_NOTIFICATIONS ON: call offerMaintenanceNotices() before they connect, or push the items as a list',
+        'no selected client has asked for maintenance notices with CLIENT MAINT_NOTIFICATIONS ON: call offerMaintenanceNotices() before they connect, or push the items as an array',
       );
     this.#each(reached, (session) => session.send(push));
     return reached.length;
@@ -103,7 +103,7 @@ export class Pushes {
   #itemsOf(message: PushMessage): Reply[] {
     if (Array.isArray(message)) {
       if (typeof message[0] !== 'string')
-        invalid('push()', `the first item says what it is, as in ['invalidate', ['key']]`);
+        invalid('push()', `the first item must be the message type, as in ['invalidate', ['key']]`);
       return message.map(replyOf);
     }
     return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
@@ -151,6 +151,6 @@ function replyOf(item: PushItem): Reply {
   if (typeof item === 'object' && 'status' in item) return new SimpleString(toByteString(item.status));
   return invalid(
     'push()',
-    `items are texts, numbers, booleans, null, bytes, lists, Maps or { status }, got ${show(item)}`,
+    `items must be strings, numbers, booleans, null, bytes, arrays, Maps or { status }, got ${show(item)}`,
   );
 }

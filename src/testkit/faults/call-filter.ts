@@ -101,7 +101,7 @@ function slotsOf(caller: string, given: CallFilter['slot']): readonly [number, n
   if (given === undefined) return null;
   const range = typeof given === 'number' ? ([given, given] as const) : given;
   const [first, last] = range;
-  if (last < first) invalid(caller, `slot has the last one first: write [${last}, ${first}]`);
+  if (last < first) invalid(caller, `the slot range is reversed: write [${last}, ${first}]`);
   return range;
 }
 

@@ -121,7 +121,7 @@ export class ClientFaults {
     if (Object.keys(options).length > 0)
       invalid(
         'refuseConnections()',
-        "a closed port refuses everybody, so times, after and probability do not go with 'refuse'; take { how: 'reset' }",
+        "a closed port refuses every client. For times, after or probability, use { how: 'reset' }",
       );
     for (const node of nodes) node.ports.refuseClients();
     return new Fault<RefusedConnection>(this.#book, `refuses connections: ${where}`, () => {
@@ -253,6 +253,6 @@ function replyOf(answer: HandlerReply): Reply {
   if (typeof answer === 'object' && 'status' in answer) return new SimpleString(toByteString(answer.status));
   return invalid(
     CALL,
-    `a handler returns text, a number, null, a list, an Error or { status }, got ${show(answer)}`,
+    `a handler must return a string, a number, null, an array, an Error or { status }, got ${show(answer)}`,
   );
 }

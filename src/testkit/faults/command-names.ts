@@ -16,7 +16,7 @@ export function commandNameOf(call: string, given: unknown, takesAny = false): s
   if (typeof given !== 'string' || given.trim() === '')
     invalid(
       call,
-      `command must be a name such as 'GET' or 'CLUSTER SLOTS', or a list of names, got ${show(given)}`,
+      `command must be a name such as 'GET' or 'CLUSTER SLOTS', or an array of names, got ${show(given)}`,
     );
   const name = given.trim().toLowerCase().replace(/\s+/, '|');
   const known = commands();

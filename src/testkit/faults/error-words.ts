@@ -26,7 +26,7 @@ export function errorOf(given: unknown): ErrorReply {
   if (typeof given !== 'string' || given.trim() === '') {
     throw new RedisTestClusterError(
       'INVALID_ARGUMENT',
-      `inject(): error must be one of ${Object.keys(TEXTS).join(', ')} or a whole text such as 'ERR no', got ${given === '' ? 'an empty text' : String(given)}`,
+      `inject(): error must be one of ${Object.keys(TEXTS).join(', ')} or a full error such as 'ERR no', got ${given === '' ? 'an empty string' : String(given)}`,
     );
   }
   return Object.hasOwn(TEXTS, given)

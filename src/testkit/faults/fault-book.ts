@@ -1,7 +1,8 @@
 /** The faults that are in force in a cluster. */
+
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Random } from '../../time/random.js';
-import type { Fault } from './fault.js';
+import type { Fault, FaultRegistry } from './fault.js';
 
 /** What the faults need of their cluster. */
 export interface FaultBookOwner {
@@ -14,7 +15,7 @@ export interface FaultBookOwner {
   when(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
-export class FaultBook {
+export class FaultBook implements FaultRegistry {
   readonly #owner: FaultBookOwner;
   readonly #active = new Set<Fault>();
 

@@ -4,11 +4,16 @@ import { BoundedLog } from '../../base/bounded-log.js';
 import { type LimitOptions, limitOf } from '../../base/limit.js';
 import { checkCalls } from '../../protocol/check-calls.js';
 import { truncateFields } from '../events/truncation.js';
-import type { FaultBook } from './fault-book.js';
+
+/** What a fault needs of the list of active faults. */
+export interface FaultRegistry {
+  begin(fault: Fault): void;
+  end(fault: Fault, remove: () => void): void;
+  when(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+}
 
 /**
- * A fault in force. It ends with `dispose()`, with the block of a `using` declaration, or with `cluster.reset()`.
- *
+ * An active fault. It ends with `dispose()`, at the end of a `using` block, or with `heal()` or `reset()`.
  * @example
  * using fault = cluster.dropMessages({ type: 'PONG', probability: 0.5 });
  * await cluster.advance('10s');
@@ -19,23 +24,23 @@ export class Fault<Hit = unknown> implements Disposable {
     checkCalls(Fault, 'fault.');
   }
 
-  /** What it does, in words, as the timeline shows it. */
+  /** What it does, as the timeline shows it. */
   readonly description: string;
-  readonly #book: FaultBook;
+  readonly #book: FaultRegistry;
   readonly #end: () => void;
   #hits = 0;
   readonly #log = new BoundedLog<Hit>({ entries: 10_000, bytes: 8_000_000, truncate: truncateFields });
   #active = true;
 
-  /** @param end takes the fault out; called once. */
-  constructor(book: FaultBook, description: string, end: () => void) {
+  /** @internal `end` removes the fault and is called once. */
+  constructor(book: FaultRegistry, description: string, end: () => void) {
     this.#book = book;
     this.description = description;
     this.#end = end;
     book.begin(this);
   }
 
-  /** How often it took effect. */
+  /** How often it has triggered. */
   get hits(): number {
     return this.#hits;
   }
@@ -45,14 +50,14 @@ export class Fault<Hit = unknown> implements Disposable {
     return this.#log.entries;
   }
 
-  /** False once it ended. */
+  /** False once it has ended. */
   get isActive(): boolean {
     return this.#active;
   }
 
   /**
-   * Resolves when it has taken effect that often. Waits for the clients in real time; virtual time is not moved.
-   * @throws RedisTestClusterError TIMEOUT after `timeout` of real time (default '5s'), with the last events; STOPPED.
+   * Waits in real time until the fault has triggered `times` times. It does not fast-forward.
+   * @throws RedisTestClusterError TIMEOUT after `timeout` (default '5s'), with the last events; STOPPED.
    */
   async whenHit(times = 1, options: LimitOptions = {}): Promise<void> {
     const call = 'whenHit()';
@@ -63,7 +68,7 @@ export class Fault<Hit = unknown> implements Disposable {
     );
   }
 
-  /** Ends the fault; what it held back goes on. Ending it twice does nothing. */
+  /** Ends the fault and delivers what it held. Calling it again has no effect. */
   dispose(): void {
     if (!this.#active) return;
     this.#active = false;
@@ -74,7 +79,7 @@ export class Fault<Hit = unknown> implements Disposable {
     this.dispose();
   }
 
-  /** For the parts of the test kit: it took effect. */
+  /** @internal Records a hit. */
   count(hit: Hit): void {
     this.#hits++;
     this.#log.add(hit);

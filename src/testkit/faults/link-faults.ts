@@ -16,6 +16,7 @@ import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
+import { HealableFault, HoldingFault } from './fault-handles.js';
 import { type Message, type MessageNames, messageOf } from './message.js';
 import {
   describeFilter,
@@ -27,29 +28,11 @@ import {
   scopesOfFilter,
 } from './message-filter.js';
 
-/** A cut that is in force until it is healed. Its hits are the messages it held up. */
-export class Partition extends Fault<Message> {
-  /** Lets traffic through again, first what was held back. Healing twice does nothing. */
-  heal(): void {
-    this.dispose();
-  }
-}
+/** A network partition. Its hits are the messages that it held. */
+export class Partition extends HealableFault<Message> {}
 
-/** Messages that a test holds on their way. */
-export class Hold extends Fault<Message> {
-  /** Set by who makes it. */
-  inFlight: () => readonly InFlightMessage[] = () => [];
-
-  /** What it holds now, in the order in which it was sent. Each can be delivered or dropped by hand. */
-  get held(): readonly InFlightMessage[] {
-    return this.inFlight();
-  }
-
-  /** Lets go what it holds, and holds nothing more. */
-  release(): void {
-    this.dispose();
-  }
-}
+/** Holds messages between nodes. Each one in `held` can be delivered or dropped manually. */
+export class Hold extends HoldingFault<Message, InFlightMessage> {}
 
 /** A message that has been sent but not delivered. */
 export type InFlightMessage = InFlightMessageOf<TestNode>;
@@ -123,14 +106,14 @@ export class LinkFaults {
     if (scopesOfFilter(filter ?? {}).has('replication')) {
       invalid(
         call,
-        'a replication stream is a TCP connection and loses nothing out of its middle: delay or hold it, or partition the nodes',
+        'a replication stream is a TCP connection, so parts of it cannot be dropped: delay or hold it, or partition the nodes',
       );
     }
     const isMeant = framePredicate(call, filter, names);
     if (filter.type !== undefined && listOf(filter.type).every((type) => CONNECTION_STEPS.has(type)))
       invalid(
         call,
-        'what opens and closes connections does not get lost: delay or hold it, or partition the nodes',
+        'CONNECT, ACCEPT and CLOSE cannot be dropped: delay or hold them, or partition the nodes',
       );
     const hit = new HitRule(filter, book.random);
     let fault: Fault<Message> | null = null;
@@ -152,7 +135,7 @@ export class LinkFaults {
     const isMeant = framePredicate(call, filter, names);
     const hit = new HitRule(filter, book.random);
     const hold = this.#cutting(isMeant, hit)((end) => new Hold(book, `holds ${describeFilter(filter)}`, end));
-    hold.inFlight = () => this.#inFlight((frame) => isMeant(frame)).filter(({ dueAtMs }) => dueAtMs === null);
+    hold.holding = () => this.#inFlight((frame) => isMeant(frame)).filter(({ dueAtMs }) => dueAtMs === null);
     return hold;
   }
 
@@ -185,10 +168,7 @@ export class LinkFaults {
       deliver: () => book.input(() => waiting.deliver()),
       drop: () => {
         if (message.scope !== 'bus' || waiting.frame.step !== 'data')
-          invalid(
-            'drop()',
-            'only messages of the bus can get lost: TCP loses nothing out of the middle of a stream',
-          );
+          invalid('drop()', 'only cluster bus messages can be dropped, not parts of a TCP stream');
         book.input(() => void waiting.drop());
       },
     };
@@ -238,8 +218,7 @@ function sidesOf(
   scopes: ReadonlySet<Traffic>,
 ): { here: ReadonlySet<string>; there: ReadonlySet<string> } {
   const rest = others ?? nodes.filter((node) => !group.includes(node));
-  const onlyClients = scopes.size === 1 && scopes.has('clients');
-  if (group.length === 0 || (rest.length === 0 && !onlyClients))
+  if (group.length === 0 || (rest.length === 0 && !scopes.has('clients')))
     invalid(call, 'needs at least one node on each side');
   for (const node of [...group, ...rest]) {
     if (group.includes(node) && rest.includes(node)) invalid(call, `${node.name} is on both sides`);

@@ -206,6 +206,6 @@ function toBytes(argument: CommandArgument): Bulk {
   if (typeof argument === 'number' || typeof argument === 'bigint') return String(argument);
   throw new RedisTestClusterError(
     'INVALID_ARGUMENT',
-    `the arguments of command() are texts, numbers, bigints or bytes, got ${String(argument)}`,
+    `the arguments of command() must be strings, numbers, bigints or bytes, got ${String(argument)}`,
   );
 }

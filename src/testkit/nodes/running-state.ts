@@ -15,5 +15,5 @@ export class RunningState {
 }
 
 export function stopped(): RedisTestClusterError {
-  return new RedisTestClusterError('STOPPED', 'this cluster was stopped; start another one');
+  return new RedisTestClusterError('STOPPED', 'this cluster or server was stopped; start another one');
 }

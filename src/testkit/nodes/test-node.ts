@@ -13,27 +13,35 @@ import type { NodeProcess, ProcessState } from '../../network/node-process.js';
 import type { CallTarget } from '../../protocol/check-calls.js';
 import { checkCalls } from '../../protocol/check-calls.js';
 import { ShownNode } from '../../protocol/shown.js';
-import type { RefuseOptions } from '../../protocol/types/client-faults.js';
-import type { ConnectionFilter } from '../../protocol/types/clients.js';
+import type {
+  ClientFaultSpecOf,
+  HeldCallOf,
+  RefusedConnectionOf,
+  RefuseOptions,
+} from '../../protocol/types/client-faults.js';
+import type { CallFilterOf, CommandCallOf, ConnectionFilter } from '../../protocol/types/clients.js';
 import type { KitEvent } from '../../protocol/types/events.js';
-import type { Delay, HitOptions } from '../../protocol/types/faults.js';
+import type {
+  Delay,
+  HitOptions,
+  InFlightMessageOf,
+  MessageFilterOf,
+  MessageOf,
+  PartitionOptions,
+} from '../../protocol/types/faults.js';
 import type {
   BufferReply,
   CommandArgument,
   CommandReply,
   RestartOptions,
 } from '../../protocol/types/nodes.js';
+import type { PushMessageOf } from '../../protocol/types/pushes.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { fromByteString } from '../../resp/byte-string.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
-import type { Pushes, PushMessage } from '../clients/pushes.js';
-import type { CallFilter } from '../faults/call-filter.js';
-import type { ClientFault, ClientFaultSpec, RefusedConnection } from '../faults/client-fault.js';
-import type { ClientFaults } from '../faults/client-faults.js';
 import type { Fault } from '../faults/fault.js';
-import type { Hold, LinkFaults, Partition } from '../faults/link-faults.js';
-import type { Message } from '../faults/message.js';
+import type { HealableFault, HoldingFault } from '../faults/fault-handles.js';
 import { CommandClient } from './command-client.js';
 
 const DATA_FILES = /\.(?:rdb|aof|manifest)$/;
@@ -54,9 +62,35 @@ export interface NodeOwner {
   readonly roles: NodeRoles;
   assertRunning(): void;
   settle(): Promise<void>;
-  readonly clients: ClientFaults;
-  readonly pushes: Pushes;
-  readonly links: LinkFaults;
+  readonly clients: {
+    inject(
+      nodes: readonly TestNode[],
+      spec: ClientFaultSpecOf<TestNode>,
+      filter: CallFilterOf<TestNode> & HitOptions,
+    ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>>;
+    refuse(
+      nodes: readonly TestNode[],
+      how: NonNullable<RefuseOptions['how']>,
+      hits: HitOptions,
+    ): Fault<RefusedConnectionOf<TestNode>>;
+  };
+  readonly pushes: {
+    push(nodes: readonly TestNode[], message: PushMessageOf<TestNode>, filter: ConnectionFilter): number;
+    resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter): number;
+  };
+  readonly links: {
+    partition(
+      call: string,
+      group: readonly TestNode[],
+      others: undefined,
+      options: PartitionOptions,
+    ): HealableFault<MessageOf<TestNode>>;
+    delay(call: string, by: Delay, filter: MessageFilterOf<TestNode>): Fault<MessageOf<TestNode>>;
+    hold(
+      call: string,
+      filter: MessageFilterOf<TestNode>,
+    ): HoldingFault<MessageOf<TestNode>, InFlightMessageOf<TestNode>>;
+  };
   countersOf(node: TestNode): Counters;
   recordEvent(node: TestNode, event: KitEvent): void;
 }
@@ -229,7 +263,10 @@ export class TestNode extends ShownNode {
    * @example
    * using loading = master.inject({ error: 'LOADING' }, { times: 3 });
    */
-  inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
+  inject(
+    fault: ClientFaultSpecOf<TestNode>,
+    filter: CallFilterOf<TestNode> & HitOptions = {},
+  ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>> {
     return this.#owner.clients.inject([this], fault, filter);
   }
 
@@ -238,7 +275,7 @@ export class TestNode extends ShownNode {
    * @example
    * master.push({ notice: 'MOVING', to: replica, within: '10s' });
    */
-  push(message: PushMessage, filter: ConnectionFilter = {}): number {
+  push(message: PushMessageOf<TestNode>, filter: ConnectionFilter = {}): number {
     return this.#owner.pushes.push([this], message, filter);
   }
 
@@ -252,13 +289,13 @@ export class TestNode extends ShownNode {
    * @param options `how`: `'refuse'` (default) closes the port; `'reset'` accepts and resets; `'stall'` accepts and
    *   never replies. The last two take `times`, `after` and `probability`.
    */
-  refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnection> {
+  refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnectionOf<TestNode>> {
     const { how = 'refuse', ...hits } = options;
     return this.#owner.clients.refuse([this], how, hits);
   }
 
   /** Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. */
-  blackhole(): Partition {
+  blackhole(): HealableFault<MessageOf<TestNode>> {
     return this.#owner.links.partition('blackhole()', [this], undefined, { scope: 'all' });
   }
 
@@ -267,13 +304,13 @@ export class TestNode extends ShownNode {
    * @example
    * using lag = replica.lag('2s');
    */
-  lag(by: Delay): Fault<Message> {
+  lag(by: Delay): Fault<MessageOf<TestNode>> {
     this.#assertReplica('lag()');
     return this.#owner.links.delay('lag()', by, { to: this, scope: 'replication' });
   }
 
   /** Holds the replication stream to this replica until it is released. The link stays up. */
-  pauseReplication(): Hold {
+  pauseReplication(): HoldingFault<MessageOf<TestNode>, InFlightMessageOf<TestNode>> {
     this.#assertReplica('pauseReplication()');
     return this.#owner.links.hold('pauseReplication()', { to: this, scope: 'replication' });
   }

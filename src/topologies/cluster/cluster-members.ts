@@ -117,7 +117,7 @@ export class ClusterMembers {
     const slots = slotsOf(node);
     if (slots.length > 0) {
       if (others.length === 0)
-        invalid(call, `${node.name} is the last running master; somebody has to take its slots`);
+        invalid(call, `${node.name} is the last running master. Add another master to take its slots.`);
       if (node.state !== 'running')
         invalid(call, `${node.name} is ${node.state} and has ${slots.length} slots; failover() first`);
       const share = slots.length / others.length;
@@ -166,7 +166,8 @@ export class ClusterMembers {
     }
     const weightOf = (node: TestNode): number => weights.get(node) ?? 1;
     const masters = this.#running('master').filter(({ state }) => state === 'running');
-    if (masters.every((node) => weightOf(node) === 0)) invalid(call, 'some master needs a weight above 0');
+    if (masters.every((node) => weightOf(node) === 0))
+      invalid(call, 'at least one master needs a weight above 0');
     const moves = planRebalance(masters, weightOf, threshold);
     await moveSlots(this.#owner.slotMoveOwner, moves);
     return { moved: moves.length };

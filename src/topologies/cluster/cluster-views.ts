@@ -123,7 +123,7 @@ export class ClusterViews {
   ): Promise<Fault<MissedNews>> {
     const call = 'disputeSlot()';
     if (claimants[0] === claimants[1])
-      invalid(call, `takes a list of two different masters, got ${show(claimants)}`);
+      invalid(call, `takes an array of two different masters, got ${show(claimants)}`);
     const nodes = claimants.map((node) => checkMaster(call, 'claimants', node));
     const { epochs } = options;
     const stale = nodes.map((node) => this.staleView(node));

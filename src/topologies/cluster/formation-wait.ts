@@ -41,7 +41,7 @@ export function assertAdmitted(replica: TestNode): void {
   if (refusal === null) return;
   throw new RedisTestClusterError(
     'START_FAILED',
-    `the replica ${replica.name} is refused by its master ${replica.master?.name ?? ''}: "${refusal.slice(1)}"; the directives masteruser and masterauth must name a user with the rights +psync +replconf +ping`,
+    `the replica ${replica.name} is refused by its master ${replica.master?.name ?? ''}: "${refusal.slice(1)}"; the directives masteruser and masterauth must name a user with the permissions +psync +replconf +ping`,
   );
 }
 

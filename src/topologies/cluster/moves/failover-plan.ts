@@ -31,13 +31,13 @@ export function planFailover(node: TestNode, options: FailoverOptions): Failover
   if (mode === 'graceful' && oldMaster === 'partitioned')
     invalid(
       CALL,
-      "a graceful failover needs the old master; with oldMaster: 'partitioned' take mode: 'force'",
+      "a graceful failover needs the old master; with oldMaster: 'partitioned' use mode: 'force'",
     );
   const master = node.role === 'master' ? node : node.master;
   if (master === null) return invalid(CALL, `${node.name} is a replica whose master is not in this cluster`);
   if (master.state === 'paused') invalid(CALL, `${master.name} is paused; resume() it first`);
   if (!master.isRunning && (mode === 'graceful' || mode === 'crash' || oldMaster === 'partitioned'))
-    invalid(CALL, `${master.name} does not run; take mode: 'force' or 'takeover', or waitFor('ok')`);
+    invalid(CALL, `${master.name} does not run; use mode: 'force' or 'takeover', or waitFor('ok')`);
   return {
     mode,
     oldMaster,

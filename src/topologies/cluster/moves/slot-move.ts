@@ -21,9 +21,8 @@ export interface SlotMoveOwner {
 }
 
 /**
- * A slot that moves. It stays where it stops until step(), continue() or abort(); a move that is not finished when its
- * block ends (`await using`) is aborted.
- *
+ * A slot migration. It stays paused until step(), continue() or abort(). With `await using`, an unfinished
+ * migration is aborted at the end of the block.
  * @example
  * await using move = await cluster.migrateSlot({ key: 'cart', to: target, pauseAt: { keys: ['{cart}:1'] } });
  * await expect(redis.mget('{cart}:1', '{cart}:2')).rejects.toThrow('TRYAGAIN');
@@ -35,9 +34,9 @@ export class SlotMove implements AsyncDisposable {
   }
 
   readonly slot: number;
-  /** Its owner before. */
+  /** The original owner. */
   readonly source: TestNode;
-  /** Its owner when the move is done. */
+  /** The new owner. */
   readonly target: TestNode;
   readonly #owner: SlotMoveOwner;
   readonly #batch: number;
@@ -46,7 +45,7 @@ export class SlotMove implements AsyncDisposable {
   /** Steps are taken one after the other, whoever asks for them. */
   #work: Promise<void> = Promise.resolve();
 
-  /** @param batch keys that one MIGRATE takes. */
+  /** @internal `batch` is the number of keys per MIGRATE. */
   constructor(owner: SlotMoveOwner, slot: number, source: TestNode, target: TestNode, batch: number) {
     this.#owner = owner;
     this.slot = slot;
@@ -64,39 +63,39 @@ export class SlotMove implements AsyncDisposable {
     return this.#state === 'done' || this.#state === 'aborted';
   }
 
-  /** How many keys MIGRATE has taken to the target. */
+  /** The number of keys migrated so far. */
   get moved(): number {
     return this.#moved.length;
   }
 
-  /** Those keys, in the order in which they went. */
+  /** Those keys, in the order of migration. */
   get movedKeys(): readonly string[] {
     return this.#moved.map((key) => Buffer.from(key, 'latin1').toString('utf8'));
   }
 
-  /** How many keys of the slot are still with the source. */
+  /** The number of keys still on the source. */
   get left(): number {
     return this.#keysOf(this.source).length;
   }
 
-  /** The first step. For the parts of the test kit. */
+  /** @internal The first step. */
   async begin(): Promise<void> {
     await this.#setSlot(this.target, 'IMPORTING', this.source);
     await this.#owner.deliverDue();
   }
 
   /**
-   * Goes on to the next point: from `migrating` on a batch of keys moves with each step, and where none is left the slot
-   * changes hands. Does nothing when the move is finished.
-   * @returns the state it is in then.
-   * @throws RedisTestClusterError COMMAND_FAILED when a node refuses, with its text: the move stays where it was.
+   * Takes the next step. From `migrating` on, each step moves one batch of keys; when none is left, the slot changes
+   * its owner. It has no effect once the migration is finished.
+   * @returns the new state.
+   * @throws RedisTestClusterError COMMAND_FAILED when a node refuses. The state is then unchanged.
    */
   async step(): Promise<SlotMoveState> {
     await this.#inTurn(() => this.#step(this.#batch));
     return this.#state;
   }
 
-  /** Goes on until it stops at that point, or to the end when that lies behind. */
+  /** Continues to that point, or to the end if it has been passed. */
   async continueTo(point: SlotMovePoint): Promise<void> {
     await this.#inTurn(async () => {
       if (typeof point === 'object') await this.#moveKeys(point.keys);
@@ -104,7 +103,7 @@ export class SlotMove implements AsyncDisposable {
     });
   }
 
-  /** Goes on to the end. */
+  /** Completes the migration. */
   async continue(): Promise<void> {
     await this.#inTurn(async () => {
       while (!this.isFinished) await this.#step(this.#batch);
@@ -112,9 +111,9 @@ export class SlotMove implements AsyncDisposable {
   }
 
   /**
-   * Takes the move back: keys that moved return, and both nodes hold the slot for stable. Where the target owns the slot
-   * already, it is moved back as another move would, with an epoch of its own. A node that does not run is left out.
-   * @throws RedisTestClusterError INVALID_ARGUMENT when the move is done; COMMAND_FAILED when a node refuses.
+   * Rolls the migration back: migrated keys return, and the slot is stable on both nodes. If the target owns the
+   * slot already, it is migrated back. Stopped nodes are skipped.
+   * @throws RedisTestClusterError INVALID_ARGUMENT when it is done; COMMAND_FAILED when a node refuses.
    */
   async abort(): Promise<void> {
     await this.#inTurn(async () => {

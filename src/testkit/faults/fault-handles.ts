@@ -1,0 +1,31 @@
+/** The faults that have more methods than dispose(). They are generic because nodes return them and they name nodes. */
+import { Fault } from './fault.js';
+
+/** A fault that blocks traffic until it is healed. */
+export class HealableFault<Hit> extends Fault<Hit> {
+  /** Lets traffic through again, starting with what was held. Calling it again has no effect. */
+  heal(): void {
+    this.dispose();
+  }
+}
+
+/** A fault that can hold messages, commands or replies. */
+export class HoldingFault<Hit, Held> extends Fault<Hit> {
+  /** @internal */
+  holding: () => readonly Held[] = () => [];
+
+  /** What it holds now, oldest first. */
+  get held(): readonly Held[] {
+    return this.holding();
+  }
+
+  /** Another way to read `held`. */
+  inFlight(): readonly Held[] {
+    return this.held;
+  }
+
+  /** Delivers what it holds and ends the fault, like dispose(). */
+  release(): void {
+    this.dispose();
+  }
+}

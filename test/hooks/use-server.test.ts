@@ -1,0 +1,29 @@
+import { describe } from 'vitest';
+import { expect, Server, serverTest, startServer, test, useServer } from '../../src/hooks/vitest.js';
+import { isListening } from '../testkit/testkit.js';
+
+describe('useServer()', () => {
+  const server = useServer({ replicas: 1, hazards: true });
+
+  test.each([1, 2])('resets data and roles before test %i', async () => {
+    expect(server).toBeInstanceOf(Server);
+    expect(server).toBeClusterSafe();
+    expect(await server.nodes[0]?.command('INCR', 'visits')).toBe(1);
+    await server.failover();
+  });
+});
+
+test.for([1, 2])('the fixture server is empty in test %i', async (_, { server }) => {
+  expect(await server.primary.command('INCR', 'visits')).toBe(1);
+});
+
+serverTest({ version: '7.0' })('serverTest() takes the options of startServer()', ({ server }) => {
+  expect(server.primary.version).toBe('7.0');
+});
+
+test('a server started in a test stops with it', async ({ onTestFinished }) => {
+  // These callbacks run in reverse order.
+  onTestFinished(async () => expect(await isListening(port)).toBe(false));
+  const { port } = await startServer();
+  expect(await isListening(port)).toBe(true);
+});
