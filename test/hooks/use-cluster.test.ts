@@ -53,7 +53,7 @@ describe('useCluster', () => {
   });
 
   it.each<[string, () => unknown, RegExp]>([
-    ['no hooks', () => useCluster(1, 0, {}), /hand in the hooks of your runner/],
+    ['no hooks', () => useCluster(1, 0, {}), /pass your runner's hooks/],
     [
       'no beforeEach',
       () => useCluster(1, 0, { beforeAll: () => undefined, afterAll: () => undefined }),
@@ -62,7 +62,7 @@ describe('useCluster', () => {
     [
       'a wrong word',
       () => useCluster({ betweenTests: 'nap' as 'flush' }, jestLike(new HandDrivenHooks())),
-      /betweenTests must be 'reset', 'flush', 'nothing' or what cluster.snapshot\(\) gave, got 'nap'/,
+      /betweenTests must be 'reset', 'flush', 'nothing' or a snapshot, got 'nap'/,
     ],
   ])('refuses %s', (_what, use, message) => {
     expect(use).toThrow(

@@ -75,7 +75,7 @@ describe('the matchers', () => {
       `expected ${first!.name} not to be a master, but it is a master`,
     );
     expect(() => expect(cluster.replicas[0]).toBeMaster()).toThrow(/but it is a replica of 127\.0\.0\.1:\d+/);
-    expect(() => expect(cluster).toOwnSlot(0)).toThrow(/toOwnSlot\(\) is about a node of a cluster/);
+    expect(() => expect(cluster).toOwnSlot(0)).toThrow(/toOwnSlot\(\) expects a node of a cluster/);
     await first!.kill();
     expect(() => expect(first).toOwnSlot(0)).toThrow(/but it does not run/);
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== first);

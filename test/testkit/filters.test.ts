@@ -56,7 +56,7 @@ describe('a filter that nothing fulfils is refused', () => {
       'sends nothing to itself',
     ],
     ['one node with itself', (c) => c.holdMessages({ between: [c.nodes[0]!] }), 'needs two nodes'],
-    ['a connection that gets lost', (c) => c.dropMessages({ type: 'CONNECT' }), 'does not get lost'],
+    ['a connection that gets lost', (c) => c.dropMessages({ type: 'CONNECT' }), 'cannot be dropped'],
     [
       'a misspelt event',
       (c) => c.eventsWith({ kind: 'promotd' as 'promoted' }),

@@ -168,7 +168,7 @@ describe('what is seen of a stream', () => {
       await master.command('SET', keyForNode(master), 'value');
       expect(hold.held[0]).toMatchObject({ type: 'STREAM', from: master, to: replica });
       expect(hold.held.map(({ summary }) => summary).join()).toContain(`SET ${keyForNode(master)} value`);
-      expect(() => hold.held[0]!.drop()).toThrow('only messages of the bus can get lost');
+      expect(() => hold.held[0]!.drop()).toThrow('only cluster bus messages can be dropped');
       hold.held.at(-1)!.deliver();
       await cluster.advance(0);
       expect(replica!.process.node.replication.offset()).toBe(master.process.node.replication.offset());

@@ -119,7 +119,7 @@ describe('push()', () => {
     [{ notice: 'SMIGRATED', moves: [] }, 'moves must be a non-empty array'],
     ['x', 'message must be an array'],
     [[], 'got an empty array'],
-    [['x', () => 1], 'items are texts'],
+    [['x', () => 1], 'items must be strings'],
   ])('refuses %j', (message, words) => {
     expect(() => cluster.push(message as never)).toThrow(
       expect.objectContaining(failure('INVALID_ARGUMENT', words)),
