@@ -7,9 +7,9 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { choosePort, giveBackPort } from '../../io/port-range.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { releaseOfText } from '../process/engine.js';
-import type { InnerPorts, Machine, ServerPlan } from '../process/machine.js';
+import type { InnerPorts, Machine } from '../process/machine.js';
 import { ServerGuard } from '../process/server-guard.js';
-import type { ServerRunner } from '../process/server-runner.js';
+import type { ServerPlan, ServerRunner } from '../process/server-runner.js';
 import { ContainerServer, MOUNT } from './container-server.js';
 
 /** What is used of a container that runs. */

@@ -1,9 +1,14 @@
 /** A server in a container, started and ended by commands there. */
 import { basename, join } from 'node:path';
 import { LogFile } from '../process/log-file.js';
-import type { ServerPlan } from '../process/machine.js';
 import type { Place } from '../process/place.js';
-import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from '../process/server-runner.js';
+import {
+  CONFIG_FILE,
+  PID_FILE,
+  type RunnerEvents,
+  type ServerPlan,
+  type ServerRunner,
+} from '../process/server-runner.js';
 import { prepareLoading } from '../process/slow-loading.js';
 
 /** Where the container sees the cluster's directory. */

@@ -5,10 +5,15 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { realNowMs } from '../../io/natives.js';
 import type { Program } from './engine.js';
-import type { ServerPlan } from './machine.js';
 import type { Place } from './place.js';
 import type { ServerGuard } from './server-guard.js';
-import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './server-runner.js';
+import {
+  CONFIG_FILE,
+  PID_FILE,
+  type RunnerEvents,
+  type ServerPlan,
+  type ServerRunner,
+} from './server-runner.js';
 import { prepareLoading } from './slow-loading.js';
 import { pause, within } from './while-awake.js';
 

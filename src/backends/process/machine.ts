@@ -4,19 +4,9 @@ import { choosePort, giveBackPort } from '../../io/port-range.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { type Program, releaseOfEngine } from './engine.js';
 import { LocalServer } from './local-server.js';
-import type { Place } from './place.js';
 import type { ServerDisk } from './server-disk.js';
 import { ServerGuard } from './server-guard.js';
-import type { ServerRunner } from './server-runner.js';
-
-/** What one server is started with. */
-export interface ServerPlan {
-  readonly disk: ServerDisk;
-  readonly place: Place;
-  readonly bus: Place;
-  /** The text of its configuration file for the next start. */
-  configuration(): string;
-}
+import type { ServerPlan, ServerRunner } from './server-runner.js';
 
 export interface InnerPorts {
   readonly port: number;

@@ -1,9 +1,20 @@
 /** What differs between a server that is a process of this machine, one in a container, and one that somebody else runs. */
+
 import type { Place } from './place.js';
 import type { ServerCommands } from './server-commands.js';
+import type { ServerDisk } from './server-disk.js';
 
 export const CONFIG_FILE = 'server.conf';
 export const PID_FILE = 'server.pid';
+
+/** What one server is started with. */
+export interface ServerPlan {
+  readonly disk: ServerDisk;
+  readonly place: Place;
+  readonly bus: Place;
+  /** The text of its configuration file for the next start. */
+  configuration(): string;
+}
 
 export interface RunnerEvents {
   /** It logged that. */

@@ -106,7 +106,7 @@ export class RelayedConnection {
       this.#send(
         name === 'client'
           ? this.#clientCommand(argv)
-          : withServerTimestamps(name, argv, this.#context.host.aheadMs),
+          : withServerTimestamps(name, argv, this.#output.aheadMs),
       );
       this.#matcher.expect({ name, argv, sentAtMs: realNowMs(), ...options });
       if (name === 'quit') this.#stopReading();

@@ -47,6 +47,12 @@ export class RelayedOutput {
     this.#session = session;
   }
 
+  /** The handle's own work, such as snapshot(), uses the server's clock, because DUMP payloads contain its timestamps. */
+  get aheadMs(): number {
+    const { host } = this.#context;
+    return this.#session.usesOriginalNames || host.isPeer(this.#session.address) ? 0 : host.aheadMs;
+  }
+
   get isEmpty(): boolean {
     return this.#held === null;
   }
@@ -86,7 +92,7 @@ export class RelayedOutput {
     if (frame.length === 0 || host.isPeer(this.#session.address)) return frame;
     if (frame[0]?.[0] === '-') return [withToldRedirection(frame.join(''), this.#nodeAddresses())];
     if (source === null) return isPush ? this.#translateMessage(frame) : frame;
-    if (!REPORTS_ADDRESSES.has(source.name)) return withClusterTimestamps(source.name, frame, host.aheadMs);
+    if (!REPORTS_ADDRESSES.has(source.name)) return withClusterTimestamps(source.name, frame, this.aheadMs);
     const subcommand = source.argv[1]?.toLowerCase() ?? '';
     if (source.name === 'cluster') return withToldAddresses(subcommand, frame, this.#nodeAddresses());
     const command = `${source.name} ${subcommand}`;

@@ -24,6 +24,8 @@ export interface SixServers {
 
 export interface SixServersOptions {
   readonly tls?: boolean;
+  /** What the certificate is for. */
+  readonly names?: readonly string[];
   /** More lines of every configuration file. */
   readonly lines?: readonly string[];
 }
@@ -34,10 +36,11 @@ const host = '127.0.0.1';
 /** Three masters with a replica each; they end with the test. */
 export async function startSixServers({
   tls = false,
+  names = [host, 'localhost'],
   lines = [],
 }: SixServersOptions = {}): Promise<SixServers> {
   const guard = new ServerGuard();
-  const identity = tls ? createCertificate([host, 'localhost'], Date.now()) : null;
+  const identity = tls ? createCertificate(names, Date.now()) : null;
   const ports: number[] = [];
   const pids = new Map<number, number>();
   onTestFinished(async () => {

@@ -1,0 +1,57 @@
+/** attachCluster() on built-in nodes that are set up like a managed service. */
+import { Cluster } from 'ioredis';
+import { expect, it, onTestFinished } from 'vitest';
+import { failure, startFor } from '../testkit/testkit.js';
+import { attach, exchange, inline } from './relay.js';
+
+it('works with host names, without CONFIG, DEBUG and COMMAND, and with a password beyond ASCII', async () => {
+  const config = {
+    'cluster-announce-hostname': 'localhost',
+    'cluster-preferred-endpoint-type': 'hostname',
+    'rename-command': ['CONFIG ""', 'DEBUG ""', 'COMMAND ""'],
+    requirepass: 'grün',
+  };
+  const theirs = await startFor({ masters: 3, replicas: 0, config });
+  const cluster = await attach(theirs.seeds, { password: 'grün', allow: ['flush', 'expire'] });
+  const redis = new Cluster(cluster.seeds, { redisOptions: { password: 'grün' } });
+  onTestFinished(() => redis.disconnect());
+  await redis.set('b', 1, 'EX', 60);
+  expect(cluster.counters.commands('SET')).toBe(1);
+  await expect(redis.bgsave()).rejects.toThrow('NOTALLOWED');
+  const snapshot = await cluster.snapshot();
+  await cluster.advance('1m');
+  expect(await redis.get('b')).toBeNull();
+  await cluster.reset();
+  await cluster.restore(snapshot);
+  expect(await redis.get('b')).toBe('1');
+});
+
+it('aborts a transaction with a refused command', async () => {
+  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds);
+  const replies = await exchange(
+    cluster.nodeForKey('b'),
+    inline('SET b 1; MULTI; INCR b; FLUSHALL; EXEC; GET b'),
+  );
+  expect(replies).toMatch(/QUEUED\r\n-NOTALLOWED .*\r\n-EXECABORT .*\r\n\$1\r\n1\r\n$/);
+});
+
+it('refuses a failover before its first effect', async () => {
+  const theirs = await startFor();
+  const cluster = await attach(theirs.seeds, { allow: ['failover', 'kill'] });
+  const master = cluster.nodeForKey('b');
+  await expect(cluster.failover(master, { mode: 'crash', oldMaster: 'replica' })).rejects.toMatchObject(
+    failure('UNSUPPORTED'),
+  );
+  await expect(cluster.failover(master.replicas[0]!, { mode: 'crash' })).rejects.toMatchObject(
+    failure('NOT_ALLOWED'),
+  );
+  expect(theirs.nodes.every(({ isRunning }) => isRunning)).toBe(true);
+});
+
+it('redirects to the relay of a node that has only just joined', async () => {
+  const theirs = await startFor({ masters: 1, replicas: 0 });
+  const cluster = await attach(theirs.seeds);
+  const first = cluster.nodeForKey('b');
+  await theirs.migrateSlot({ key: 'b', to: await theirs.addNode() });
+  expect(await exchange(first, inline('GET b'))).toBe(`-MOVED 3300 ${cluster.nodes[1]?.name}\r\n`);
+});
