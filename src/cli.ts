@@ -1,49 +1,47 @@
 #!/usr/bin/env node
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
+import { variable } from './base/environment.js';
 import { RedisTestClusterError } from './base/error.js';
 import { CommandLineError, UsageError } from './command-line/command-line-error.js';
-import { USAGE } from './command-line/usage.js';
-import { DEFAULT_VERSION, isRedisVersion, REDIS_VERSIONS } from './releases/releases.js';
+import { readVersion, versionProblem } from './releases/read-version.js';
+import { DEFAULT_VERSION } from './releases/releases.js';
 
 async function main([verb, ...args]: readonly string[]): Promise<number> {
   if (verb === 'server') return await server(args);
-  if (verb === undefined) {
-    process.stdout.write(USAGE);
-    return 2;
-  }
+  if (verb === undefined) return await help(2);
   if (verb === '--version' && args.length === 0) {
     const { packageVersion } = await import('./io/package-files.js');
     process.stdout.write(`${packageVersion()}\n`);
     return 0;
   }
-  if (verb === 'help' || verb === '--help' || verb === '-h') {
-    process.stdout.write(USAGE);
-    return 0;
-  }
+  if (verb === 'help' && args[0] !== undefined) return await main([args[0], '--help']);
+  if (verb === 'help' || verb === '--help' || verb === '-h') return await help(0);
   // Options may stand before the word.
   if (verb === 'start' || verb.startsWith('-')) {
     const all = [verb, ...args];
-    if (all.includes('--help') || all.includes('-h')) {
-      process.stdout.write(USAGE);
-      return 0;
-    }
+    if (all.includes('--help') || all.includes('-h')) return await help(0);
     const at = all.indexOf('start');
-    if (at < 0) throw new UsageError(`what to do comes first, as in: redis-test-cluster start 3 1`);
+    if (at < 0) throw new UsageError(`the subcommand comes first, as in: redis-test-cluster start 3 1`);
     const { start } = await import('./command-line/start.js');
     return await start(all.toSpliced(at, 1));
   }
-  const { callVerb } = await import('./command-line/verb.js');
-  return await callVerb(verb, args);
+  const { callMethod } = await import('./command-line/call.js');
+  await callMethod(verb, args);
+  return 0;
+}
+
+async function help(exitCode: number): Promise<number> {
+  const { usage } = await import('./command-line/usage.js');
+  process.stdout.write(usage());
+  return exitCode;
 }
 
 /** Never in company: a node that is a process ends it. */
 async function server(argv: readonly string[]): Promise<number> {
-  const version = process.env['REDIS_TEST_CLUSTER_VERSION'] ?? DEFAULT_VERSION;
-  if (!isRedisVersion(version))
-    throw new RedisTestClusterError(
-      'INVALID_ARGUMENT',
-      `REDIS_TEST_CLUSTER_VERSION must be one of ${REDIS_VERSIONS.join(', ')}, got '${version}'`,
-    );
+  const given = variable('REDIS_TEST_CLUSTER_VERSION') ?? DEFAULT_VERSION;
+  const version = readVersion(given);
+  if (version === undefined)
+    throw new CommandLineError(`REDIS_TEST_CLUSTER_VERSION ${versionProblem(given)}`);
   const { runServer } = await import('./io/server/run-server.js');
   process.exit(await runServer(argv, version));
 }

@@ -54,31 +54,34 @@ export type {
 } from './protocol/types/topology.js';
 export { REDIS_VERSIONS, type RedisVersion } from './releases/releases.js';
 export {
-  type ClusterLease,
-  type ConnectOptions,
   connectCluster,
+  type RemoteAtomicMove,
   RemoteCluster,
+  type RemoteSlotMove,
 } from './remote/remote-cluster.js';
 export type { RemoteCounters } from './remote/remote-counters.js';
 export type {
-  RemoteCallFilter,
-  RemoteClientFaultSpec,
+  ClusterLease,
   RemoteCondition,
+  RemoteDeployment,
   RemoteEventFilter,
   RemoteFailoverResult,
   RemoteMessageFilter,
-} from './remote/remote-filters.js';
+} from './remote/remote-deployment.js';
 export type {
   Remote,
+  RemoteCallFilter,
   RemoteClientFault,
+  RemoteClientFaultSpec,
   RemoteFault,
   RemoteHandle,
   RemoteHold,
   RemoteInFlightMessage,
+  RemoteNode,
   RemotePartition,
-  RemoteSlotMove,
-} from './remote/remote-handles.js';
-export type { RemoteNode } from './remote/remote-node.js';
+} from './remote/remote-node.js';
+export type { ConnectOptions } from './remote/remote-nodes.js';
+export { connectServer, type RemoteServer } from './remote/remote-server.js';
 export { writeReport } from './report/reported.js';
 export { checkDeterminism } from './simulation/check-determinism.js';
 export type { Violation } from './simulation/invariants/violations.js';

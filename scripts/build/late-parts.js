@@ -21,7 +21,7 @@ export const LATE_PARTS = {
   },
   engines: { folder: 'src/start', entries: ['attach-cluster'] },
   control: { folder: 'src/control/rpc', entries: ['control-server'] },
-  remote: { folder: 'src/remote', entries: ['remote-cluster'] },
+  remote: { folder: 'src/remote', entries: ['remote-cluster', 'remote-server'] },
   moves: {
     folder: 'src/topologies/cluster/moves',
     entries: ['atomic-move', 'calm', 'failover', 'failover-plan', 'membership', 'resharding', 'slot-move'],

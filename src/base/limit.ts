@@ -1,5 +1,5 @@
 /** The timeout of a wait, which has three names. */
-import { invalid, type OptionNames } from './arguments.js';
+import { invalid } from './arguments.js';
 import { type Duration, toMilliseconds } from './duration.js';
 
 /** Options of every wait. */
@@ -16,8 +16,6 @@ export interface LimitOptions {
   /** Alias of `timeout`. */
   readonly timeoutMs?: Duration;
 }
-
-export const LIMIT_OPTIONS: OptionNames<LimitOptions> = { timeout: true, limit: true, timeoutMs: true };
 
 /** @returns milliseconds; undefined when the options do not say. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function limitOf(call: string, options: LimitOptions): number | undefined {

@@ -19,12 +19,13 @@ export class Endings {
   constructor(exitsWithStarter: boolean) {
     // Whoever was started by the first process of all has nobody to lose.
     this.#starters = exitsWithStarter ? starterPids().filter((pid) => pid > 1) : [];
-    for (const signal of SIGNALS) process.on(signal, this.#onSignal);
     // It also keeps the process alive: the sockets of the nodes do not.
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
   }
 
+  /** Until the first call, a signal kills the process as usual, so none is lost during the start. */
   onEnding(listener: (ending: Ending) => void): void {
+    if (this.#listeners.size === 0) for (const signal of SIGNALS) process.on(signal, this.#onSignal);
     this.#listeners.add(listener);
   }
 

@@ -1,11 +1,23 @@
 /** The arguments of `redis-test-cluster start`. */
-import { parseArgs } from 'node:util';
-import { didYouMean } from '../base/arguments.js';
+
+import { basename } from 'node:path';
+import * as v from 'valibot';
+import { checkValue } from '../protocol/check-value.js';
+import { unaccepted } from '../protocol/hazard-report.js';
+import { type Entries, flag, integer, list, optional, type Schema, text } from '../protocol/schema.js';
+import { startOptions } from '../protocol/start-options.js';
+import { isLocal } from '../protocol/structure.js';
+import { fromTexts } from '../protocol/text-value.js';
+import type { AcceptedHazard } from '../protocol/types/hazards.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
+import { isList, readInput } from './call-arguments.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
+import { flagOf, showStray, splitArguments } from './flags.js';
 
 export interface StartArguments {
   readonly cluster: ClusterOptions;
+  readonly standalone: boolean;
+  readonly isUnaccepted: ReturnType<typeof unaccepted>;
   readonly json: boolean;
   /** Port of the control address, 0 = any; null = none is wanted. */
   readonly control: number | null;
@@ -21,89 +33,93 @@ const LINES = ['user', 'rename-command'];
 /** Several values of these add up; an empty one takes away what was before. */
 const ADDED_UP = ['save', 'client-output-buffer-limit'];
 
-const OPTIONS = {
-  masters: { type: 'string' },
-  replicas: { type: 'string' },
-  port: { type: 'string' },
-  'node-timeout': { type: 'string' },
-  version: { type: 'string' },
-  seed: { type: 'string' },
-  config: { type: 'string', multiple: true },
-  json: { type: 'boolean', default: false },
-  control: { type: 'string' },
-  exec: { type: 'string' },
-  background: { type: 'boolean', default: false },
-} as const;
-
-/** @throws CommandLineError, and what parseArgs throws. */
-export function parseStartArguments(args: readonly string[]): StartArguments {
-  const given = withControlPort(args);
-  refuseUnknown(given);
-  const { values, positionals } = parseArgs({ args: given, allowPositionals: true, options: OPTIONS });
-  if (positionals.length > 2)
-    throw new UsageError(
-      `start takes the number of masters and of replicas, as in: redis-test-cluster start 3 1; got ${positionals.join(' ')}`,
-    );
-  for (const [index, name] of (['masters', 'replicas'] as const).entries())
-    if (positionals[index] !== undefined && values[name] !== undefined)
-      throw new CommandLineError(
-        `the number of ${name} is said twice: ${positionals[index]}, and --${name} ${values[name]}`,
-      );
-  const [masters = values.masters, replicas = values.replicas] = positionals;
-  if (values.background && values.exec !== undefined)
-    throw new CommandLineError('--exec ends with its command: it does not go with --background');
-  const { port, seed, version, config } = values;
-  const timeout = values['node-timeout'];
+export function startFlags(): Entries {
   return {
-    cluster: {
-      ...(masters === undefined ? {} : { masters: numberOf('the number of masters', masters) }),
-      ...(replicas === undefined ? {} : { replicas: numberOf('the number of replicas', replicas) }),
-      ...(port === undefined ? {} : { port: numberOf('--port', port) }),
-      ...(timeout === undefined ? {} : { nodeTimeout: /^\d+$/.test(timeout) ? Number(timeout) : timeout }),
-      ...(version === undefined ? {} : { version: version as NonNullable<ClusterOptions['version']> }),
-      ...(seed === undefined ? {} : { seed: numberOf('--seed', seed) }),
-      ...(config === undefined ? {} : { config: directivesOf(config) }),
-    },
-    json: values.json,
-    control: values.control === undefined ? null : numberOf('--control', values.control),
-    exec: values.exec ?? null,
-    background: values.background,
+    ...Object.fromEntries(Object.entries(startOptions()).filter(([, schema]) => !isLocal(schema))),
+    accept: optional(
+      list(text()),
+      'With --hazards: ignore these hazards, as kind or kind:COMMAND, separated by commas.',
+    ),
+    standalone: optional(flag(), 'Start a server without cluster mode, by default without replicas.'),
+    json: optional(flag(), 'Print one line of JSON: seeds, nodes, control.'),
+    control: optional(
+      v.union([integer(0, 65_535), v.literal(true)]),
+      'Start an HTTP API and a web UI on localhost. A port may follow.',
+    ),
+    exec: optional(
+      text(),
+      'Run a shell command with REDIS_URL, REDIS_CLUSTER_NODES and REDIS_TEST_CLUSTER_CONTROL set, and exit with its exit code.',
+    ),
+    background: optional(flag(), 'Return once it is ready. Stop it with redis-test-cluster stop.'),
   };
 }
 
-/** With the one that was meant. */
-function refuseUnknown(args: readonly string[]): void {
-  const { tokens } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    strict: false,
-    tokens: true,
-    options: OPTIONS,
-  });
-  for (const token of tokens) {
-    if (token.kind !== 'option' || Object.hasOwn(OPTIONS, token.name)) continue;
-    const names = Object.keys(OPTIONS).map((name) => `--${name}`);
-    throw new CommandLineError(
-      `Unknown option '${token.rawName}'; start has ${names.join(', ')}${didYouMean(token.rawName, names)}`,
-    );
+/** @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT */
+export function parseStartArguments(args: readonly string[]): StartArguments {
+  const entries = startFlags();
+  const { words, flags } = splitArguments('start', args, entries);
+  const values = Object.fromEntries(
+    [...flags].map(([name, texts]) => [name, valueFrom(name, entries[name] as Schema, texts)]),
+  );
+  for (const [index, { text: word }] of words.entries()) {
+    const name = (values['standalone'] === true ? [] : ['masters', 'replicas'])[index];
+    const got = `got ${showStray(word, args)}`;
+    if (name === undefined)
+      throw new UsageError(
+        `start takes the number of masters and of replicas, as in: start 3 1, or start --standalone --replicas 1; ${got}`,
+      );
+    if (!/^\d+$/.test(word))
+      throw new CommandLineError(
+        `the number of ${name} must be a number, as in: redis-test-cluster start 3 1; ${got}`,
+      );
+    if (name in values)
+      throw new CommandLineError(
+        `the number of ${name} is given twice: ${word}, and --${name} ${values[name]}`,
+      );
+    values[name] = Number(word);
   }
+  const {
+    accept = [],
+    standalone = false,
+    json = false,
+    control = null,
+    exec = null,
+    background = false,
+    ...cluster
+  } = values;
+  if (background && exec !== null) throw new CommandLineError('--exec cannot be combined with --background');
+  if ('accept' in values && values['hazards'] !== true)
+    throw new CommandLineError('--accept needs --hazards');
+  const isUnaccepted = unaccepted('--accept', (accept as string[]).map(acceptedOf));
+  return {
+    cluster,
+    isUnaccepted,
+    standalone,
+    json,
+    control: control === true ? 0 : control,
+    exec,
+    background,
+  } as StartArguments;
 }
 
-/** The port may be left out, which parseArgs does not know. @throws CommandLineError for a release that is left out. */
-function withControlPort(args: readonly string[]): string[] {
-  if (args.at(-1) === '--version')
-    throw new CommandLineError(
-      "--version takes the release that the nodes behave as, such as --version 7.0; redis-test-cluster --version prints this program's own",
-    );
-  return args.flatMap((arg, index) => {
-    if (arg !== '--control' || /^\d+$/.test(args[index + 1] ?? '')) return [arg];
-    return ['--control', '0'];
-  });
+function valueFrom(name: string, schema: Schema, texts: readonly string[]): unknown {
+  if (name === 'config') return directivesOf(texts);
+  if (name === 'files') return Object.fromEntries(texts.map(fileOf));
+  // The last value wins, so that a script's defaults can be overridden.
+  const value = fromTexts('start', flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));
+  checkValue('start', schema, value, flagOf(name));
+  return value;
 }
 
-function numberOf(what: string, text: string): number {
-  if (/^\d+$/.test(text)) return Number(text);
-  throw new CommandLineError(`${what} must be a number, as in: redis-test-cluster start 3 1; got '${text}'`);
+function acceptedOf(given: string): AcceptedHazard {
+  const [kind, command] = given.split(':');
+  return { kind, ...(command && { command }) } as AcceptedHazard;
+}
+
+/** `path` or `name=path` */
+function fileOf(given: string): [name: string, content: Buffer] {
+  const [, name = basename(given), path = given] = /^([^=]+)=(.+)$/.exec(given) ?? [];
+  return [name, readInput(path)];
 }
 
 /** A directive may come several times, and means then what as many lines of redis.conf mean. */
@@ -111,8 +127,10 @@ function directivesOf(settings: readonly string[]): Config {
   const directives = new Map<string, string[]>();
   for (const setting of settings) {
     const equals = setting.indexOf('=');
-    if (equals <= 0)
-      throw new CommandLineError(`--config takes name=value, such as maxmemory=100mb, got '${setting}'`);
+    if (!/^[^\s=]+=/.test(setting))
+      throw new CommandLineError(
+        `--config takes name=value, such as maxmemory=100mb, got ${showStray(setting, settings)}`,
+      );
     const name = setting.slice(0, equals).toLowerCase();
     directives.set(name, [...(directives.get(name) ?? []), setting.slice(equals + 1)]);
   }

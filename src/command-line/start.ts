@@ -1,14 +1,24 @@
 /** `redis-test-cluster start`: a cluster that runs until it is no longer wanted. */
+
 import { spawn } from 'node:child_process';
-import { constants } from 'node:os';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { seedsOf } from '../control/control-methods.js';
+import { hazardTable } from '../protocol/hazard-report.js';
 import { startCluster } from '../start/start-cluster.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
+import { startServer } from '../start/start-server.js';
+import type { Deployment } from '../topologies/deployment.js';
 import { Endings } from './ends.js';
+import { environmentOf, exec } from './exec.js';
 import { announceRunning } from './running-clusters.js';
 import { parseStartArguments, type StartArguments } from './start-arguments.js';
 
 /** Set for the process that a cluster in the background runs in. */
 const IN_BACKGROUND = 'REDIS_TEST_CLUSTER_BACKGROUND';
+
+/** The exit code when the command of --exec succeeded but --hazards found something. */
+const HAZARDS_FOUND = 3;
 
 /** @returns the exit code. */
 export async function start(args: readonly string[]): Promise<number> {
@@ -16,49 +26,87 @@ export async function start(args: readonly string[]): Promise<number> {
   if (given.background && process.env[IN_BACKGROUND] === undefined) return await startInBackground(args);
   const isForProgram = given.json || given.control !== null || given.exec !== null;
   const endings = new Endings(isForProgram && !given.background);
-  let cluster: Cluster;
+  const cleanups = [() => endings.forget()];
+  let cluster: Deployment | undefined;
   try {
-    cluster = await startCluster(given.cluster);
-  } catch (error) {
-    endings.forget();
-    throw error;
+    cluster = await (given.standalone ? startServer(given.cluster) : startCluster(given.cluster));
+    return await serve(cluster, given, endings, cleanups);
+  } finally {
+    for (const cleanup of cleanups) cleanup();
+    await cluster?.stop();
   }
+}
+
+async function serve(
+  cluster: Deployment,
+  given: StartArguments,
+  endings: Endings,
+  cleanups: (() => void)[],
+): Promise<number> {
+  const wantsControl = given.control !== null || given.exec !== null || given.background;
+  const control = wantsControl
+    ? (await cluster.openControl({ port: given.control ?? 0 })).address
+    : undefined;
   const stopped = new Promise<void>((resolve) => {
     cluster.parts.life.onStop(() => Promise.resolve(resolve()));
     endings.onEnding(() => resolve());
   });
-  const wantsControl = given.control !== null || given.exec !== null || given.background;
-  let forget = (): void => undefined;
-  try {
-    const address = wantsControl ? (await cluster.openControl({ port: given.control ?? 0 })).address : null;
-    if (address !== null) forget = announceRunning(address);
-    if (given.exec !== null) return await run(given.exec, cluster, address, endings);
-    tell(await describe(cluster, address, given));
-    await stopped;
-    return 0;
-  } finally {
-    forget();
-    endings.forget();
-    await cluster.stop();
+  if (control !== undefined) cleanups.push(announceRunning(control));
+  let caFile: string | undefined;
+  if (cluster.tls !== null) {
+    const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-ca-'));
+    cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
+    caFile = join(folder, 'ca.pem');
+    writeFileSync(caFile, cluster.tls.ca);
   }
+  if (given.exec !== null) {
+    const environment = {
+      ...environmentOf(cluster, control ?? '', given.cluster.config),
+      ...(caFile && { REDIS_CA_FILE: caFile }),
+    };
+    const code = await exec(given.exec, environment, endings);
+    const hasHazards = reportHazards(cluster, given);
+    return code === 0 && hasHazards ? HAZARDS_FOUND : code;
+  }
+  // The caller of --background was interrupted, so it would never learn of this cluster.
+  if (given.background && process.connected === false) return 1;
+  tell(await describe(cluster, given, { control, caFile }));
+  await stopped;
+  reportHazards(cluster, given);
+  return 0;
 }
 
-/** What is to be known of a cluster that is ready. */
+/** @returns whether there were any. */
+function reportHazards(cluster: Deployment, given: StartArguments): boolean {
+  if (given.cluster.hazards !== true) return false;
+  const hazards = cluster.parts.clients.hazards.sinceStart.filter(given.isUnaccepted);
+  process.stderr.write(`${hazards.length > 0 ? hazardTable(hazards) : 'No cluster hazards to report.'}\n`);
+  return hazards.length > 0;
+}
+
 async function describe(
-  cluster: Cluster,
-  address: string | null,
-  { json, background }: StartArguments,
+  cluster: Deployment,
+  { json, background, standalone }: StartArguments,
+  { control, caFile }: Readonly<Record<'control' | 'caFile', string | undefined>>,
 ): Promise<string> {
-  if (json) {
-    const nodes = cluster.nodes.map((node) => ({ ...node.toJSON(), host: node.host, port: node.port }));
-    const control = address === null ? {} : { control: address };
-    return `${JSON.stringify({ seeds: cluster.seeds, nodes, ...control })}\n`;
-  }
-  const [first] = cluster.nodes;
-  const lines = [await first?.command('CLUSTER', 'NODES'), `redis-cli -c -p ${first?.port}`];
-  if (address !== null) lines.push(address);
-  lines.push(background ? 'redis-test-cluster stop ends the cluster.' : 'Ctrl-C ends the cluster.');
-  return `${lines.join('\n')}\n`;
+  const seeds = seedsOf(cluster);
+  const nodes = cluster.nodes.map((node) => ({ ...node.toJSON(), ...node.address }));
+  if (json) return `${JSON.stringify({ seeds, nodes, control, caFile })}\n`;
+  const { host, port } = seeds[0]!;
+  const flags = [
+    !standalone && '-c',
+    host !== '127.0.0.1' && `-h ${host}`,
+    `-p ${port}`,
+    caFile && `--tls --cacert ${caFile}`,
+  ];
+  const lines = [
+    standalone ? String(cluster) : await cluster.nodes[0]?.command('CLUSTER', 'NODES'),
+    `redis-cli ${flags.filter(Boolean).join(' ')}`,
+    control,
+    // Scripts wait for this line.
+    `${background ? 'redis-test-cluster stop' : 'Ctrl-C'} ends the ${standalone ? 'server' : 'cluster'}.`,
+  ];
+  return `${lines.filter(Boolean).join('\n')}\n`;
 }
 
 /** In the background nobody holds the other end of its output for long. */
@@ -69,31 +117,6 @@ function tell(text: string): void {
   }
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   process.send(text);
-}
-
-/** Runs a command of the shell, with the cluster in its environment. @returns its exit code, as a shell has it. */
-function run(command: string, cluster: Cluster, address: string | null, endings: Endings): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(command, {
-      shell: true,
-      stdio: 'inherit',
-      env: {
-        ...process.env,
-        REDIS_URL: cluster.nodes[0]?.uri,
-        REDIS_CLUSTER_NODES: cluster.nodes.map(({ name }) => name).join(','),
-        REDIS_TEST_CLUSTER_CONTROL: address ?? '',
-      },
-    });
-    child.once('error', reject);
-    child.once('exit', (code, signal) =>
-      resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])),
-    );
-    // A terminal sends Ctrl-C to both; the command decides what it does with it.
-    endings.onEnding(({ reason }) => {
-      if (reason !== 'SIGINT')
-        child.kill(reason === 'parent' || process.platform === 'win32' ? 'SIGTERM' : reason);
-    });
-  });
 }
 
 /** Another process has the cluster; this one ends when that is ready, and says what it tells. */

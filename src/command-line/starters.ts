@@ -1,6 +1,6 @@
-/** Finds the process that started this one, looking through npx, and tells whether it is still running. */
+/** Reads the process tree: which process started this one (looking through npx), and which ones a command started. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 interface ProcessEntry {
   readonly pid: number;
@@ -39,10 +39,43 @@ export function isRunning(pid: number): boolean {
   return !/^State:\s+Z/m.test(procFile(pid, 'status'));
 }
 
+/** Signals a process and its descendants. A process group would be simpler, but Node.js creates one only without the terminal. */
+export function signalTree(root: number, signal: NodeJS.Signals): void {
+  if (process.platform === 'win32') outputOf('taskkill', ['/pid', String(root), '/t', '/f']);
+  const table = parentTable();
+  const tree = new Set([root]);
+  for (const member of tree) {
+    for (const [pid = 0, parent] of table) if (parent === member) tree.add(pid);
+    try {
+      process.kill(member, signal);
+    } catch {
+      // It has exited already.
+    }
+  }
+}
+
+/** Each process's pid and the pid of its parent. */
+function parentTable(): number[][] {
+  if (process.platform === 'win32') return [];
+  if (process.platform === 'linux')
+    return readdirSync('/proc')
+      .map(Number)
+      .filter(Boolean)
+      .map((pid) => [pid, parentOf(pid)]);
+  return outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid='])
+    .split('\n')
+    .map((line) => line.trim().split(/ +/).map(Number));
+}
+
+/** NaN if there is no such process. */
+function parentOf(pid: number): number {
+  return Number(/^PPid:\s+(\d+)/m.exec(procFile(pid, 'status'))?.[1]);
+}
+
 function linuxEntry(pid: number): ProcessEntry | undefined {
-  const parent = /^PPid:\s+(\d+)/m.exec(procFile(pid, 'status'))?.[1];
-  if (parent === undefined) return undefined;
-  return { pid, parent: Number(parent), command: procFile(pid, 'cmdline').replaceAll('\0', ' ') };
+  const parent = parentOf(pid);
+  if (Number.isNaN(parent)) return undefined;
+  return { pid, parent, command: procFile(pid, 'cmdline').replaceAll('\0', ' ') };
 }
 
 function procFile(pid: number, name: string): string {

@@ -1,35 +1,83 @@
-/** What the command line says of itself. */
+/** Help texts, derived from the declarations. */
+import { expectationOf } from '../protocol/check-value.js';
+import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../protocol/endpoints.js';
+import { type Entries, type Kind, notesOf, type Schema } from '../protocol/schema.js';
+import { formsOf, isLocal, isOptional, wordsOf } from '../protocol/structure.js';
+import { ownFlags, usageOf } from './call-arguments.js';
+import { flagOf, isSwitch } from './flags.js';
+import { startFlags } from './start-arguments.js';
 
-import { DEFAULT_VERSION, REDIS_VERSIONS } from '../releases/releases.js';
+const NODE = "a node's port, host:port or id";
+/** Where a value is typed differently on the command line than in JavaScript. */
+const AS_TYPED: Partial<Record<Kind, string>> = {
+  node: NODE,
+  reporter: NODE,
+  duration: 'a duration such as 250ms, 15s or 1h30m',
+  time: 'Unix milliseconds or an ISO date',
+  key: 'a string',
+  pattern: 'a string',
+  argument: 'a string',
+  weights: 'JSON such as {"7000": 2}',
+  snapshot: 'a file with the output of snapshot, or - for standard input',
+};
 
-export const USAGE = `Usage:
-  redis-test-cluster start [masters] [replicas]   start a cluster; Ctrl-C ends it
-  redis-test-cluster <verb> [arguments]           do something with a running one that has --control:
-                                                  advance 15s, kill 7001, failover 7000, partition 7001,
-                                                  command 7000 GET key, timeline, stop ... (verbs: lists all)
+export function usage(): string {
+  return `Usage:
+  redis-test-cluster start [masters] [replicas]  Start a cluster. Ctrl-C stops it.
+  redis-test-cluster start --standalone          Start a server without cluster mode.
+  redis-test-cluster <method> [arguments]        Control one that was started with --control: advance 15s,
+                                                 kill 7001, failover 7000, command 7000 GET key, stop, ...
+  redis-test-cluster methods                     List the methods. <method> --help describes one.
   redis-test-cluster server [redis.conf | -] [--directive value ...]
-                                                  one node, with the arguments of a redis-server
-                                                  (REDIS_TEST_CLUSTER_VERSION=8.6: of Redis 8.6)
-  redis-test-cluster --version                    the version of this program
+                                                 Run one node with the arguments of redis-server.
+                                                 REDIS_TEST_CLUSTER_VERSION selects the release.
+  redis-test-cluster --version                   Print the version of this program.
 
 Options of start:
-  --masters <n>          as the first argument (default: 3)
-  --replicas <n>         of each master, as the second argument (default: 1)
-  --port <n>             client port of the first node, the others follow (default: free ports)
-  --node-timeout <time>  cluster-node-timeout, such as 5s or 15000 (default: 15s)
-  --version <release>    the release the nodes behave as: ${REDIS_VERSIONS.join(', ')}
-                         (default: ${DEFAULT_VERSION})
-  --seed <n>             seed of everything random
-  --config <name=value>  a directive of redis.conf for all nodes; as many as you like
-  --json                 print one line of JSON: seeds, nodes, control
-  --control [port]       open a page and an HTTP API that show and steer the cluster, for this machine alone
-  --exec <command>       run a command of the shell with REDIS_URL, REDIS_CLUSTER_NODES and
-                         REDIS_TEST_CLUSTER_CONTROL set, and end with its exit code
-  --background           return when the cluster is ready; redis-test-cluster stop ends it
-  --help                 this text
+${table(startFlags(), false)}
 
-Options of verbs:
-  --at <port | address>  which cluster, by its control address (default: REDIS_TEST_CLUSTER_CONTROL, or
-                         the only one that runs)
-  --json                 print the result as one line of JSON
+Options of every method:
+${table(ownFlags(), false)}
 `;
+}
+
+export function methodList(): string {
+  const lines = ENDPOINT_NAMES.toSorted().map((name) => `  ${name.padEnd(18)} ${endpointOf(name)?.summary}`);
+  return `Methods of a running cluster (redis-test-cluster <method> --help describes one):\n${lines.join('\n')}`;
+}
+
+export function helpOf(command: string, endpoint: Endpoint): string {
+  const options = [table(endpoint.entries, true), table(ownFlags(endpoint), false)]
+    .filter(Boolean)
+    .join('\n');
+  return `${usageOf(command, endpoint)}\n\n${endpoint.summary}\n\n${options}`;
+}
+
+function table(entries: Entries, showsTypes: boolean): string {
+  const rows = Object.entries(entries).map(([name, schema]) => {
+    const hasChoices = wordsOf(schema).length > 0 || name === 'version';
+    const values = (showsTypes || hasChoices) && !isSwitch(schema) ? `Takes ${valuesOf(schema)}.` : '';
+    const lines = `${notesOf(schema).about ?? ''} ${values}`.match(/\S.{0,80}(?= |$)/g) ?? [];
+    const label = isOptional(schema) ? `${flagOf(name)}${isSwitch(schema) ? '' : ' ...'}` : `<${name}>`;
+    return `  ${label.padEnd(20)} ${lines.join(`\n${' '.repeat(23)}`).trimEnd()}`;
+  });
+  return rows.join('\n');
+}
+
+function valuesOf(schema: Schema): string {
+  const forms = formsOf(schema).filter((form) => !isLocal(form));
+  const objects = forms.filter(({ type }) => type === 'strict_object');
+  const others = forms
+    .filter((form) => !objects.includes(form))
+    .map((form) => {
+      if (form.item?.type === 'unknown') return 'the items of an array';
+      if (form.item !== undefined)
+        return forms.includes(form.item)
+          ? 'several, separated by commas'
+          : `several values, each ${valuesOf(form.item)}`;
+      return AS_TYPED[notesOf(form).kind as Kind] ?? expectationOf(form);
+    });
+  return [...others, ...(objects.length > 0 ? [`JSON: ${objects.map(expectationOf).join(', ')}`] : [])].join(
+    ', or ',
+  );
+}

@@ -1,7 +1,9 @@
 /** Messages as lines of JSON over a local socket: what a control server and its clients talk by. */
+
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { StringDecoder } from 'node:string_decoder';
 import { onListening } from './listening.js';
+import { nextLoopTurn } from './natives.js';
 
 /** A line that is longer comes from nobody who speaks this protocol. */
 const LONGEST_LINE = 256 * 1024 * 1024;
@@ -15,6 +17,8 @@ export class JsonLines {
   readonly #decoder = new StringDecoder('utf8');
   /** Letters that a line may have; who sends more is hung up on. */
   longestLine = LONGEST_LINE;
+  /** If it throws, the connection is closed. */
+  parse: (line: string) => unknown = JSON.parse;
 
   constructor(socket: Socket) {
     this.#socket = socket;
@@ -73,10 +77,12 @@ export class JsonLines {
     if (line.trim() === '' || this.#socket.destroyed) return;
     let message: unknown;
     try {
-      message = JSON.parse(line);
+      message = this.parse(line);
     } catch {
       // A browser, for example, that was sent here: it gets nothing.
-      this.destroy();
+      // Earlier lines of this chunk are still answered.
+      this.#onMessage = () => undefined;
+      void nextLoopTurn().then(() => this.destroy());
       return;
     }
     this.#onMessage(message);

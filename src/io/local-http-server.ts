@@ -13,7 +13,7 @@ export interface LocalRequest {
   readonly query: URLSearchParams;
   readonly headers: IncomingMessage['headers'];
   /** @throws BodyTooLarge */
-  body(): Promise<string>;
+  body(): Promise<Buffer>;
 }
 
 export type Answer = (request: LocalRequest, response: ServerResponse) => Promise<void>;
@@ -107,7 +107,7 @@ export class LocalHttpServer {
       return { status: 403, code: 'FORBIDDEN', message: `the Host of a request must be ${hosts[0]}` };
     const { origin } = headers;
     if (origin !== undefined && !hosts.some((host) => origin === `http://${host}`))
-      return { status: 403, code: 'FORBIDDEN', message: 'pages of other origins are not let in' };
+      return { status: 403, code: 'FORBIDDEN', message: 'cross-origin requests are not allowed' };
     const bearer = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
     if ([bearer, query.get('token')].some((token) => this.#isToken(token))) return null;
     return {
@@ -144,7 +144,7 @@ function urlOf(request: IncomingMessage): URL {
   }
 }
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
+async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -152,5 +152,5 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
     if (length > LONGEST_BODY) throw new BodyTooLarge();
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks).toString('utf8');
+  return Buffer.concat(chunks);
 }

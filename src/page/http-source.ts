@@ -1,5 +1,5 @@
 /** A cluster at its control address: the one that this page came from. */
-import type { ApiEvent } from '../control/http/api-event.js';
+import type { ApiEvent } from '../report/api-event.js';
 import type { Source } from './source.js';
 
 export function httpSource(token: string): Source {

@@ -1,5 +1,5 @@
 /** Where a page has its cluster from: an address, a file, or the page itself. */
-import type { ApiEvent } from '../control/http/api-event.js';
+import type { ApiEvent } from '../report/api-event.js';
 
 export interface Source {
   /** False: what is shown is over, and nothing can be done to it. */

@@ -1,6 +1,6 @@
 /** What the page knows, as signals; every part draws itself from these. */
 import { computed, signal } from '@preact/signals';
-import type { ApiEvent } from '../control/http/api-event.js';
+import type { ApiEvent } from '../report/api-event.js';
 import type { NodePicture, Picture } from '../report/picture.js';
 import { type PictureChanges, withChanges } from '../report/picture-changes.js';
 import type { Source } from './source.js';

@@ -35,7 +35,8 @@ export function checkCalls<Handle extends object>(
   for (const key of Object.getOwnPropertyNames(prototype)) {
     const declared = methodOf(prefix + key);
     const body: unknown = Object.getOwnPropertyDescriptor(prototype, key)?.value;
-    if (declared === undefined || typeof body !== 'function') continue;
+    if (declared === undefined || typeof body !== 'function' || (declared.only ?? 'process') !== 'process')
+      continue;
     const call = `${key}()`;
     const trace = declared.form === 'sync' ? traced : tracedAsync;
     const checked = function (this: Handle, ...args: unknown[]): unknown {
@@ -52,12 +53,8 @@ export function checkCalls<Handle extends object>(
 
 /** @throws RedisTestClusterError if the call must not run. */
 export function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
-  const { topology, needs = [], allow = [], cases = [], worksStopped = false } = method;
-  if (target !== undefined && topology !== undefined && topology !== target.topology) {
-    const wanted =
-      topology === 'cluster' ? 'a cluster; use startCluster()' : 'a standalone server; use startServer()';
-    throw new RedisTestClusterError('UNSUPPORTED', `${call}: needs ${wanted}`);
-  }
+  const { needs = [], allow = [], cases = [], worksStopped = false } = method;
+  if (target !== undefined) checkTopology(call, method, target.topology);
   const { schema } = signatureOf(method);
   checkValue(call, schema, params);
   if (target === undefined) return;
@@ -79,4 +76,12 @@ export function checkCall(call: string, method: Method, params: Params, target?:
           `${path} must be ${expectationOf(node())}, got one that was removed or belongs to another cluster`,
         );
   });
+}
+
+/** @throws RedisTestClusterError UNSUPPORTED */
+export function checkTopology(call: string, { topology }: Method, actual: TopologyKind): void {
+  if (topology === undefined || topology === actual) return;
+  const wanted =
+    topology === 'cluster' ? 'a cluster; use startCluster()' : 'a standalone server; use startServer()';
+  throw new RedisTestClusterError('UNSUPPORTED', `${call}: needs ${wanted}`);
 }

@@ -101,3 +101,12 @@ export function argumentsOf(method: Method, params: Params): readonly unknown[] 
 export function shortName(name: string): string {
   return name.slice(name.indexOf('.') + 1);
 }
+
+type EntriesOf<Declared, Key extends string> =
+  Declared extends Record<Key, () => infer Found> ? Found : unknown;
+
+/** The type of a method's named parameters. */
+export type ParamsOf<Declared> = EntriesOf<Declared, 'params'> &
+  EntriesOf<Declared, 'options'> extends infer All extends Entries
+  ? v.InferInput<v.StrictObjectSchema<All, undefined>>
+  : unknown;

@@ -2,8 +2,9 @@
 
 import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { slotForKey } from '../../fixtures/keys.js';
-import { escaped } from '../base/arguments.js';
+import { escaped, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
+import { redactText } from '../base/secrets.js';
 import { findNode } from './node-names.js';
 
 /** What a directory tells nodes apart by. */
@@ -80,7 +81,7 @@ export class NodeDirectory<Node extends ListedNode> {
     return (
       found ??
       noSuchNode(
-        `this cluster has no node ${typeof which === 'string' ? escaped(which) : String(which)}; it has ${this.nodes.map(({ name }) => name).join(', ')}`,
+        `this cluster has no node ${typeof which === 'string' ? escaped(redactText(which.slice(0, 200))) : show(which)}; it has ${this.nodes.map(({ name }) => name).join(', ')}`,
       )
     );
   }

@@ -13,8 +13,9 @@
  * `{ "$node": "127.0.0.1:7000" }`, by name, id, or the key that the state gives it.
  */
 
-/** Goes up when a client of the version before would no longer understand. */
 import type { RedisVersion } from '../releases/releases.js';
+
+/** Increases when older clients would no longer work. */
 export const PROTOCOL_VERSION = 1;
 
 export interface Request {
@@ -33,11 +34,30 @@ export interface Answer {
 export interface WireError {
   readonly code: string;
   readonly message: string;
+  readonly command?: string;
+  readonly node?: string;
+}
+
+/** `exclusive`: no other holder at the same time. `shared`: together with other shared holders. */
+export type LeaseKind = 'exclusive' | 'shared';
+
+/** Tells which methods a `$handle` has. */
+export type HandleType = 'fault' | 'partition' | 'hold' | 'client-fault' | 'move' | 'disposable';
+
+/** The state of a slot migration. An atomic one has no key counts. */
+export interface MoveProgress {
+  readonly state: string;
+  readonly isFinished: boolean;
+  readonly moved?: number;
+  readonly movedKeys?: readonly string[];
+  readonly left?: number;
 }
 
 /** What a client keeps a copy of. */
 export interface ClusterStateMessage {
   readonly nodes: readonly NodeStateMessage[];
+  /** Only for a standalone server: its endpoint, and the key of its primary. */
+  readonly server?: { readonly port: number; readonly url: string; readonly primary: string };
 }
 
 export interface NodeStateMessage {

@@ -26,7 +26,7 @@ export function toJson(call: string, value: unknown, special: Encode, path = '')
     default:
       throw new RedisTestClusterError(
         'NOT_SERIALIZABLE',
-        `${call}: ${path === '' ? 'it' : path} is a ${typeof value}, which cannot go to the process that has the cluster; say it with values, or do it where the cluster was started`,
+        `${call}: ${path === '' ? 'it' : path} is a ${typeof value}, which cannot be sent to another process; use plain values, or make the call in the process that started the cluster`,
       );
   }
 }
@@ -56,8 +56,17 @@ export function fromJson(value: unknown, special: Decode): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => fromJson(item, special));
   const [tag, ...others] = Object.keys(value);
-  if (tag?.startsWith('$') === true && others.length === 0)
-    return fromTag(tag, (value as Readonly<Record<string, unknown>>)[tag], special);
+  if (tag?.startsWith('$') === true && others.length === 0) {
+    try {
+      return fromTag(tag, (value as Readonly<Record<string, unknown>>)[tag], special);
+    } catch (cause) {
+      throw cause instanceof RedisTestClusterError
+        ? cause
+        : new RedisTestClusterError('INVALID_ARGUMENT', `invalid ${tag}: ${(cause as Error).message}`, {
+            cause,
+          });
+    }
+  }
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, fromJson(item, special)]));
 }
 
@@ -68,9 +77,11 @@ function fromTag(tag: string, value: unknown, special: Decode): unknown {
     case '$bigint':
       return BigInt(value as string);
     case '$bytes':
-      return new Uint8Array(Buffer.from(value as string, 'base64'));
+      // Node.js would skip invalid characters.
+      if (typeof value !== 'string' || !/^[\w+/-]*={0,2}$/.test(value)) throw new TypeError('not base64');
+      return Buffer.from(value, 'base64');
     case '$regexp': {
-      const [source, flags] = value as [string, string];
+      const [source, flags] = [value].flat() as [string, string];
       return new RegExp(source, flags);
     }
     case '$date':

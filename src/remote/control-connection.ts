@@ -1,5 +1,5 @@
 /** A connection to the process that has a cluster: calls by name, answers as promises. */
-import { invalid, show } from '../base/arguments.js';
+import { show } from '../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../base/error.js';
 import { connectJsonLines, type JsonLines } from '../io/json-lines.js';
 import { nextLoopTurn, startRealTimer } from '../io/natives.js';
@@ -15,8 +15,6 @@ import {
 const GREETING_LIMIT_MS = 5000;
 
 interface Waiting {
-  /** As the caller knows it. */
-  readonly call: string;
   resolve(result: unknown): void;
   reject(error: Error): void;
 }
@@ -76,7 +74,7 @@ export class ControlConnection {
       return { connection, welcome };
     } catch (error) {
       connection.close();
-      if (isSilent) throw nobodyThere(`${place}: who listens there says nothing`, error);
+      if (isSilent) throw nobodyThere(`${place}: the server there does not reply`, error);
       if ((error as RedisTestClusterError).code !== 'CONNECTION_LOST') throw error;
       throw nobodyThere(
         `${place}: the connection was closed, which happens when the secret is missing or wrong; pass on the whole address`,
@@ -89,10 +87,10 @@ export class ControlConnection {
 
   /** @param params as they go over the wire. @returns the result as it came. */
   call(method: string, params: object): Promise<unknown> {
-    if (!this.#isOpen) return Promise.reject(this.#lost(method));
+    if (!this.#isOpen) return Promise.reject(this.#lost());
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { call: method, resolve, reject });
+      this.#waiting.set(id, { resolve, reject });
       this.#lines.keepAlive(true);
       this.#lines.send({ id, method, params });
     });
@@ -118,40 +116,37 @@ export class ControlConnection {
     this.#waiting.delete(id);
     if (this.#waiting.size === 0) this.#lines.keepAlive(false);
     if (error === undefined) waiting.resolve(result);
-    else waiting.reject(new RedisTestClusterError(error.code as ErrorCode, error.message));
+    else waiting.reject(new RedisTestClusterError(error.code as ErrorCode, error.message, error));
   }
 
   #onClosed(): void {
     this.#isOpen = false;
-    for (const { call, reject } of this.#waiting.values()) reject(this.#lost(call));
+    for (const { reject } of this.#waiting.values()) reject(this.#lost());
     this.#waiting.clear();
   }
 
-  #lost(call: string): RedisTestClusterError {
+  #lost(): RedisTestClusterError {
     return this.#isEnded
-      ? new RedisTestClusterError('STOPPED', `${call}: this connection was closed; connectCluster() again`)
-      : new RedisTestClusterError(
-          'CONNECTION_LOST',
-          `${call}: the process that has the cluster is gone, or it stopped the cluster`,
-        );
+      ? new RedisTestClusterError('STOPPED', 'this connection was closed; connect again')
+      : new RedisTestClusterError('CONNECTION_LOST', 'the cluster was stopped, or its process has exited');
   }
 }
 
 function parseAddress(address: unknown): { host: string; port: number; secret: string } {
   const match =
     typeof address === 'string'
-      ? /^(?:redis-test-cluster:\/\/)?(?:([^@/]*)@)?([^/:@]+):(\d+)$/.exec(address)
+      ? /^(?:redis-test-cluster:\/\/)?(?:([^@/]*)@)?([^/:@]+):(\d+)$/.exec(address.trim())
       : null;
   if (match === null)
-    return invalid(
-      'connectCluster()',
-      `takes the address that shareCluster() gave, such as '${ADDRESS_FORM}SECRET@127.0.0.1:41234', got ${show(address)}`,
+    throw new RedisTestClusterError(
+      'INVALID_ARGUMENT',
+      `takes the address that shareCluster() returned, such as '${ADDRESS_FORM}SECRET@127.0.0.1:41234', got ${show(address)}`,
     );
   const [, secret = '', host = '', port] = match;
   return { host, port: Number(port), secret };
 }
 
 function nobodyThere(what: string, cause: unknown): RedisTestClusterError {
-  const message = `connectCluster(): there is no cluster at ${what}`;
+  const message = `there is no cluster at ${what}`;
   return new RedisTestClusterError('CONNECTION_LOST', message, { cause });
 }

@@ -1,15 +1,14 @@
 /** What clients did to the nodes of a cluster in another process, counted. */
 import type { ConnectionCounts, RedirectCounts } from '../protocol/types/clients.js';
-import type { Call } from './remote-handles.js';
-import type { RemoteNode } from './remote-node.js';
+import type { Call } from './forward.js';
 
 /** As Counters, but everything has to be awaited. */
 export class RemoteCounters {
   readonly #call: Call;
-  readonly #node: RemoteNode | undefined;
+  readonly #node: object | undefined;
 
-  /** @param node left out: all nodes together. */
-  constructor(call: Call, node?: RemoteNode) {
+  /** @internal @param node left out: all nodes together. */
+  constructor(call: Call, node?: object) {
     this.#call = call;
     this.#node = node;
   }

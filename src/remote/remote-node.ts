@@ -1,26 +1,84 @@
-/** One node of a cluster in another process. */
-
 import type { Duration } from '../base/duration.js';
+import type { LimitOptions } from '../base/limit.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
 import { ShownNode } from '../protocol/shown.js';
-import type { RefuseOptions } from '../protocol/types/client-faults.js';
-import type { ConnectionFilter } from '../protocol/types/clients.js';
-import type { Delay, HitOptions } from '../protocol/types/faults.js';
-import type { BufferReply, CommandArgument, CommandReply, RestartOptions } from '../protocol/types/nodes.js';
-import type { RedisVersion } from '../releases/releases.js';
-import { asBuffer } from '../resp/byte-string.js';
-import type { PushMessage } from '../testkit/clients/pushes.js';
-import type { Message } from '../testkit/faults/message.js';
-import { RemoteCounters } from './remote-counters.js';
-import type { RemoteCallFilter, RemoteClientFaultSpec } from './remote-filters.js';
 import type {
-  Call,
-  RemoteClientFault,
-  RemoteFault,
-  RemoteHold,
-  RemotePartition,
-  RemoteRefusal,
-} from './remote-handles.js';
+  HeldCallOf,
+  RedirectSpec,
+  RefusedConnectionOf,
+  RefuseOptions,
+  WireFaultSpec,
+} from '../protocol/types/client-faults.js';
+import type { CallFilterOf, CommandCallOf, ConnectionFilter } from '../protocol/types/clients.js';
+import type { Delay, HitOptions, InFlightMessageOf, MessageOf } from '../protocol/types/faults.js';
+import type { BufferReply, CommandArgument, CommandReply, RestartOptions } from '../protocol/types/nodes.js';
+import type { PushMessageOf } from '../protocol/types/pushes.js';
+import type { RedisVersion } from '../releases/releases.js';
+import { type Call, forward } from './forward.js';
+import { RemoteCounters } from './remote-counters.js';
+
+/** A value from the other process, with RemoteNodes in place of nodes and without methods. */
+export type Remote<T> = {
+  readonly [Name in keyof T as T[Name] extends (...args: never[]) => unknown ? never : Name]: Remotely<
+    T[Name]
+  >;
+};
+type Remotely<T> = T extends { readonly role: 'master' | 'replica'; readonly busPort: number }
+  ? RemoteNode
+  : T extends readonly (infer Item)[]
+    ? readonly Remotely<Item>[]
+    : T extends object
+      ? Remote<T>
+      : T;
+
+/** A CallFilter without `match`. */
+export type RemoteCallFilter = Omit<CallFilterOf<RemoteNode>, 'match'>;
+/** A ClientFaultSpec without `handler`. */
+export type RemoteClientFaultSpec = WireFaultSpec | RedirectSpec<RemoteNode>;
+/** A message that has been sent but not delivered. */
+export type RemoteInFlightMessage = InFlightMessageOf<RemoteNode, Promise<void>>;
+
+/** Ends with `await dispose()`, at the end of an `await using` block, on reset(), or when the connection closes. */
+export interface RemoteHandle extends AsyncDisposable {
+  /** Ends it. A second call does nothing. */
+  dispose(): Promise<void>;
+}
+
+/** A Fault in another process. Its counters must be awaited. */
+export interface RemoteFault<Hit = unknown> extends RemoteHandle {
+  /** What it does, as the timeline shows it. */
+  readonly description: string;
+  /** How often it has triggered. */
+  readonly hits: Promise<number>;
+  /** What it has triggered on, oldest first. */
+  readonly log: Promise<readonly Remote<Hit>[]>;
+  /** False once it has ended. */
+  readonly isActive: Promise<boolean>;
+  /** Waits in real time until it has triggered this many times (default 1). */
+  whenHit(times?: number, options?: LimitOptions): Promise<void>;
+}
+
+/** A network partition. */
+export interface RemotePartition extends RemoteFault<MessageOf<RemoteNode>> {
+  /** Ends the partition and delivers what it held back. */
+  heal(): Promise<void>;
+}
+
+/** A fault that holds messages. */
+export interface RemoteHold extends RemoteFault<MessageOf<RemoteNode>> {
+  /** The held messages, in the order in which they were sent. */
+  readonly held: Promise<readonly RemoteInFlightMessage[]>;
+  /** Delivers them and ends the fault. */
+  release(): Promise<void>;
+}
+
+/** A fault on clients' commands. */
+export interface RemoteClientFault extends RemoteFault<CommandCallOf<RemoteNode>> {
+  /** The held commands or replies, oldest first. */
+  readonly held: Promise<readonly HeldCallOf<RemoteNode, Promise<void>>[]>;
+  /** Releases them and ends the fault. */
+  release(): Promise<void>;
+}
 
 /** What a node needs of its cluster. */
 export interface RemoteNodeOwner {
@@ -29,16 +87,50 @@ export interface RemoteNodeOwner {
   nodeOfKey(key: string): RemoteNode;
 }
 
-/**
- * A node as TestNode: what it is (address, role, slots...) is as of the last answer from its process; what it does has to be
- * awaited.
- */
+export interface RemoteNode {
+  /** Runs a command. All callers share one connection, which keeps its state and needs no password. */
+  command(...args: readonly CommandArgument[]): Promise<CommandReply>;
+  /** Like command(), with Buffers in place of strings. */
+  commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply>;
+  /** Kills the node, like SIGKILL. */
+  kill(): Promise<void>;
+  /** Restarts the node on the same ports. */
+  restart(options?: RestartOptions): Promise<void>;
+  /** Suspends the node, like SIGSTOP. */
+  pause(): Promise<void>;
+  /** Resumes the node, like SIGCONT. */
+  resume(): Promise<void>;
+  /** Moves this node's clock forward or back. */
+  jumpClock(by: Duration): Promise<void>;
+  /** Blocks all of the node's traffic, including its clients. */
+  blackhole(): Promise<RemotePartition>;
+  /** Delays replication to this replica. */
+  lag(by: Delay): Promise<RemoteFault<MessageOf<RemoteNode>>>;
+  /** Holds replication to this replica. */
+  pauseReplication(): Promise<RemoteHold>;
+  /** Injects a fault into the commands that clients send to this node. */
+  inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
+  /** Sends a push message to this node's RESP3 clients. */
+  push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
+  /** Resets this node's client connections, including idle ones. */
+  resetConnections(filter?: ConnectionFilter): Promise<number>;
+  /** Rejects new client connections until the fault ends. */
+  refuseConnections(options?: RefuseOptions): Promise<RemoteFault<RefusedConnectionOf<RemoteNode>>>;
+}
+
+/** A TestNode in another process. Its address, role and slots are as of the last reply; its methods must be awaited. */
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
 export class RemoteNode extends ShownNode {
+  static {
+    forward(RemoteNode, 'node.', (node, name, params) => node.#owner.call(name, { node, ...params }));
+  }
+
   readonly #owner: RemoteNodeOwner;
   #state: NodeStateMessage;
-  /** What clients did to this node, counted. */
+  /** Counts of this node's commands, connections and redirects. */
   readonly counters: RemoteCounters;
 
+  /** @internal */
   constructor(owner: RemoteNodeOwner, state: NodeStateMessage) {
     super(() => this.#state);
     this.#owner = owner;
@@ -46,22 +138,22 @@ export class RemoteNode extends ShownNode {
     this.counters = new RemoteCounters(owner.call, this);
   }
 
-  /** For the parts of the test kit. */
+  /** @internal */
   get key(): string {
     return this.#state.key;
   }
 
-  /** For the parts of the test kit. */
+  /** @internal */
   get configEpoch(): number {
     return this.#state.configEpoch;
   }
 
-  /** For the parts of the test kit. */
+  /** @internal */
   get assigned(): RemoteNode['slots'] {
     return this.#state.assigned;
   }
 
-  /** The release it behaves as. See TestNode.version. */
+  /** The release it behaves as. */
   get version(): RedisVersion {
     return this.#state.version;
   }
@@ -71,12 +163,12 @@ export class RemoteNode extends ShownNode {
     return this.#state.zone ?? null;
   }
 
-  /** Port of the cluster bus. See TestNode.busPort. */
+  /** Port of the cluster bus. */
   get busPort(): number {
     return this.#state.busPort;
   }
 
-  /** The node id. See TestNode.id. */
+  /** The node id. */
   get id(): string {
     return this.#state.id;
   }
@@ -86,145 +178,54 @@ export class RemoteNode extends ShownNode {
     return this.#state.name;
   }
 
-  /** `redis://host:port`, with TLS `rediss://host:port`. See TestNode.uri. */
+  /** `redis://host:port`, with TLS `rediss://host:port`. */
   get uri(): string {
     return this.#state.uri;
   }
 
-  /** What ioredis and valkey-glide take as the address of a node. See TestNode.address. */
+  /** What ioredis and valkey-glide take as the address of a node. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
 
-  /** `running`, `paused` (open sockets, no answers) or `stopped`. See TestNode.state. */
+  /** `running`, `paused` (open sockets, no answers) or `stopped`. */
   get state(): 'running' | 'paused' | 'stopped' {
     return this.#state.state;
   }
 
-  /** False once it was killed; a paused one runs. */
+  /** False once it was killed; true while it is paused. */
   get isRunning(): boolean {
     return this.state !== 'stopped';
   }
 
-  /** As the node itself sees it. See TestNode.role. */
+  /** As the node itself sees it. */
   get role(): 'master' | 'replica' {
     return this.#state.role;
   }
 
-  /** The hash slots it serves as a master. See TestNode.slots. */
+  /** The hash slots it serves as a master. */
   get slots(): readonly (readonly [first: number, last: number])[] {
     return this.#state.slots;
   }
 
-  /** Its master. See TestNode.master. */
+  /** Its master. */
   get master(): RemoteNode | null {
     const { master } = this.#state;
     return master === null ? null : this.#owner.nodeOfKey(master);
   }
 
-  /** Its replicas, as it sees them, running or not. See TestNode.replicas. */
+  /** Its replicas, as it sees them, running or not. */
   get replicas(): RemoteNode[] {
     return this.#owner.nodes.filter((node) => node !== this && node.master === this);
   }
 
-  /** Real client sockets that were open. */
+  /** The number of open client sockets. */
   get connectionCount(): number {
     return this.#state.connectionCount;
   }
 
-  /**
-   * Runs a command on this node without a socket, on one connection that keeps its state (READONLY, MULTI, ASKING...) and
-   * needs no password. See TestNode.command().
-   */
-  command(...args: readonly CommandArgument[]): Promise<CommandReply> {
-    return this.#call('command', { args });
-  }
-
-  /** As command(), with the bytes of the reply as they are. See TestNode.commandBuffer(). */
-  async commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply> {
-    return asBuffers(await this.#call<BytesReply>('commandBuffer', { args }));
-  }
-
-  /** Ends the node's process at once, as SIGKILL would. See TestNode.kill(). */
-  kill(): Promise<void> {
-    return this.#call('kill');
-  }
-
-  /**
-   * Starts the process again, on the same ports and with its nodes.conf, as a crashed redis-server would be. See
-   * TestNode.restart().
-   */
-  restart(options: RestartOptions = {}): Promise<void> {
-    return this.#call('restart', options);
-  }
-
-  /** As SIGSTOP. See TestNode.pause(). */
-  pause(): Promise<void> {
-    return this.#call('pause');
-  }
-
-  /** As SIGCONT. See TestNode.resume(). */
-  resume(): Promise<void> {
-    return this.#call('resume');
-  }
-
-  /** Sets the clock of the node's machine, forward or back, while the others go on. See TestNode.jumpClock(). */
-  jumpClock(by: Duration): Promise<void> {
-    return this.#call('jumpClock', { by });
-  }
-
-  /** The node vanishes from the network. See TestNode.blackhole(). */
-  blackhole(): Promise<RemotePartition> {
-    return this.#call('blackhole');
-  }
-
-  /** What its master sends arrives so much later, by virtual time. See TestNode.lag(). */
-  lag(by: Delay): Promise<RemoteFault<Message>> {
-    return this.#call('lag', { by });
-  }
-
-  /** What its master sends does not arrive until the hold is released. See TestNode.pauseReplication(). */
-  pauseReplication(): Promise<RemoteHold> {
-    return this.#call('pauseReplication');
-  }
-
-  /** Injects a fault into what clients do with this node. See TestNode.inject(). */
-  inject(
-    fault: RemoteClientFaultSpec,
-    filter: RemoteCallFilter & HitOptions = {},
-  ): Promise<RemoteClientFault> {
-    return this.#call('inject', { fault, ...filter });
-  }
-
-  /** Pushes a message to clients of this node. See TestNode.push(). */
-  push(message: PushMessage<RemoteNode>, filter: ConnectionFilter = {}): Promise<number> {
-    return this.#call('push', { message, ...filter });
-  }
-
-  /** Resets connections of clients to this node, idle ones too. See TestNode.resetConnections(). */
-  resetConnections(filter: ConnectionFilter = {}): Promise<number> {
-    return this.#call('resetConnections', filter);
-  }
-
-  /** Lets no client in until the fault ends. See TestNode.refuseConnections(). */
-  refuseConnections(options: RefuseOptions = {}): Promise<RemoteRefusal> {
-    return this.#call('refuseConnections', options);
-  }
-
-  /** For the parts of the test kit: what its process tells of it. */
+  /** @internal */
   update(state: NodeStateMessage): void {
     this.#state = state;
   }
-
-  #call<T>(method: string, params: object = {}): Promise<T> {
-    return this.#owner.call<T>(`node.${method}`, { node: this, ...params });
-  }
-}
-
-type BytesReply = Uint8Array | number | null | BytesReply[];
-
-/** Bytes as command clients of Node.js give them. */
-function asBuffers(reply: BytesReply): BufferReply {
-  if (Array.isArray(reply)) return reply.map(asBuffers);
-  return typeof reply === 'object' && reply !== null ? asBuffer(reply) : reply;
 }

@@ -1,21 +1,28 @@
 /** The nodes of a cluster in another process, as of its last answer. */
+
+import { checkOptions, invalid } from '../base/arguments.js';
+import { tracedAsync } from '../base/call-site.js';
+import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
+import { assertSocketsCanWork } from '../io/fake-timers.js';
+import { ADDRESS_VARIABLE } from '../protocol/address.js';
+import type { TopologyKind } from '../protocol/capabilities.js';
+import { shortName } from '../protocol/method.js';
 import { NodeDirectory } from '../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../protocol/protocol.js';
+import { ShownNode } from '../protocol/shown.js';
 import { fromJson, toJson } from '../protocol/value-codec.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
-import type { ControlConnection } from './control-connection.js';
-import {
-  type Call,
-  RemoteClientFault,
-  RemoteFault,
-  RemoteHandle,
-  RemoteHold,
-  type RemoteMoveMessage,
-  RemotePartition,
-  RemoteSlotMove,
-} from './remote-handles.js';
+import { ControlConnection } from './control-connection.js';
+import type { Call } from './forward.js';
+import { type HandleFields, handleOf, heldOf } from './remote-handles.js';
 import { RemoteNode, type RemoteNodeOwner } from './remote-node.js';
+
+/** Options of `connectCluster()` and `connectServer()`. */
+export interface ConnectOptions {
+  /** Names this connection in the IN_USE errors of others. Default: the process id. */
+  readonly name?: string;
+}
 
 /** The mirror of the other side's nodes, and the calls to it, whose parameters and answers name nodes of here. */
 export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
@@ -24,6 +31,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   readonly #byKey = new Map<string, RemoteNode>();
   #connection: ControlConnection | null = null;
   #welcome: Welcome | null = null;
+  server: ClusterStateMessage['server'];
 
   constructor() {
     const members: RemoteNode[] = [];
@@ -35,13 +43,36 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     this.#members = members;
   }
 
-  begin(connection: ControlConnection, welcome: Welcome): void {
+  async connect(
+    call: string,
+    topology: TopologyKind,
+    given: string | undefined,
+    options: ConnectOptions,
+  ): Promise<RemoteNodes> {
+    assertSocketsCanWork(call);
+    checkOptions(call, options, ['name']);
+    const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
+    if (address === undefined || address === '')
+      throw new RedisTestClusterError(
+        'NOT_STARTED',
+        `no cluster is shared here: ${ADDRESS_VARIABLE} is not set; share one in the global setup of the tests`,
+      );
+    const name = options.name ?? `process ${process.pid}`;
+    const { connection, welcome } = await ControlConnection.open(address, name, (state) =>
+      this.#update(state),
+    );
     this.#connection = connection;
     this.#welcome = welcome;
+    if ((this.server === undefined) === (topology === 'cluster')) return this;
+    await this.close();
+    return invalid(
+      call,
+      `this is the address of ${topology === 'cluster' ? 'a standalone server; use connectServer()' : 'a cluster; use connectCluster()'}`,
+    );
   }
 
-  /** News of the nodes. */
-  update({ nodes }: ClusterStateMessage): void {
+  #update({ nodes, server }: ClusterStateMessage): void {
+    this.server = server;
     this.#members.splice(0, this.#members.length, ...nodes.map((state) => this.#updated(state)));
   }
 
@@ -57,14 +88,20 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     return this.#welcome?.tls ?? null;
   }
 
-  readonly call: Call = async <T>(method: string, params: object = {}): Promise<T> => {
-    const name = `${method.slice(method.indexOf('.') + 1)}()`;
-    const encoded = toJson(name, params, (value) =>
-      value instanceof RemoteNode ? { $node: value.key } : undefined,
-    ) as object;
-    const result = await this.#connected.call(method, encoded);
-    return fromJson(result, (tag, value) => this.#decode(tag, value)) as T;
-  };
+  readonly call: Call = (method, params = {}) => this.send(`${shortName(method)}()`, method, params);
+
+  /** @param call as the user wrote it. */
+  send<T>(call: string, method: string, params: object): Promise<T> {
+    return tracedAsync(call, this.send, async () => {
+      const reply = await this.#connected.call(
+        method,
+        toJson(call, params, (value) => this.#encode(value)) as object,
+      );
+      const result = fromJson(reply, (tag, value) => this.#decode(tag, value));
+      if (method !== 'inFlight' && method !== 'fault.held') return result as T;
+      return (result as { number: number }[]).map((held) => heldOf(this.call, held)) as T;
+    });
+  }
 
   /** Ends the connection, and resolves when it has ended. */
   async close(): Promise<void> {
@@ -94,28 +131,17 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
 
   #decode(tag: string, value: unknown): unknown {
     if (tag === '$node') return this.nodeOfKey(value as string);
-    if (tag === '$handle') return this.#handle(value as { id: number; type: string; description: string });
+    if (tag === '$handle')
+      return handleOf(this.call, fromJson(value, (...tagged) => this.#decode(...tagged)) as HandleFields);
     throw new RedisTestClusterError('PROTOCOL_ERROR', `the cluster sent a value of the kind ${tag}`);
   }
 
-  #handle(message: { id: number; type: string; description: string }): RemoteHandle {
-    const { id, type, description } = message;
-    switch (type) {
-      case 'move': {
-        const move = fromJson(message, (tag, inner) => this.#decode(tag, inner));
-        return new RemoteSlotMove(this.call, id, move as RemoteMoveMessage);
-      }
-      case 'partition':
-        return new RemotePartition(this.call, id, description);
-      case 'hold':
-        return new RemoteHold(this.call, id, description);
-      case 'client-fault':
-        return new RemoteClientFault(this.call, id, description);
-      case 'fault':
-        return new RemoteFault(this.call, id, description);
-      default:
-        return new RemoteHandle(this.call, id);
-    }
+  /** Keys repeat between clusters, so a node that came from elsewhere is sent by its address. */
+  #encode(value: object): unknown {
+    if (!(value instanceof ShownNode)) return undefined;
+    return {
+      $node: value instanceof RemoteNode && this.#byKey.get(value.key) === value ? value.key : value.name,
+    };
   }
 }
 

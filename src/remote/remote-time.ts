@@ -1,15 +1,12 @@
-/** The time of a cluster in another process. */
-import { checkOptions, type OptionNames } from '../base/arguments.js';
+import { invalid } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
-import { LIMIT_OPTIONS, limitOf } from '../base/limit.js';
+import { limitOf } from '../base/limit.js';
 import { assertSocketsCanWork, TimersInStep } from '../io/fake-timers.js';
 import { realNowMs } from '../io/natives.js';
 import type { AdvanceOptions, WhenOptions } from '../protocol/types/time.js';
-import type { RemoteCondition, RemoteRunOptions, RemoteWaitOptions } from './remote-filters.js';
-import type { Call } from './remote-handles.js';
+import type { Call } from './forward.js';
 
-const WAIT_OPTIONS: OptionNames<RemoteWaitOptions> = { ...LIMIT_OPTIONS, what: true };
 const DEFAULT_LIMIT_MS = 120_000;
 const DEFAULT_TIMEOUT_MS = 5000;
 /** A condition may be about this process, of which the other one hears nothing. */
@@ -24,9 +21,7 @@ export interface RemoteTimeOwner {
 }
 
 /** A condition of which the function is about no cluster in particular. */
-type Condition =
-  | Exclude<RemoteCondition<never>, (...args: never[]) => unknown>
-  | (() => boolean | Promise<boolean>);
+type Condition = string | Readonly<Record<string, unknown>> | (() => boolean | Promise<boolean>);
 
 export class RemoteTime {
   readonly #owner: RemoteTimeOwner;
@@ -42,24 +37,23 @@ export class RemoteTime {
     else await this.#advanceInStep(toMilliseconds(duration, 'advance(duration)'), new TimersInStep(timers));
   }
 
-  async waitFor(condition: Condition, options: RemoteWaitOptions = {}): Promise<number> {
+  async waitFor(condition: Condition, options: WhenOptions = {}): Promise<number> {
+    refuseTimers('waitFor()', options);
     if (typeof condition !== 'function') return await this.#owner.call('waitFor', { condition, ...options });
-    checkOptions('waitFor()', options, WAIT_OPTIONS);
     const limitMs = limitOf('waitFor()', options) ?? DEFAULT_LIMIT_MS;
     const tookMs = await this.#stepUntil(condition, limitMs);
     if (tookMs !== null) return tookMs;
     throw await this.#timeout(`waited ${limitMs} ms of virtual time for ${options.what ?? 'a condition'}`);
   }
 
-  async runUntil(condition: Condition, options: RemoteRunOptions = {}): Promise<boolean> {
+  async runUntil(condition: Condition, options: WhenOptions = {}): Promise<boolean> {
+    refuseTimers('runUntil()', options);
     if (typeof condition !== 'function') return await this.#owner.call('runUntil', { condition, ...options });
-    checkOptions('runUntil()', options, WAIT_OPTIONS);
     const limitMs = limitOf('runUntil()', options) ?? DEFAULT_LIMIT_MS;
     return (await this.#stepUntil(condition, limitMs)) !== null;
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
-    checkOptions('when()', options, WAIT_OPTIONS);
     const { what = 'a condition' } = options;
     const limitMs = limitOf('when()', options) ?? DEFAULT_TIMEOUT_MS;
     const endMs = realNowMs() + limitMs;
@@ -107,9 +101,12 @@ export class RemoteTime {
 
   async #timeout(message: string): Promise<RedisTestClusterError> {
     const events = await this.#owner.call<string>('timeline', { last: SHOWN_EVENTS });
-    return new RedisTestClusterError(
-      'TIMEOUT',
-      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`,
-    );
+    const failure = `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`;
+    const file = await this.#owner.call<string | null>('writeReport', { failure }).catch(() => null);
+    return new RedisTestClusterError('TIMEOUT', file === null ? failure : `${failure}\nreport: ${file}`);
   }
+}
+
+function refuseTimers(call: string, options: object): void {
+  if ('timers' in options) invalid(call, 'on a shared cluster only advance() takes the option timers');
 }

@@ -1,7 +1,7 @@
 /** What real servers alone know: their keys, and how far they are. Nodes of this process tell it at once. */
 import { hashSlotOfBytes } from '../../fixtures/key-slot.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
 import { type KeysPicture, keysPicture } from './keys-picture.js';
 import type { NodePicture } from './picture.js';
 
@@ -17,7 +17,7 @@ const MOST_KEYS = 10_000;
 const UNKNOWN: Facts = { keys: 0, offset: 0, bySlot: new Map() };
 
 export async function askServers(
-  cluster: Cluster,
+  cluster: Deployment,
   nodes: readonly NodePicture[],
 ): Promise<{ readonly nodes: readonly NodePicture[]; readonly keys: KeysPicture }> {
   const asked = await Promise.all(cluster.nodes.map((node) => factsOf(node).catch(() => UNKNOWN)));

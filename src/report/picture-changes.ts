@@ -1,5 +1,5 @@
 /** What is new in the picture of a cluster since somebody looked last: of 200 nodes mostly a few. */
-import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
 import type { NodePicture, Picture } from './picture.js';
 
 /** What is not in it is as it was. */
@@ -49,10 +49,10 @@ class ChangeBook {
   }
 }
 
-const books = new WeakMap<Cluster, ChangeBook>();
+const books = new WeakMap<Deployment, ChangeBook>();
 
 /** @param since the number of the picture that is known; 0: none is. */
-export function changesOf(cluster: Cluster, picture: Picture, since: number): PictureChanges {
+export function changesOf(cluster: Deployment, picture: Picture, since: number): PictureChanges {
   const book = books.get(cluster) ?? new ChangeBook();
   books.set(cluster, book);
   return book.changesIn(picture, since);

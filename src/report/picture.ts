@@ -5,13 +5,12 @@ import { SLOT_COUNT } from '../cluster/constants.js';
 import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../cluster/slots/slot-bitmap.js';
 import type { Session } from '../commands/session.js';
-import type { Handles } from '../control/rpc/handles.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import { commandName, shownArguments } from '../testkit/faults/command-call.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
 import { stateOf } from '../topologies/cluster/cluster-state-of.js';
+import type { Deployment } from '../topologies/deployment.js';
 import { askServers } from './ask-servers.js';
 import { type KeysPicture, keysOf } from './keys-picture.js';
 
@@ -103,6 +102,12 @@ export interface MessagePicture {
   readonly dueAtMs: number | null;
 }
 
+/** Gives faults and messages the numbers by which the web UI refers to them. */
+interface Numbering {
+  show(fault: object): number;
+  numberOf(message: object): number;
+}
+
 const MOST_CLIENTS = 200;
 const MOST_COMMANDS = 50;
 /** Letters of a command, and of each of its words. */
@@ -112,15 +117,15 @@ const MOST_MESSAGES = 200;
 
 /** @param mostCommands of clients, over all nodes. */
 export async function pictureOf(
-  cluster: Cluster,
-  handles: Handles,
+  cluster: Deployment,
+  handles: Numbering,
   mostCommands = MOST_COMMANDS,
 ): Promise<Picture> {
   const picture = pictureAtOnce(cluster, handles, mostCommands);
   return cluster.hasVirtualTime ? picture : { ...picture, ...(await askServers(cluster, picture.nodes)) };
 }
 
-function pictureAtOnce(cluster: Cluster, handles: Handles, mostCommands: number): Picture {
+function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: number): Picture {
   const { nodes } = cluster;
   const views = viewsOf(nodes);
   const clients = nodes.flatMap((node) => clientsOf(node));
@@ -141,9 +146,10 @@ function pictureAtOnce(cluster: Cluster, handles: Handles, mostCommands: number)
       description: fault.description,
       hits: fault.hits,
     })),
-    messages: handles.encodeMessages(
-      messages.slice(0, MOST_MESSAGES),
-    ) as unknown as readonly MessagePicture[],
+    messages: messages.slice(0, MOST_MESSAGES).map((message) => {
+      const { deliver: _, drop: _drop, from, to, ...fields } = message;
+      return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
+    }),
     messageCount: messages.length,
     keys: keysOf(nodes),
   };
@@ -160,7 +166,7 @@ export interface SeenNode {
   readonly isLinked: boolean;
 }
 
-export function viewOf(cluster: Cluster, node: TestNode): readonly SeenNode[] {
+export function viewOf(cluster: Deployment, node: TestNode): readonly SeenNode[] {
   const nameOf = (id: string): string => cluster.nodes.find((one) => one.id === id)?.name ?? id.slice(0, 8);
   return (stateOf(node)?.nodes.list ?? []).map((seen) => ({
     name: nameOf(seen.id),
@@ -271,7 +277,7 @@ function clientsOf(node: TestNode): ClientOfNode[] {
     .map((session) => ({ node, session }));
 }
 
-function clientPicture(cluster: Cluster, { node, session }: ClientOfNode): ClientPicture {
+function clientPicture(cluster: Deployment, { node, session }: ClientOfNode): ClientPicture {
   const last = cluster.parts.clients.latestOf(node).findLast((command) => command.session === session);
   return {
     node: node.name,
@@ -288,7 +294,7 @@ function nameOf(session: Session): string {
   return Buffer.from(session.name, 'latin1').toString('utf8');
 }
 
-function commandsOf({ nodes, parts }: Cluster, most: number): CommandPicture[] {
+function commandsOf({ nodes, parts }: Deployment, most: number): CommandPicture[] {
   return nodes
     .flatMap((node) => parts.clients.latestOf(node).map((command) => ({ node, command })))
     .reverse()

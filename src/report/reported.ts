@@ -1,9 +1,8 @@
 /** Failures leave a page of the cluster where somebody wants it: by the option `report`, or by the environment. */
 
+import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
-import type { RemoteCluster } from '../remote/remote-cluster.js';
-import type { SimulateOptions } from '../simulation/simulation-options.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { ShownCluster } from '../protocol/shown.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_REPORT';
@@ -13,7 +12,7 @@ export interface ReportDetails {
   /** The line that repeats the failure. */
   readonly repeat?: string;
   /** What repeats a run of simulate(); or why the playground cannot repeat it. */
-  readonly run?: SimulateOptions | string;
+  readonly run?: object | string;
 }
 
 /** The same promise; when it fails, its error says where the report is. */
@@ -21,14 +20,13 @@ export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promis
   try {
     return await wait;
   } catch (error) {
-    if (error instanceof RedisTestClusterError && error.code === 'TIMEOUT')
-      await report(cluster as Cluster, error);
+    if (error instanceof RedisTestClusterError && error.code === 'TIMEOUT') await report(cluster, error);
     throw error;
   }
 }
 
 /** Adds to the message where the report is. */
-export async function report(cluster: Cluster, error: Error, details?: ReportDetails): Promise<void> {
+export async function report(cluster: Deployment, error: Error, details?: ReportDetails): Promise<void> {
   try {
     const file = await reportOf(cluster, error.message, details);
     if (file !== null) error.message += `\nreport: ${file}`;
@@ -49,21 +47,21 @@ export async function report(cluster: Cluster, error: Error, details?: ReportDet
  * @example
  * const file = await writeReport(cluster, 'the cart was empty');
  */
-export async function writeReport(
-  cluster: Deployment | RemoteCluster,
-  failure: string,
-): Promise<string | null> {
-  if ('writeReport' in cluster) return await cluster.writeReport(failure);
-  cluster.parts.running.assertRunning();
-  return await reportOf(cluster as Cluster, String(failure));
+export async function writeReport(cluster: ShownCluster, failure: string): Promise<string | null> {
+  const handle = cluster as
+    | Deployment
+    | (ShownCluster & { writeReport(failure: string): Promise<string | null> });
+  if ('writeReport' in handle) return await handle.writeReport(String(failure));
+  handle.parts.running.assertRunning();
+  return await reportOf(handle, String(failure));
 }
 
 async function reportOf(
-  cluster: Cluster,
+  cluster: Deployment,
   failure: string,
   details: ReportDetails = {},
 ): Promise<string | null> {
-  const folder = cluster.parts.reportFolder ?? process.env[VARIABLE] ?? '';
+  const folder = cluster.parts.reportFolder ?? variable(VARIABLE) ?? '';
   if (folder === '') return null;
   const { writePage } = await import('./write-page.js');
   return await writePage(folder, cluster, failure, details);

@@ -3,12 +3,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { redactText } from '../base/secrets.js';
-import { type ApiEvent, apiEvent } from '../control/http/api-event.js';
-import { toPlain } from '../control/http/plain-json.js';
-import { Handles } from '../control/rpc/handles.js';
 import { packageFile } from '../io/package-files.js';
-import type { SimulateOptions } from '../simulation/simulation-options.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
+import { type ApiEvent, apiEvent } from './api-event.js';
 import { type Picture, pictureOf } from './picture.js';
 import type { ReportDetails } from './reported.js';
 
@@ -37,20 +34,21 @@ const withPlayground = new Set<string>();
 /** @returns the file; null where this package came without its page. */
 export async function writePage(
   folder: string,
-  cluster: Cluster,
+  cluster: Deployment,
   failure: string,
   { repeat, run }: ReportDetails,
 ): Promise<string | null> {
   const page = packageFile('dist', 'page', 'index.html');
   if (page === null) return null;
-  const handles = new Handles();
+  let last = 0;
+  const numbering = { show: () => ++last, numberOf: () => ++last };
   const target = resolve(folder);
   mkdirSync(target, { recursive: true });
   const recorded: Recorded = {
     failure: redactText(failure),
     repeat: repeat ?? `await startCluster({ seed: ${cluster.seed} })`,
     ...(run === undefined ? {} : playgroundFor(target, run)),
-    picture: toPlain('report', handles, await pictureOf(cluster, handles, MOST_COMMANDS)) as Picture,
+    picture: await pictureOf(cluster, numbering, MOST_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
   };
   // Users' text stays text: no tag can begin in it.
@@ -66,7 +64,7 @@ export async function writePage(
 /** One for all reports of a folder: they stay together, wherever a CI keeps them. */
 function playgroundFor(
   folder: string,
-  run: SimulateOptions | string,
+  run: object | string,
 ): Pick<Recorded, 'playground' | 'whyNoPlayground'> {
   if (typeof run === 'string') return { whyNoPlayground: run };
   if (!withPlayground.has(folder)) {

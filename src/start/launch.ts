@@ -13,7 +13,6 @@ import type { LogListener } from '../testkit/events/logging.js';
 import { logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
 import type { Foundation, Kit } from '../testkit/kit.js';
 import { Random } from '../time/random.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
 import { EARLIEST_START_MS } from './cluster-options.js';
@@ -30,7 +29,7 @@ export const SERVICES: Services = {
   reported,
   openControl: async (handle, options) => {
     const { openControl } = await import('../control/http/open-control.js');
-    return await openControl(handle as Cluster, options);
+    return await openControl(handle, options);
   },
 };
 

@@ -72,7 +72,7 @@ describe('redis-test-cluster start', () => {
     expect(await runProgram(['stop', '--at', new URL(control).port], env)).toMatchObject({ code: 0 });
     expect(await runProgram(['now'], env)).toMatchObject({
       code: 1,
-      stderr: 'no cluster runs that can be asked: redis-test-cluster start --control starts one\n',
+      stderr: 'no running cluster found; start one with redis-test-cluster start --control\n',
     });
   });
 
@@ -109,13 +109,13 @@ describe('redis-test-cluster start', () => {
       ['start', 'three'],
       "the number of masters must be a number, as in: redis-test-cluster start 3 1; got 'three'",
     ],
-    [['start', '--version'], '--version takes the release that the nodes behave as, such as --version 7.0'],
+    [['start', '--version'], '--version needs a value. The release to emulate.'],
     [['start', '--version', '1.0'], "got '1.0'"],
-    [['start', '--port', 'http'], '--port must be a number'],
+    [['start', '--port', 'http'], '--port must be an integer'],
     [['start', '--config', 'maxmemory'], '--config takes name=value, such as maxmemory=100mb'],
     [['start', '--master', '3'], "Unknown option '--master'; start has --masters, --replicas"],
     [['start', '--prot', '7000'], 'did you mean --port?'],
-    [['start', '3', '--masters', '5'], 'the number of masters is said twice: 3, and --masters 5'],
+    [['start', '3', '--masters', '5'], 'the number of masters is given twice: 3, and --masters 5'],
     [['advance', '15s', '--at', 'nowhere'], 'a control address looks like http://127.0.0.1:41234/?token=...'],
   ])('%j: says what to type', async (args, words) => {
     const { code, stderr } = await runProgram(args, ownList());
@@ -126,7 +126,7 @@ describe('redis-test-cluster start', () => {
   it.each([
     [['start', '3', '1', '2'], 'start takes the number of masters and of replicas'],
     [['strat', '3', '1'], 'did you mean start?'],
-    [['--masters', '3'], 'what to do comes first, as in: redis-test-cluster start 3 1'],
+    [['--masters', '3'], 'the subcommand comes first, as in: redis-test-cluster start 3 1'],
     [['nonsense'], "there is no 'nonsense'"],
   ])('%j: wrong usage exits with 2', async (args, words) => {
     expect(await runProgram(args, ownList())).toMatchObject({

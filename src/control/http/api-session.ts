@@ -1,22 +1,23 @@
-/** Calls verbs on a cluster for somebody who has nothing but JSON: the HTTP API, and the page where the cluster runs inside of it. */
-import { RedisTestClusterError } from '../../base/error.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
-import { Handles } from '../rpc/handles.js';
-import { type ApiEvent, apiEvent } from './api-event.js';
+/** Calls endpoints with plain JSON, for the HTTP API and for the playground. */
+import { invalid, isPlainObject } from '../../base/arguments.js';
+import { tracedAsync } from '../../base/call-site.js';
+import { endpointOf, wireEntries } from '../../protocol/endpoints.js';
+import { type ApiEvent, apiEvent } from '../../report/api-event.js';
+import type { Deployment } from '../../topologies/deployment.js';
+import { declarationOf, dispatch } from '../dispatch.js';
+import { Handles } from '../handles.js';
 import { fromPlain, toPlain } from './plain-json.js';
-import { methodFor, VERBS } from './verbs.js';
-
-/** No parameter has more levels than that. */
-const MOST_LEVELS = 20;
 
 export class ApiSession {
-  readonly #cluster: Cluster;
+  readonly #cluster: Deployment;
   readonly #handles = new Handles();
   readonly #listeners = new Set<(event: ApiEvent) => void>();
   readonly #stopListening: () => void;
+  /** The latest command for each node. */
+  readonly #commands = new WeakMap<object, Promise<unknown>>();
   #lastNumber: number;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Deployment) {
     this.#cluster = cluster;
     this.#lastNumber = cluster.events.length;
     this.#stopListening = cluster.parts.log.onEvent((entry) => {
@@ -27,26 +28,37 @@ export class ApiSession {
     });
   }
 
-  /**
-   * @param params an object of parameters by name.
-   * @returns plain JSON.
-   * @throws RedisTestClusterError PROTOCOL_ERROR for a verb that there is not, and what the call throws.
-   */
-  async call(verb: string, params: unknown): Promise<unknown> {
-    if (typeof params !== 'object' || params === null || Array.isArray(params))
-      throw new RedisTestClusterError(
-        'INVALID_ARGUMENT',
-        `${verb} takes an object: parameters have names, as in { "duration": "15s" }`,
+  /** @param signal aborts when the caller disconnects. @returns plain JSON. */
+  call(short: string, given: unknown, signal?: AbortSignal): Promise<unknown> {
+    const cluster = this.#cluster;
+    return tracedAsync(`${short}()`, this.call, async () => {
+      if (!isPlainObject(given))
+        invalid(`${short}()`, 'takes an object: parameters have names, as in { "duration": "15s" }');
+      const endpoint = endpointOf(short);
+      const name = ('node' in given ? endpoint?.nodeVariant : undefined) ?? endpoint?.name ?? short;
+      const method = declarationOf(cluster, name, 'http');
+      const params = fromPlain(cluster, wireEntries(name, method), given);
+      const context = { cluster, handles: this.#handles, signal, hasNews: () => false };
+      const run = (): unknown =>
+        method.isVariadic && signal?.aborted ? null : dispatch(context, name, method, params);
+      return toPlain(
+        this.#handles,
+        await (method.isVariadic ? this.#inTurn(Object(params['node']), run) : run()),
       );
-    if (isDeeper(params, MOST_LEVELS))
-      throw new RedisTestClusterError('INVALID_ARGUMENT', `${verb}: its parameters nest too deeply`);
-    const methods = VERBS.get(verb);
-    if (methods === undefined)
-      throw new RedisTestClusterError('PROTOCOL_ERROR', `there is no verb ${JSON.stringify(verb)}`);
-    const method = methodFor(verb, methods, params);
-    const context = { cluster: this.#cluster, handles: this.#handles, hasNews: () => false };
-    const result = await method.run(context, fromPlain(this.#cluster, method.takes, params));
-    return toPlain(verb, this.#handles, result);
+    });
+  }
+
+  /** Commands queue here rather than on the node's connection, which is closed when a command is abandoned. */
+  #inTurn(node: object, run: () => unknown): Promise<unknown> {
+    const result = Promise.resolve(this.#commands.get(node)).then(run);
+    this.#commands.set(
+      node,
+      result.then(
+        () => null,
+        () => null,
+      ),
+    );
+    return result;
   }
 
   /**
@@ -71,9 +83,4 @@ export class ApiSession {
     this.#listeners.clear();
     await this.#handles.end();
   }
-}
-
-function isDeeper(value: unknown, levels: number): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return levels === 0 || Object.values(value).some((item) => isDeeper(item, levels - 1));
 }

@@ -1,17 +1,16 @@
 /** The control address of a cluster: its HTTP API, and the page that shows it. */
 
 import type { ServerResponse } from 'node:http';
-import { checkOptions, invalid } from '../../base/arguments.js';
+import { didYouMean, invalid, isPlainObject } from '../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../base/error.js';
+import { decodeText, parseJson } from '../../base/json.js';
 import { BodyTooLarge, LocalHttpServer, type LocalRequest, sendJson } from '../../io/local-http-server.js';
 import { packageFile, packageVersion } from '../../io/package-files.js';
+import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../../protocol/endpoints.js';
+import { fromTexts } from '../../protocol/text-value.js';
 import type { Control, ControlOptions } from '../../protocol/types/control.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
-import type { Takes } from '../rpc/schemas.js';
+import type { Deployment } from '../../topologies/deployment.js';
 import { ApiSession } from './api-session.js';
-import { openApi } from './open-api.js';
-import { textValue } from './text-value.js';
-import { VERBS } from './verbs.js';
 
 /** What is wrong with the call, not with the cluster. */
 const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLOT', 'NO_SUCH_NODE']);
@@ -19,12 +18,9 @@ const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLO
 const MOST_UNREAD_BYTES = 32 * 1024 * 1024;
 
 /** See Cluster.openControl(). */
-export async function openControl(cluster: Cluster, options: ControlOptions = {}): Promise<Control> {
+export async function openControl(cluster: Deployment, options: ControlOptions = {}): Promise<Control> {
   cluster.parts.running.assertRunning();
-  checkOptions('openControl()', options, ['port']);
   const { port = 0 } = options;
-  if (!(Number.isInteger(port) && port >= 0 && port <= 65_535))
-    invalid('openControl()', `port must be an integer from 0 to 65535, got ${String(port)}`);
   const session = new ApiSession(cluster);
   let server: LocalHttpServer;
   try {
@@ -37,7 +33,7 @@ export async function openControl(cluster: Cluster, options: ControlOptions = {}
   }
   const close = async (): Promise<void> => {
     await server.close();
-    await session.close().catch(() => undefined);
+    await session.close();
   };
   cluster.parts.life.onStop(close);
   return { address: server.address, close, [Symbol.asyncDispose]: close };
@@ -49,31 +45,35 @@ function portError(port: number, cause: unknown): RedisTestClusterError {
 }
 
 async function answer(
-  cluster: Cluster,
+  cluster: Deployment,
   session: ApiSession,
   request: LocalRequest,
   response: ServerResponse,
 ): Promise<void> {
   const { path, method } = request;
-  if (method !== 'GET' && method !== 'POST') return refuse(response, 405, 'there are GET and POST');
+  if (method !== 'GET' && method !== 'POST') return refuse(response, 405, 'use GET or POST');
   if (path === '/') return sendPage(response);
-  if (path === '/openapi.json' || path === '/v1/openapi.json')
-    return sendJson(response, 200, openApi(packageVersion()));
-  const verb = /^\/v1\/([A-Za-z]+)$/.exec(path)?.[1] ?? '';
-  if (verb === 'events' && method === 'GET') return sendEvents(session, request, response);
-  if (verb === 'stop' && method === 'POST') {
-    // The answer leaves before its server ends.
-    response.once('close', () => void cluster.stop());
-    return sendJson(response, 200, null);
+  const topology = cluster.parts.topology.kind;
+  if (path === '/openapi.json' || path === '/v1/openapi.json') {
+    const { openApi } = await import('./open-api.js');
+    return sendJson(response, 200, openApi(packageVersion(), topology));
   }
-  const methods = VERBS.get(verb);
-  if (methods === undefined)
-    return refuse(response, 404, `there is no ${path}; /openapi.json lists what there is`);
-  if (method === 'GET' && !methods.every((one) => one.method.isSafe))
-    return refuse(response, 405, `${verb} changes the cluster: it wants POST`);
+  const name = /^\/v1\/([\w-]+)$/.exec(path)?.[1] ?? '';
+  if (name === 'events' && method === 'GET') return sendEvents(session, request, response);
+  const endpoint = endpointOf(name, topology);
+  if (endpoint === undefined)
+    return refuse(
+      response,
+      404,
+      `there is no ${path}; /openapi.json lists the endpoints${didYouMean(name, ENDPOINT_NAMES)}`,
+    );
+  if (method === 'GET' && endpoint.method.effect !== 'none')
+    return refuse(response, 405, `${name} changes the cluster; use POST`);
+  const caller = new AbortController();
+  response.once('close', () => caller.abort());
   try {
-    const params = method === 'GET' ? fromQuery(verb, request.query) : fromBody(verb, await request.body());
-    const result = await session.call(verb, params);
+    const result = await session.call(name, await paramsOf(`${name}()`, endpoint, request), caller.signal);
+    if (name === 'stop') response.once('close', () => void cluster.stop());
     if (typeof result === 'string' && request.headers.accept?.startsWith('text/plain') === true) {
       response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8' });
       response.end(`${result}\n`);
@@ -91,25 +91,21 @@ function refuse(response: ServerResponse, status: number, message: string): void
   sendJson(response, status, { error: { code: 'PROTOCOL_ERROR', message } });
 }
 
-function fromBody(verb: string, body: string): unknown {
-  if (body.trim() === '') return {};
-  try {
-    return JSON.parse(body);
-  } catch (error) {
-    return invalid(verb, `the body is no JSON: ${(error as Error).message}`);
-  }
-}
-
-/** A name that comes twice makes a list. */
-function fromQuery(verb: string, query: URLSearchParams): object {
-  const takes = Object.assign({}, ...(VERBS.get(verb) ?? []).map(({ method }) => method.takes)) as Takes;
-  const names = new Set(query.keys());
-  return Object.fromEntries(
-    [...names].map((name) => {
-      const values = query.getAll(name).map((text) => textValue(takes[name] ?? takes[`${name}?`], text));
-      return [name, values.length === 1 ? values[0] : values.flat()];
-    }),
-  );
+/** Parameters may be in the query, in the body, or both. A repeated query parameter makes an array. */
+async function paramsOf(
+  call: string,
+  { entries }: Endpoint,
+  { query, body }: LocalRequest,
+): Promise<unknown> {
+  const text = decodeText(await body());
+  const params = text.trim() === '' ? {} : parseJson(call, 'the body', text);
+  if (!isPlainObject(params)) return params;
+  const fromQuery = [...new Set(query.keys())].map((name) => {
+    if (Object.hasOwn(params, name)) invalid(call, `${name} is in both the query and the body`);
+    const schema = Object.hasOwn(entries, name) ? entries[name] : undefined;
+    return [name, schema === undefined ? null : fromTexts(call, name, schema, query.getAll(name))];
+  });
+  return { ...params, ...Object.fromEntries(fromQuery) };
 }
 
 function sendEvents(session: ApiSession, { query, headers }: LocalRequest, response: ServerResponse): void {

@@ -1,9 +1,11 @@
 /** What clients of the control server are told of the nodes, each time something of it is new. */
+
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import { noSuchNode } from '../../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage } from '../../protocol/protocol.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
+import type { Deployment } from '../../topologies/deployment.js';
+import { Server } from '../../topologies/standalone/server.js';
 
 /** Names nodes by keys that stay, whatever becomes of their addresses and ids. */
 export class NodeKeys {
@@ -18,19 +20,22 @@ export class NodeKeys {
   }
 
   /** @param which a key, an id, `host:port` or a port. @throws RedisTestClusterError NO_SUCH_NODE */
-  find(cluster: Cluster, which: unknown): TestNode {
-    const known = cluster.nodes.find((node) => this.keyOf(node) === which);
+  find(cluster: Deployment, which: unknown): TestNode {
+    // Removed nodes too: their events can still be asked for.
+    const known = [...cluster.nodes, ...this.#keys.keys()].find((node) => this.keyOf(node) === which);
     if (known !== undefined) return known;
-    if (typeof which === 'string' || typeof which === 'number') return cluster.node(which);
+    if (typeof which === 'string' || typeof which === 'number') return cluster.parts.nodes.node(which);
     return noSuchNode(`a node is named by its id, its host:port or its port, got ${JSON.stringify(which)}`);
   }
 }
 
-export function clusterState(cluster: Cluster, keys: NodeKeys): ClusterStateMessage {
-  return { nodes: cluster.nodes.map((node) => nodeState(cluster, node, keys)) };
+export function clusterState(cluster: Deployment, keys: NodeKeys): ClusterStateMessage {
+  const nodes = cluster.nodes.map((node) => nodeState(cluster, node, keys));
+  if (!(cluster instanceof Server)) return { nodes };
+  return { nodes, server: { port: cluster.port, url: cluster.url, primary: keys.keyOf(cluster.primary) } };
 }
 
-function nodeState(cluster: Cluster, node: TestNode, keys: NodeKeys): NodeStateMessage {
+function nodeState(cluster: Deployment, node: TestNode, keys: NodeKeys): NodeStateMessage {
   const { id, host, port, busPort, version, name, uri, state, role, master, slots, connectionCount } = node;
   return {
     key: keys.keyOf(node),
@@ -53,7 +58,7 @@ function nodeState(cluster: Cluster, node: TestNode, keys: NodeKeys): NodeStateM
 }
 
 /** The slots that others still hold for its own. */
-function assignedTo({ id }: TestNode, cluster: Cluster): SlotRanges {
+function assignedTo({ id }: TestNode, cluster: Deployment): SlotRanges {
   for (const { isRunning, instance } of cluster.nodes) {
     const seen = isRunning ? instance.node.cluster?.state.nodes.get(id) : undefined;
     if (seen !== undefined) return seen.slots.ranges;

@@ -1,57 +1,69 @@
 /** Lets other processes and threads of this machine hold a cluster: see protocol.ts for how they talk. */
 
 import { randomBytes } from 'node:crypto';
-import { checkOptions, invalid, type OptionNames, show } from '../../base/arguments.js';
+import * as v from 'valibot';
+import { invalid, show } from '../../base/arguments.js';
+import { tracedAsync } from '../../base/call-site.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { JsonLinesServer } from '../../io/json-lines.js';
 import { ADDRESS_FORM } from '../../protocol/address.js';
+import { checkValue } from '../../protocol/check-value.js';
+import { portOption } from '../../protocol/methods/nodes.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
+import type { Deployment } from '../../topologies/deployment.js';
+import type { Server } from '../../topologies/standalone/server.js';
 import { NodeKeys } from './cluster-state.js';
 import { ControlSession } from './control-session.js';
 import { Leases } from './lease.js';
 
-/** A cluster that others can connect to. */
-export interface SharedCluster extends AsyncDisposable {
-  readonly cluster: Cluster;
+/** A cluster or server that other processes can connect to. */
+export interface SharedCluster<Handle = Cluster> extends AsyncDisposable {
+  readonly cluster: Handle;
   /**
-   * What connectCluster() takes, in any process of this machine: `redis-test-cluster://SECRET@127.0.0.1:41234`. Nobody who
-   * does not have the secret is answered, such as other accounts of the machine.
+   * The argument of connectCluster() or connectServer(): `redis-test-cluster://SECRET@127.0.0.1:41234`. The secret keeps
+   * other accounts on this machine out.
    */
   readonly address: string;
-  /** Nobody can connect any more, and all connections end, with what they hold. The cluster goes on. */
+  /** Closes all connections and removes their faults. The cluster keeps running. */
   close(): Promise<void>;
 }
 
+/** Options of `shareCluster()`. */
 export interface ShareOptions {
   /**
-   * Where it listens on this machine. Default: a port that is free.
+   * The port to listen on. Default: a free port.
    * @example
    * const { address } = await shareCluster(cluster, { port: 41234 });
    */
   readonly port?: number;
 }
 
-const OPTIONS: OptionNames<ShareOptions> = { port: true };
 const HOST = '127.0.0.1';
 
 /**
- * Shares a cluster with other processes and threads of this machine: they connectCluster() to its address. Ends with the
- * cluster, and keeps no process alive.
- * @param options `port`: default any that is free.
+ * Shares a cluster or a standalone server with other processes and threads on this machine. Sharing ends when it stops,
+ * and does not keep the process alive.
  * @throws RedisTestClusterError PORT_IN_USE, STOPPED.
  * @example
  * const { address } = await shareCluster(await startCluster(3, 1));
  * process.env.REDIS_TEST_CLUSTER_ADDRESS = address;
  */
-export async function shareCluster(cluster: Cluster, options: ShareOptions = {}): Promise<SharedCluster> {
+export function shareCluster(server: Server, options?: ShareOptions): Promise<SharedCluster<Server>>;
+export function shareCluster(cluster: Cluster, options?: ShareOptions): Promise<SharedCluster>;
+export function shareCluster(
+  cluster: Deployment,
+  options: ShareOptions = {},
+): Promise<SharedCluster<Deployment>> {
+  return tracedAsync('shareCluster()', shareCluster, () => share(cluster, options));
+}
+
+async function share(cluster: Deployment, options: ShareOptions): Promise<SharedCluster<Deployment>> {
   const call = 'shareCluster()';
   const given = cluster as { readonly parts?: { readonly running?: unknown } } | undefined;
   if (given?.parts?.running === undefined)
-    invalid(call, `takes a cluster of this process, as startCluster() gives it, got ${show(cluster)}`);
-  checkOptions(call, options, OPTIONS);
+    invalid(call, `takes a cluster of this process, as startCluster() returns it, got ${show(cluster)}`);
+  checkValue(call, v.strictObject(portOption()), options);
   const { port = 0 } = options;
-  if (!(Number.isInteger(port) && port >= 0 && port < 65_536))
-    invalid(call, `port must be a whole number from 0 to 65535, got ${show(port)}`);
   cluster.parts.running.assertRunning();
   const secret = randomBytes(16).toString('hex');
   const owner = { cluster, secret, keys: new NodeKeys(), leases: new Leases() };

@@ -1,26 +1,28 @@
 /** One client of a control server: reads its requests, calls what they name, and tells it what is new. */
+import { setMaxListeners } from 'node:events';
 import { RedisTestClusterError } from '../../base/error.js';
+import { parseJson } from '../../base/json.js';
 import type { JsonLines } from '../../io/json-lines.js';
 import { nextLoopTurn, startRealTimer } from '../../io/natives.js';
+import type { LeaseKind } from '../../protocol/protocol.js';
 import { PROTOCOL_VERSION, type Request, type Welcome, type WireError } from '../../protocol/protocol.js';
 import { fromJson, toJson } from '../../protocol/value-codec.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
+import type { Deployment } from '../../topologies/deployment.js';
+import { declarationOf, dispatch } from '../dispatch.js';
+import { Handles } from '../handles.js';
 import { clusterState, type NodeKeys } from './cluster-state.js';
-import { Handles } from './handles.js';
-import type { LeaseKind, Leases } from './lease.js';
-import type { CallContext } from './method.js';
-import { METHODS } from './methods.js';
+import type { Leases } from './lease.js';
 
 const WRONG_SECRET: WireError = {
   code: 'CONNECTION_LOST',
   message:
-    'hello: the secret is missing or wrong. Use the whole address from shareCluster(), and send its secret as params.secret',
+    'hello: the secret is missing or wrong. Use the whole address that shareCluster() returned, and send its secret as params.secret',
 };
 
 /** What sessions share. */
 export interface SessionOwner {
-  readonly cluster: Cluster;
+  readonly cluster: Deployment;
   /** Whoever does not say it at first gets no answer. */
   readonly secret: string;
   readonly keys: NodeKeys;
@@ -40,6 +42,7 @@ export class ControlSession {
   readonly #pings = new Map<number, () => void>();
   /** Calls under way. */
   readonly #calls = new Set<Promise<unknown>>();
+  readonly #caller = new AbortController();
   #lastPing = 0;
   #welcomed = false;
   #isOpen = true;
@@ -54,6 +57,8 @@ export class ControlSession {
     this.#owner = owner;
     this.#lines = lines;
     lines.longestLine = LONGEST_GREETING;
+    lines.parse = (line) => parseJson('control', 'a request', line);
+    setMaxListeners(0, this.#caller.signal);
     lines.listen(
       (message) => {
         // What cannot even be answered comes from nobody who speaks this protocol.
@@ -117,21 +122,22 @@ export class ControlSession {
     if (method === 'hello') return this.#hello(params);
     if (method === 'acquire') return await this.#acquire(params);
     if (method === 'release') return this.#owner.leases.release(this);
-    const found = METHODS.get(String(method));
-    if (found === undefined)
-      throw new RedisTestClusterError('PROTOCOL_ERROR', `there is no method ${JSON.stringify(method)}`);
-    const obstacle = found.reads ? null : this.#owner.leases.obstacleFor(this);
-    if (obstacle !== null)
+    const { cluster, leases } = this.#owner;
+    const name = String(method);
+    const declared = declarationOf(cluster, name, 'rpc');
+    const holder = declared.effect === undefined ? leases.obstacleFor(this) : null;
+    if (holder !== null)
       throw new RedisTestClusterError(
         'IN_USE',
-        `${String(method)}: ${obstacle} has the shared cluster for itself; wait for your turn with exclusive()`,
+        `${holder} holds an exclusive lease on the shared cluster; wait for yours with exclusive()`,
       );
-    const context: CallContext = {
-      cluster: this.#owner.cluster,
-      handles: this.#handles,
-      hasNews: () => this.#stateText() !== this.#told,
-    };
-    return await found.run(context, params);
+    const hasNews = (): boolean => this.#stateText() !== this.#told;
+    return await dispatch(
+      { cluster, handles: this.#handles, signal: this.#caller.signal, hasNews },
+      name,
+      declared,
+      params,
+    );
   }
 
   #hello({ version, name }: Readonly<Record<string, unknown>>): Welcome {
@@ -154,7 +160,7 @@ export class ControlSession {
         `kind must be 'exclusive' or 'shared', got ${String(kind)}`,
       );
     if (this.#owner.leases.holds(this))
-      throw new RedisTestClusterError('INVALID_ARGUMENT', 'this connection has the cluster already');
+      throw new RedisTestClusterError('INVALID_ARGUMENT', 'this connection already holds a lease');
     await this.#owner.leases.acquire(this, this.#name, kind as LeaseKind);
   }
 
@@ -172,7 +178,10 @@ export class ControlSession {
   #encode(value: object): unknown {
     if (value instanceof TestNode) return { $node: this.#owner.keys.keyOf(value) };
     if (value === this.#owner.cluster) return null;
-    return this.#handles.encode(value, (node) => this.#encode(node));
+    if (Array.isArray(value) || ArrayBuffer.isView(value)) return undefined;
+    const handle = this.#handles.describe(value);
+    const fields = toJson('', handle ?? this.#handles.describeMessage(value), (inner) => this.#encode(inner));
+    return handle === undefined ? fields : { $handle: fields };
   }
 
   #decode(tag: string, value: unknown): unknown {
@@ -183,15 +192,14 @@ export class ControlSession {
   async #close(): Promise<void> {
     this.#isOpen = false;
     for (const resolve of [...this.#pings.values()]) resolve();
-    try {
-      await this.#handles.end();
-    } catch {
-      // The cluster was stopped, or a node that a move needs does not run: reset() puts that right.
-    }
+    this.#caller.abort();
+    await this.#handles.end();
     // What its handles ended has to be over before the next one begins, and so has what it was in the middle of.
     await nextLoopTurn();
     if (this.#owner.leases.holds(this)) await this.#endCalls();
-    this.#owner.leases.release(this);
+    // Those calls may have created more handles.
+    await this.#handles.end();
+    this.#owner.leases.withdraw(this);
   }
 
   /** Moves of time and of the topology come to their end; commands that wait are given up. */
@@ -202,7 +210,10 @@ export class ControlSession {
 }
 
 function wireError(error: unknown): WireError {
-  if (error instanceof RedisTestClusterError) return { code: error.code, message: error.message };
+  if (error instanceof RedisTestClusterError) {
+    const { name: _, ...fields } = error;
+    return { ...fields, message: error.message };
+  }
   return {
     code: 'INTERNAL',
     message: error instanceof Error ? (error.stack ?? error.message) : String(error),

@@ -1,7 +1,6 @@
 /** Who has a shared cluster: one alone, or several who promised not to disturb each other. First come, first served. */
 
-/** `exclusive`: nobody else meanwhile. `shared`: others who asked for `shared` too. */
-export type LeaseKind = 'exclusive' | 'shared';
+import type { LeaseKind } from '../../protocol/protocol.js';
 
 interface Claim {
   readonly holder: object;
@@ -22,11 +21,15 @@ export class Leases {
     });
   }
 
-  /** Gives up all that it has and waits for. */
   release(holder: object): void {
     this.#held = this.#held.filter((claim) => claim.holder !== holder);
-    this.#waiting = this.#waiting.filter((claim) => claim.holder !== holder);
     this.#grant();
+  }
+
+  /** For a holder that has disconnected: it stops waiting too. */
+  withdraw(holder: object): void {
+    this.#waiting = this.#waiting.filter((claim) => claim.holder !== holder);
+    this.release(holder);
   }
 
   holds(holder: object): boolean {

@@ -1,7 +1,7 @@
 /** What happened, by virtual time; it can be searched and filtered. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ApiEvent } from '../../control/http/api-event.js';
+import type { ApiEvent } from '../../report/api-event.js';
 import { act, events, isAlive, nodeNames, shortName, startMs } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 

@@ -1,6 +1,7 @@
 /** A cluster in the page itself. */
-import type { ApiEvent } from '../../control/http/api-event.js';
+
 import { ApiSession } from '../../control/http/api-session.js';
+import type { ApiEvent } from '../../report/api-event.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Source } from '../source.js';
 

@@ -21,7 +21,7 @@ import {
   text,
 } from '../schema.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../types/nodes.js';
-import { count, nodeState, role } from './results.js';
+import { count, hostAndPort, nodeState, role } from './results.js';
 
 const argument = () =>
   leaf<CommandArgument>(
@@ -67,6 +67,7 @@ export const NODE_METHODS = {
             host: text(),
             port: count(),
             uri: text(),
+            zone: v.nullable(text()),
           }),
         ),
       ),
@@ -144,6 +145,23 @@ export const NODE_METHODS = {
   reset: {
     summary: 'Restores the initial data, configuration and topology, and removes all faults.',
     allow: ['flush'],
+  },
+  stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },
+  info: {
+    summary:
+      'Returns the topology, the random seed, the addresses for clients, and the CA certificate if TLS is on.',
+    result: () =>
+      named(
+        'Info',
+        v.object({
+          topology: oneOf('cluster', 'standalone'),
+          seed: count(),
+          seeds: list(hostAndPort()),
+          ca: v.nullable(text()),
+        }),
+      ),
+    effect: 'none',
+    only: 'http',
   },
   openControl: {
     summary: 'Starts the HTTP API and the web UI.',

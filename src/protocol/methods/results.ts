@@ -13,6 +13,8 @@ export const handle = (name: string, fields: Entries): Schema<object> =>
 
 export const fault = () => handle('Fault', { description: text() });
 
+export const hostAndPort = () => named('Address', v.object({ host: text(), port: count() }));
+
 export const client = () => named('Client', v.object({ id: count(), name: text(), address: text() }));
 
 export const commandFields = () => ({

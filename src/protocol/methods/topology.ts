@@ -25,7 +25,7 @@ import {
   version,
 } from '../schema.js';
 import { address, commandName } from './clients.js';
-import { count, fault, handle } from './results.js';
+import { count, fault, handle, hostAndPort } from './results.js';
 
 export const movePoint = () =>
   v.union([
@@ -50,7 +50,7 @@ const weights = () =>
   );
 
 const moved = () => named('SlotsMoved', v.object({ moved: count() }));
-const addressMap = () => v.record(v.string(), named('Address', v.object({ host: text(), port: count() })));
+const addressMap = () => v.record(v.string(), hostAndPort());
 const oneNode = () => ({ node: node() });
 const topology = 'cluster';
 const moveStep = { result: () => named('MoveProgress', v.object(progressFields())), topology } as const;

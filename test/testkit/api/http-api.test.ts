@@ -1,9 +1,10 @@
 /** The HTTP API of a cluster: every verb, what it refuses, and the stream of events. */
 import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
-import { VERBS } from '../../../src/control/http/verbs.js';
-import { METHODS } from '../../../src/control/rpc/methods.js';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
+import { ENDPOINT_NAMES } from '../../../src/protocol/endpoints.js';
+import { shortName } from '../../../src/protocol/method.js';
+import { METHODS } from '../../../src/protocol/methods/index.js';
 import type { Picture } from '../../../src/report/picture.js';
 import { type PictureChanges, withChanges } from '../../../src/report/picture-changes.js';
 import { START_TIME } from '../testkit.js';
@@ -26,12 +27,27 @@ let saved: unknown;
 
 /** One use of every verb, in an order in which each can work. */
 const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promise<void>])[] = [
+  [
+    'info',
+    async ({ call, cluster }) =>
+      expect(await call('info')).toEqual({ topology: 'cluster', seed: 1, seeds: cluster.seeds, ca: null }),
+  ],
+  [
+    'clusterHazards',
+    async ({ call }) => await expect(call('clusterHazards')).rejects.toThrow('hazards: true'),
+  ],
   ['now', async ({ call }) => expect(await call('now')).toBe(START_TIME)],
   [
     'nodes',
     async ({ call, cluster }) =>
       expect(await call('nodes')).toEqual(
-        cluster.nodes.map((node) => ({ ...node.toJSON(), host: node.host, port: node.port, uri: node.uri })),
+        cluster.nodes.map((node) => ({
+          ...node.toJSON(),
+          host: node.host,
+          port: node.port,
+          uri: node.uri,
+          zone: null,
+        })),
       ),
   ],
   [
@@ -479,10 +495,9 @@ describe('the HTTP API', () => {
   });
 
   it('describes every method that shared clusters have, in words', () => {
-    const verbs = new Set([...VERBS.values()].flat().map(({ method }) => method));
-    for (const [name, method] of METHODS) {
-      expect(method.says, name).toMatch(/^[A-Z].*\.$/);
-      expect(verbs.has(method), name).toBe(!method.isForCopies);
+    for (const [name, method] of Object.entries(METHODS)) {
+      expect(method.summary, name).toMatch(/^[A-Z].*\.$/);
+      if (!('only' in method)) expect(ENDPOINT_NAMES).toContain(shortName(name));
     }
   });
 
@@ -508,7 +523,7 @@ describe('the HTTP API', () => {
       undefined,
       400,
       'INVALID_ARGUMENT',
-      "needs duration: Milliseconds, or a text such as '15s'",
+      "needs duration: milliseconds (0 or more) or a string such as '250ms'",
     ],
     ['an unknown parameter', 'advance', { duration: 1, by: 2 }, 400, 'INVALID_ARGUMENT', 'by'],
     ['parameters without names', 'advance', ['15s'], 400, 'INVALID_ARGUMENT', 'parameters have names'],

@@ -151,11 +151,11 @@ describe('a remote cluster', () => {
     await expect(shared.waitFor(() => false, { timeout: '1s', what: 'a wonder' })).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waited 1000 ms of virtual time for a wonder\nlast events \(seed 1\):\n(.*\n)*.*process ended/,
+        /^waitFor\(\): waited 1000 ms of virtual time for a wonder\nlast events \(seed 1\):\n(.*\n)*.*process ended/,
       ),
     );
     await expect(shared.waitFor({ event: 'promoted', slot: 1 } as never)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'unknown option event'),
+      failure('INVALID_ARGUMENT', 'must have exactly one of role, state, slot, event'),
     );
     await expect(shared.waitFor('well' as never)).rejects.toMatchObject(
       failure('INVALID_ARGUMENT', "got 'well'"),
@@ -253,7 +253,9 @@ describe('a remote cluster', () => {
     await shared.isolate(b);
     await shared.staleView(a);
     expect(await shared.faults).toHaveLength(7);
-    expect((await shared.inFlight({ scope: 'bus' })).length).toBeGreaterThanOrEqual(0);
+    await c.command('PUBLISH', 'news', 'stuck');
+    const stuck = await shared.inFlight({ scope: 'bus', from: c });
+    expect(stuck).toContainEqual(expect.objectContaining({ from: c, type: 'PUBLISH', dueAtMs: null }));
     await shared.heal();
     expect(await shared.faults).toEqual([]);
     expect(await shared.inFlight({ scope: ['bus', 'replication'] })).toEqual([]);

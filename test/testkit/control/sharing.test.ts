@@ -39,13 +39,11 @@ describe('turns', () => {
     await expect(two.advance(1)).rejects.toMatchObject(
       failure(
         'IN_USE',
-        'advance: file 1 has the shared cluster for itself; wait for your turn with exclusive()',
+        'advance(): file 1 holds an exclusive lease on the shared cluster; wait for yours with exclusive()',
       ),
     );
     await expect(two.nodes[0]!.command('PING')).rejects.toMatchObject(failure('IN_USE'));
-    await expect(one.exclusive()).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'has the cluster already'),
-    );
+    await expect(one.exclusive()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'already holds a lease'));
     expect(order).toEqual([]);
     await turn.release();
     await two.advance(1, {}).catch(() => undefined);
@@ -139,7 +137,7 @@ describe('the end', () => {
     await cluster.stop();
     await waiting;
     await expect(shared.now()).rejects.toMatchObject(
-      failure('CONNECTION_LOST', 'now: the process that has the cluster'),
+      failure('CONNECTION_LOST', 'now(): the cluster was stopped'),
     );
     await expect(connectCluster(address)).rejects.toMatchObject(failure('CONNECTION_LOST', 'ECONNREFUSED'));
     await expect(shareCluster(cluster)).rejects.toMatchObject(failure('STOPPED'));
@@ -168,7 +166,7 @@ describe('the end', () => {
       (thrown: Error) => thrown,
     );
     expect(error).toMatchObject(
-      failure('CONNECTION_LOST', `127.0.0.1:${port}: who listens there says nothing`),
+      failure('CONNECTION_LOST', `127.0.0.1:${port}: the server there does not reply`),
     );
     expect((error as Error).message).not.toContain('abc');
   });
@@ -241,7 +239,7 @@ describe('the protocol', () => {
       'PROTOCOL_ERROR',
       'speaks version 1',
     ],
-    [`${hello}\n{"id":1,"method":"fly"}`, 'PROTOCOL_ERROR', 'there is no method "fly"'],
+    [`${hello}\n{"id":1,"method":"fly"}`, 'PROTOCOL_ERROR', "there is no method 'fly'"],
     [`${hello}\n{"id":1,"method":"now","params":[]}`, 'INVALID_ARGUMENT', 'parameters have names'],
     [
       `${hello}\n{"id":1,"method":"advance","params":{"by":1}}`,

@@ -21,5 +21,5 @@ it.each([
 });
 
 it('bytes of another realm are bytes', () => {
-  expect(andBack(runInNewContext('new Uint8Array([0, 255])'))).toEqual(new Uint8Array([0, 255]));
+  expect(andBack(runInNewContext('new Uint8Array([0, 255])'))).toEqual(Buffer.from([0, 255]));
 });

@@ -1,8 +1,8 @@
 /** Events of the timeline for callers that have nothing but JSON, with their words. */
 
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
-import { describeEvent } from '../../testkit/events/timeline.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
+import type { ClusterLogEntry } from '../protocol/types/events.js';
+import { describeEvent } from '../testkit/events/timeline.js';
+import type { Deployment } from '../topologies/deployment.js';
 
 export interface ApiEvent {
   /** Counts the events of the cluster, from 1 on. */
@@ -14,7 +14,11 @@ export interface ApiEvent {
   readonly event: ClusterLogEntry['event'];
 }
 
-export function apiEvent(cluster: Cluster, { atMs, node, event }: ClusterLogEntry, number: number): ApiEvent {
+export function apiEvent(
+  cluster: Deployment,
+  { atMs, node, event }: ClusterLogEntry,
+  number: number,
+): ApiEvent {
   return {
     number,
     atMs,

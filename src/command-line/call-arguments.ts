@@ -1,0 +1,113 @@
+/** Turns the arguments of a subcommand into the parameters of its endpoint. */
+import { readFileSync } from 'node:fs';
+import { parseSignedDuration } from '../base/duration.js';
+import { decodeText, parseJson } from '../base/json.js';
+import type { Endpoint } from '../protocol/endpoints.js';
+import { type Entries, flag, notesOf, optional, type Schema, text } from '../protocol/schema.js';
+import { formsOf, isOptional } from '../protocol/structure.js';
+import { fromTexts } from '../protocol/text-value.js';
+import { CommandLineError, UsageError } from './command-line-error.js';
+import { type Arguments, flagOf, isSwitch, showStray } from './flags.js';
+
+/** Flags that the command line handles itself. */
+export function ownFlags(endpoint?: Endpoint): Entries {
+  return {
+    ...(endpoint?.method.isVariadic && {
+      stdin: optional(flag(), 'Read the last argument from standard input, as bytes.'),
+    }),
+    ...(endpoint?.name === 'node.commandBuffer' && {
+      raw: optional(flag(), 'Print the bytes of a string reply instead of base64.'),
+    }),
+    at: optional(
+      text(),
+      'The control address or its port. Default: REDIS_TEST_CLUSTER_CONTROL, or the only running cluster.',
+    ),
+    json: optional(flag(), 'Print the result as one line of JSON.'),
+  };
+}
+
+export function usageOf(command: string, { entries }: Endpoint): string {
+  const parts = ordered(entries).map(([name, schema]) =>
+    isOptional(schema)
+      ? `[${flagOf(name)}${isSwitch(schema) ? '' : ' ...'}]`
+      : `<${name}${isList(schema) ? '...' : ''}>`,
+  );
+  return ['redis-test-cluster', command, ...parts].join(' ');
+}
+
+/** Words fill the parameters that have no flag, required ones first. An array takes all remaining words. */
+export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments): Record<string, unknown> {
+  const { entries } = endpoint;
+  const texts = new Map([...given.flags].filter(([name]) => name in entries));
+  const open = ordered(entries).filter(
+    ([name]) => !texts.has(name) && name !== 'limit' && name !== 'timeoutMs',
+  );
+  const required = open.filter(([, schema]) => !isOptional(schema)).length;
+  const words: string[] = [];
+  for (const { text, after = '' } of given.words) {
+    const schema = entries[after];
+    const joined = `${texts.get(after)?.[0]} ${text}`;
+    if (schema !== undefined && isDuration(schema, joined)) texts.set(after, [joined]);
+    else if (
+      schema !== undefined &&
+      words.length >= required &&
+      formsOf(schema).some(({ item }) => item !== undefined)
+    )
+      throw new UsageError(
+        `${flagOf(after)} is followed by several values; separate them with commas, or repeat the flag`,
+      );
+    else words.push(text);
+  }
+  for (const [name, schema] of open) {
+    if (words.length === 0) break;
+    // `advance 2 minutes`, `advance 1h 30m`
+    const length =
+      words.findLastIndex((_, last) => last < 10 && isDuration(schema, words.slice(0, last + 1).join(' '))) +
+      1;
+    texts.set(name, isList(schema) ? words.splice(0) : [words.splice(0, length || 1).join(' ')]);
+  }
+  if (words[0] !== undefined)
+    throw new UsageError(
+      `unexpected argument ${showStray(
+        words[0],
+        given.words.map((word) => word.text),
+      )}. Usage: ${usageOf(command, endpoint)}`,
+    );
+  return Object.fromEntries(
+    [...texts].map(([name, values]) => [name, valueFrom(command, name, entries[name] as Schema, values)]),
+  );
+}
+
+function valueFrom(command: string, name: string, schema: Schema, texts: readonly string[]): unknown {
+  const [path = ''] = texts;
+  if (notesOf(schema).kind !== 'snapshot' || path.trimStart().startsWith('{'))
+    return fromTexts(command, name, schema, texts);
+  return parseJson(command, path, decodeText(readInput(path)));
+}
+
+/** @param path `-` for standard input. */
+export function readInput(path: string): Buffer {
+  try {
+    return readFileSync(path === '-' ? 0 : path);
+  } catch (cause) {
+    throw new CommandLineError(
+      `cannot read ${showStray(path, [])}: ${(cause as NodeJS.ErrnoException).code}`,
+      { cause },
+    );
+  }
+}
+
+function ordered(entries: Entries): [string, Schema][] {
+  return Object.entries(entries).sort(([, a], [, b]) => Number(isOptional(a)) - Number(isOptional(b)));
+}
+
+export function isList(schema: Schema): boolean {
+  return formsOf(schema)[0]?.item !== undefined;
+}
+
+function isDuration(schema: Schema, words: string): boolean {
+  return (
+    formsOf(schema).some((form) => notesOf(form).kind?.endsWith('duration')) &&
+    parseSignedDuration(words) !== null
+  );
+}

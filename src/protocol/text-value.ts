@@ -1,0 +1,53 @@
+/** Converts the strings of a query or a command line to the JSON values that a schema expects. */
+import { invalid } from '../base/arguments.js';
+import { readSwitch } from '../base/environment.js';
+import { parseJson } from '../base/json.js';
+import { notesOf, type Schema } from './schema.js';
+import { formsOf, wordsOf } from './structure.js';
+
+/** A time needs its offset from UTC, or the value would depend on the machine. */
+const ISO_DATE = /^\d{4}-\d\d-\d\d(?:T.*(?:Z|[+-]\d\d:\d\d))?$/;
+const NUMBER = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?$/i;
+
+/**
+ * A string that fits no alternative stays a string, for the argument check to refuse.
+ * @param texts every value that was given for the parameter.
+ */
+export function fromTexts(call: string, name: string, schema: Schema, texts: readonly string[]): unknown {
+  const forms = formsOf(schema);
+  const item = forms.find((form) => form.item !== undefined)?.item;
+  const [text = ''] = texts;
+  if (item === undefined) {
+    if (new Set(texts).size > 1) invalid(call, `${name} is given more than once`);
+    return fromText(call, name, schema, text);
+  }
+  // Command arguments and push items are arbitrary data.
+  const isData = item.type === 'unknown' || notesOf(item).kind === 'argument';
+  if (texts.length === 1 && isJson(text)) return parseJson(call, name, text);
+  const items = texts.flatMap((one) => {
+    if (isData) return one;
+    return isJson(one)
+      ? parseJson(call, name, one)
+      : one.split(',').map((part) => fromText(call, name, item, part.trim()));
+  });
+  return items.length === 1 && forms.includes(item) ? items[0] : items;
+}
+
+/** Not `[::1]:7000`. */
+function isJson(text: string): boolean {
+  return /^(?:\{.*|\[.*\])$/s.test(text.trim());
+}
+
+function fromText(call: string, name: string, schema: Schema, text: string): unknown {
+  const forms = formsOf(schema);
+  const accepts = (...types: string[]): boolean =>
+    forms.some((form) => types.includes(form.type) || types.includes(notesOf(form).kind ?? ''));
+  if (isJson(text) && accepts('strict_object', 'loose_object', 'weights', 'unknown'))
+    return parseJson(call, name, text);
+  if (/^\{\s*"\$(?:bytes|regexp)"/.test(text) && accepts('key', 'pattern'))
+    return parseJson(call, name, text);
+  if (accepts('number', 'time') && NUMBER.test(text)) return Number(text);
+  if (accepts('boolean', 'literal')) return readSwitch(text) ?? text;
+  if (accepts('time') && ISO_DATE.test(text)) return Date.parse(text) || text;
+  return wordsOf(schema).find((word) => word.toLowerCase() === text.toLowerCase()) ?? text;
+}

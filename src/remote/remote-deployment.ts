@@ -1,0 +1,272 @@
+/** What a cluster and a standalone server in another process have in common. */
+
+import type { Duration } from '../base/duration.js';
+import { asked } from '../protocol/asked.js';
+import { checkCalls } from '../protocol/check-calls.js';
+import type { LeaseKind, Welcome } from '../protocol/protocol.js';
+import { ShownCluster } from '../protocol/shown.js';
+import type {
+  BlockedClientOf,
+  CommandCallOf,
+  ConnectionFilter,
+  LostWriteOf,
+  WhenBlockedOptionsOf,
+  WhenCommandOptionsOf,
+} from '../protocol/types/clients.js';
+import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
+import type {
+  Delay,
+  HitOptions,
+  MessageFilterOf,
+  MessageOf,
+  PartitionOptions,
+} from '../protocol/types/faults.js';
+import type { ClusterHazard } from '../protocol/types/hazards.js';
+import type { PushMessageOf } from '../protocol/types/pushes.js';
+import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
+import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../protocol/types/time.js';
+import type { FailoverResultOf } from '../protocol/types/topology.js';
+import type { Call } from './forward.js';
+import { RemoteCounters } from './remote-counters.js';
+import type {
+  RemoteCallFilter,
+  RemoteClientFault,
+  RemoteClientFaultSpec,
+  RemoteFault,
+  RemoteHandle,
+  RemoteHold,
+  RemoteInFlightMessage,
+  RemoteNode,
+  RemotePartition,
+} from './remote-node.js';
+import type { RemoteNodes } from './remote-nodes.js';
+import { RemoteTime } from './remote-time.js';
+
+/** A MessageFilter without `match`. */
+export type RemoteMessageFilter = Omit<MessageFilterOf<RemoteNode>, 'match'>;
+/** An EventFilter without `match`. */
+export type RemoteEventFilter = Omit<EventFilter, 'match'>;
+/** The outcome of a failover. */
+export type RemoteFailoverResult = FailoverResultOf<RemoteNode, RemotePartition>;
+/** A condition for waitFor() and runUntil(). A function runs in this process; the nodes are refreshed before each call of it. */
+export type RemoteCondition<C> = WaitCondition<C> | NamedMomentOf<RemoteNode>;
+
+interface RemoteRecordOptions {
+  /** Clients' commands: all, or those that match a filter. */
+  readonly commands?: true | RemoteCallFilter;
+  /** Messages between nodes: all, or those that match a filter. */
+  readonly messages?: true | RemoteMessageFilter;
+}
+
+/** A lease on a shared cluster. Release it, or declare it with `await using`. */
+export interface ClusterLease extends AsyncDisposable {
+  /** Passes the lease to the next connection that is waiting. */
+  release(): Promise<void>;
+}
+
+export interface RemoteDeployment {
+  /** Virtual time, Unix milliseconds. */
+  now(): Promise<number>;
+  /** Moves virtual time forward to a timestamp. */
+  advanceTo(time: number | Date, options?: Omit<AdvanceOptions, 'timers'>): Promise<void>;
+  /** Advances to the next timer or message. Returns the virtual milliseconds that passed. */
+  next(): Promise<number>;
+  /** Stops the clock. */
+  pause(): Promise<void>;
+  /** Lets the clock run again. */
+  resume(): Promise<void>;
+  /** Explains why a condition does not hold, or returns null if it holds. */
+  problem(condition: 'ok' | 'converged' | 'in-sync'): Promise<string | null>;
+  /** The active faults of all connections. */
+  readonly faults: Promise<readonly { readonly description: string; readonly hits: number }[]>;
+  /** Removes every fault. */
+  heal(): Promise<void>;
+  /** Partitions a group of nodes from others. */
+  partition(
+    group: readonly RemoteNode[],
+    others?: readonly RemoteNode[],
+    options?: PartitionOptions,
+  ): Promise<RemotePartition>;
+  /** Partitions a group of nodes from all others. */
+  partition(group: readonly RemoteNode[], options: PartitionOptions): Promise<RemotePartition>;
+  /** Partitions one node from all others. */
+  isolate(node: RemoteNode, options?: PartitionOptions): Promise<RemotePartition>;
+  /** Delays messages between nodes, in virtual time. */
+  delayMessages(
+    by: Delay,
+    filter?: RemoteMessageFilter & HitOptions,
+  ): Promise<RemoteFault<MessageOf<RemoteNode>>>;
+  /** Holds messages between nodes until release(). */
+  holdMessages(filter?: RemoteMessageFilter & HitOptions): Promise<RemoteHold>;
+  /** Messages between nodes that have been sent but not delivered. */
+  inFlight(filter?: RemoteMessageFilter): Promise<readonly RemoteInFlightMessage[]>;
+  /** Injects a fault into clients' commands. */
+  inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
+  /** Sends a push message to RESP3 clients. */
+  push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
+  /** Replies OK to CLIENT MAINT_NOTIFICATIONS until the handle is disposed. */
+  offerMaintenanceNotices(): Promise<RemoteClientFault>;
+  /** Resets client connections, including idle ones. */
+  resetConnections(filter?: ConnectionFilter): Promise<number>;
+  /** Waits in real time until clients send a command. */
+  whenCommand(
+    command: string,
+    options?: Omit<WhenCommandOptionsOf<RemoteNode>, 'match'>,
+  ): Promise<readonly CommandCallOf<RemoteNode>[]>;
+  /** Waits in real time until a client blocks on a key. */
+  whenBlocked(
+    key?: string,
+    options?: WhenBlockedOptionsOf<RemoteNode>,
+  ): Promise<readonly BlockedClientOf<RemoteNode>[]>;
+  /** The clients that are blocked on keys. */
+  readonly blockedClients: Promise<readonly BlockedClientOf<RemoteNode>[]>;
+  /** Acknowledged writes that a failover or restart lost. */
+  lostWrites(): Promise<readonly LostWriteOf<RemoteNode>[]>;
+  /** What clients did that would fail or misbehave on a cluster. Needs the option `hazards`. */
+  clusterHazards(): Promise<readonly ClusterHazard[]>;
+  /** The events that match a filter, oldest first. */
+  eventsWith(filter: RemoteEventFilter): Promise<readonly ClusterLogEntry[]>;
+  /** The events as text, one line each. */
+  timeline(options?: RemoteEventFilter): Promise<string>;
+  /** Adds commands or messages to the event log until the handle is disposed. */
+  record(options: RemoteRecordOptions): Promise<RemoteHandle>;
+  /** Deletes all keys. */
+  flush(): Promise<void>;
+  /** Saves all keys, their TTLs and all function libraries. */
+  snapshot(): Promise<ClusterSnapshot>;
+  /** Replaces all data with a snapshot. */
+  restore(saved: ClusterSnapshot): Promise<void>;
+  /** Restores the initial data, configuration and topology, and removes all faults. */
+  reset(): Promise<void>;
+}
+
+/** The methods that RemoteCluster and RemoteServer share. */
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
+export abstract class RemoteDeployment extends ShownCluster implements AsyncDisposable {
+  static {
+    checkCalls(RemoteDeployment, '');
+  }
+
+  /** @internal */
+  declare readonly parts: { readonly nodes: RemoteNodes; readonly time: RemoteTime };
+
+  /** @internal */
+  constructor(nodes: RemoteNodes) {
+    super();
+    // Not enumerable, so that assertions neither compare nor print it.
+    Object.defineProperty(this, 'parts', { value: { nodes, time: new RemoteTime(nodes) } });
+  }
+
+  /** @internal */
+  get call(): Call {
+    return this.parts.nodes.call;
+  }
+
+  /** All nodes, running or not. */
+  get nodes(): readonly RemoteNode[] {
+    return this.parts.nodes.nodes;
+  }
+
+  /** The running replicas. */
+  get replicas(): RemoteNode[] {
+    return this.parts.nodes.replicas;
+  }
+
+  /** The node with this id, `host:port` or port. Throws NO_SUCH_NODE. */
+  node(which: string | number): RemoteNode {
+    return this.parts.nodes.node(which);
+  }
+
+  /** The seed of all randomness in the nodes. */
+  get seed(): number {
+    return this.parts.nodes.seed;
+  }
+
+  /** Certificates for clients, or null without TLS. */
+  get tls(): Welcome['tls'] {
+    return this.parts.nodes.tls;
+  }
+
+  /** False if the nodes are real servers. */
+  get hasVirtualTime(): boolean {
+    return this.parts.nodes.hasVirtualTime;
+  }
+
+  /** Moves virtual time forward. Clients in this process get to run whenever a node replies to them. */
+  advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
+    return this.parts.time.advance(duration, options);
+  }
+
+  /**
+   * Fast-forwards until a condition holds.
+   * @returns the virtual milliseconds that passed.
+   * @throws RedisTestClusterError TIMEOUT with the last events and the seed.
+   * @example
+   * await shared.waitFor(() => shared.nodeForSlot(42) !== master);
+   * await shared.waitFor({ event: 'promoted', times: 2 });
+   */
+  waitFor(condition: RemoteCondition<this>, options: WhenOptions = {}): Promise<number> {
+    return this.parts.time.waitFor(asked(condition, this), options);
+  }
+
+  /** Fast-forwards until a condition holds or the timeout expires. Returns whether it held. */
+  runUntil(condition: RemoteCondition<this>, options: WhenOptions = {}): Promise<boolean> {
+    return this.parts.time.runUntil(asked(condition, this), options);
+  }
+
+  /** Waits in real time until a condition holds. */
+  when(condition: (cluster: this) => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
+    return this.parts.time.when(asked(condition, this), options);
+  }
+
+  /** Updates the nodes' addresses, roles and slots. Every other call does so too. */
+  refresh(): Promise<void> {
+    return this.parts.time.refresh();
+  }
+
+  /**
+   * Waits for an exclusive lease. While it is held, other connections can read and their Redis clients still work, but
+   * calls that change the cluster fail with IN_USE.
+   * @example
+   * await using _lease = await shared.exclusive();
+   * await shared.reset();
+   */
+  exclusive(): Promise<ClusterLease> {
+    return this.#acquire('exclusive');
+  }
+
+  /** Waits for a shared lease, for tests that leave time, nodes and other tests' keys alone. */
+  sharing(): Promise<ClusterLease> {
+    return this.#acquire('shared');
+  }
+
+  /** Counts of clients' commands, connections and redirects. */
+  get counters(): RemoteCounters {
+    return new RemoteCounters(this.call);
+  }
+
+  /** All events, oldest first. */
+  get events(): Promise<readonly ClusterLogEntry[]> {
+    return this.eventsWith({});
+  }
+
+  /** @internal */
+  writeReport(failure: string): Promise<string | null> {
+    return this.call('writeReport', { failure });
+  }
+
+  /** Closes this connection, which removes its faults, aborts its migrations and releases its lease. */
+  close(): Promise<void> {
+    return this.parts.nodes.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #acquire(kind: LeaseKind): Promise<ClusterLease> {
+    await this.parts.nodes.send(kind === 'shared' ? 'sharing()' : 'exclusive()', 'acquire', { kind });
+    const release = (): Promise<void> => this.call('release');
+    return { release, [Symbol.asyncDispose]: release };
+  }
+}
