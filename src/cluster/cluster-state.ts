@@ -2,10 +2,12 @@
 
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
+import type { Random } from '../time/random.js';
+import { wholeSeconds } from '../time/seconds.js';
 import { BusTraffic } from './bus/bus-traffic.js';
 import type { PingExtensions } from './bus/message.js';
 import { MESSAGE_TYPES, type MessageType } from './bus/message.js';
-import type { ClusterNode } from './membership/cluster-node.js';
+import type { BusLink, ClusterNode } from './membership/cluster-node.js';
 import type { NodeDescription } from './membership/node-description.js';
 import { NodeTable } from './membership/node-table.js';
 import type { ClusterHost } from './ports.js';
@@ -60,6 +62,7 @@ export class ClusterState {
   readonly host: ClusterHost;
   /** The release this node behaves as. */
   readonly version: RedisVersion;
+  readonly timing: Random;
   readonly nodes: NodeTable;
   readonly slots = new SlotTable();
   readonly myself: ClusterNode;
@@ -87,6 +90,8 @@ export class ClusterState {
   /** Todo bits. */
   todo = 0;
   cronIteration = 0;
+  /** Links of this cron run whose connections are refused. */
+  readonly refusedLinks: BusLink[] = [];
   /** PFAIL nodes the last cron pass counted. */
   pfailCount = 0;
   /** NodeTable.changes when the cron last looked at every node whether it needs a link; -1 = it has to look again. */
@@ -133,6 +138,7 @@ export class ClusterState {
 
   constructor(host: ClusterHost, myself: ClusterNode) {
     this.host = host;
+    this.timing = host.timing ?? host.random;
     this.version = host.version ?? DEFAULT_VERSION;
     if (beginsEmpty(this.version)) this.size = 0;
     this.myself = myself;
@@ -148,6 +154,11 @@ export class ClusterState {
   /** Votes or reports that make a majority of the masters with slots. */
   get quorum(): number {
     return Math.floor(this.size / 2) + 1;
+  }
+
+  /** A time in the whole seconds that Redis uses for gossip and some timeouts. */
+  seconds(timeMs: number): number {
+    return wholeSeconds(timeMs, this.host.secondPhaseMs ?? 0);
   }
 
   doBeforeSleep(bits: number): void {

@@ -1,6 +1,8 @@
 /** What a node does ten times a second: connect, ping, suspect, fail over (cluster.c, clusterCron; specification, "Heartbeat and gossip messages" and "Failure detection"). */
+
 import { since } from '../releases/since.js';
 import { sendPing } from './bus/broadcast.js';
+import { DeadEndLink } from './bus/dead-end-link.js';
 import { freeLink, freeOverfullLinks } from './bus/links.js';
 import type { ClusterState } from './cluster-state.js';
 import { handleReplicaFailover } from './failover/election.js';
@@ -13,8 +15,7 @@ import type { ClusterNode } from './membership/cluster-node.js';
 import { asksBeforeMeetingAgain, handshakeTimeoutMs, meetsAgain } from './membership/handshake.js';
 import { NodeFlag } from './membership/node-flags.js';
 import { deleteNode } from './membership/node-removal.js';
-import { ReplicaCensus } from './shards/replica-census.js';
-import { considerReplicaMigration, mayMigrate } from './shards/replica-migration.js';
+import { considerReplicaMigration } from './shards/replica-migration.js';
 import { replicateFrom } from './shards/roles.js';
 
 const saysSoAloud = since({ valkey: '8.0.0' });
@@ -28,7 +29,7 @@ function decidesAtOnce(state: ClusterState): boolean {
   return countsReportsAtOnce(version) ? myself.slots.count > 0 : state.size === 1;
 }
 
-const ITERATIONS_PER_RANDOM_PING = 10;
+export const ITERATIONS_PER_RANDOM_PING = 10;
 const RANDOM_PING_SAMPLES = 5;
 
 export function runCron(state: ClusterState): void {
@@ -56,9 +57,10 @@ export function runCron(state: ClusterState): void {
   if (myself.isReplica) {
     handleManualFailover(state);
     handleReplicaFailover(state);
-    if (mayMigrate(state)) considerReplicaMigration(state, censusOf(state));
+    considerReplicaMigration(state);
   }
   if (foundSuspect || !state.ok) updateClusterState(state);
+  while (state.refusedLinks.length > 0) freeLink(state, state.refusedLinks.pop() as DeadEndLink);
 }
 
 /** Connects to every node without a link, each time anew: there is no back-off. Counts suspects, ends stale handshakes. */
@@ -109,8 +111,11 @@ function meetIfUnknown(state: ClusterState, node: ClusterNode, nowMs: number, ti
 }
 
 function connect(state: ClusterState, node: ClusterNode, nowMs: number): void {
-  const link = state.host.connect(node.ip, node.busPort);
+  // On loopback a refusal takes microseconds: Redis has the link for the rest of this cron run, and may queue a ping on it.
+  const isRefused = state.host.isRefused?.(node.ip, node.busPort) === true;
+  const link = isRefused ? new DeadEndLink(nowMs) : state.host.connect(node.ip, node.busPort);
   if (link !== null) {
+    if (isRefused) state.refusedLinks.push(link);
     link.node = node;
     node.link = link;
     return;
@@ -122,26 +127,15 @@ function connect(state: ClusterState, node: ClusterNode, nowMs: number): void {
 
 /** Of a few random nodes, pings the one that was heard of the longest time ago. */
 function pingRandomNode(state: ClusterState): void {
+  const { list } = state.nodes;
   let oldest: ClusterNode | null = null;
   for (let sample = 0; sample < RANDOM_PING_SAMPLES; sample++) {
-    const node = state.nodes.random();
+    const node = list[state.timing.below(list.length)] as ClusterNode;
     if (!node.hasLink || node.pingSentMs !== 0) continue;
     if (node.hasFlag(NodeFlag.MYSELF | NodeFlag.HANDSHAKE)) continue;
     if (oldest === null || oldest.pongReceivedMs > node.pongReceivedMs) oldest = node;
   }
   if (oldest?.link) sendPing(state, oldest.link, 'ping');
-}
-
-/** Counted anew only when something changed. */
-function censusOf(state: ClusterState): ReplicaCensus {
-  const { nodes, census } = state;
-  if (census?.at === nodes.changes) return census.count;
-  const count = new ReplicaCensus(state.myself);
-  for (const node of nodes.list) {
-    if (!node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR | NodeFlag.HANDSHAKE)) count.count(node);
-  }
-  state.census = { at: nodes.changes, count };
-  return count;
 }
 
 /** Pings nodes that were not heard of for long, drops silent links, suspects silent nodes. @returns true for a new suspect. */

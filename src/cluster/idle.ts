@@ -1,13 +1,18 @@
 /** Stretches of time in which a node does nothing for its cluster but exchange heartbeats, and what remembers when they came. */
 
+import { shifted, startOfSecond } from '../time/seconds.js';
 import type { ClusterState } from './cluster-state.js';
+import { pingIntervalMs } from './cron-deadline.js';
+import { isWitness } from './failover/failure-reports.js';
 import type { ClusterNode } from './membership/cluster-node.js';
 import { NodeFlag } from './membership/node-flags.js';
 
 /** Nobody waits for an answer of these any more. */
-const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
+export const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
 /** The cron looks more often than that whether the node is still in a minority. */
 const CRON_MS = 1000;
+/** In a small cluster random pings and gossip keep pongs younger than about this much for each node. */
+const PONG_AGE_PER_NODE_MS = 500;
 
 /**
  * Tells whether everybody is connected both ways and has answered, or was given up, and no failover is under way. What
@@ -30,7 +35,8 @@ export function leaveOutHeartbeats(state: ClusterState, durationMs: number): voi
   if (state.host.nowMs() - durationMs - state.lastMinorityMs <= CRON_MS) state.lastMinorityMs += durationMs;
   for (const node of state.nodes.list) {
     if (node.hasFailReports)
-      for (const [reporter, timeMs] of node.failReports) node.failReports.set(reporter, timeMs + durationMs);
+      for (const [reporter, timeMs] of node.failReports)
+        if (repeatsReports(state, reporter)) node.failReports.set(reporter, timeMs + durationMs);
     if (node.hasFlag(GIVEN_UP)) continue;
     if (node.pongReceivedMs !== 0) node.pongReceivedMs += durationMs;
     if (node.dataReceivedMs !== 0) node.dataReceivedMs += durationMs;
@@ -38,8 +44,70 @@ export function leaveOutHeartbeats(state: ClusterState, durationMs: number): voi
   }
 }
 
+/** Draws the age of every peer's last pong, so that pings are not all due at once. */
+function spreadHeartbeats(state: ClusterState): void {
+  const { host, nodes, timing } = state;
+  const nowMs = host.nowMs();
+  const oldestMs = Math.max(1, Math.min(pingIntervalMs(state), nodes.size * PONG_AGE_PER_NODE_MS));
+  // A node learns its own pong time from gossip, in whole seconds.
+  state.myself.pongReceivedMs = startOfSecond(state.seconds(nowMs), host.secondPhaseMs ?? 0);
+  for (const node of nodes.list) {
+    if (node.hasFlag(GIVEN_UP | NodeFlag.MYSELF)) continue;
+    node.pongReceivedMs = nowMs - timing.below(oldestMs);
+    node.dataReceivedMs = node.pongReceivedMs;
+  }
+}
+
+/**
+ * Replaces everything that depends on past heartbeats by values that depend only on the seed and on `checkpoint`.
+ */
+export function restartHeartbeats(states: readonly ClusterState[], checkpoint: number): void {
+  const offsets = new Map(states.map(({ myself, host }) => [myself.id, host.replication.offset()]));
+  for (const state of states) restartView(state, checkpoint, offsets);
+}
+
+function restartView(state: ClusterState, checkpoint: number, offsets: ReadonlyMap<string, number>): void {
+  state.timing.restart(checkpoint);
+  spreadHeartbeats(state);
+  state.nodes.lookAtAll();
+  for (const node of state.nodes.list) {
+    if (!node.hasFlag(GIVEN_UP | NodeFlag.MYSELF)) {
+      node.replicationOffset = offsets.get(node.id) ?? node.replicationOffset;
+      node.replicationOffsetTimeMs = node.pongReceivedMs;
+    } else if (node.hasFailReports) {
+      for (const reporter of node.failReports.keys())
+        if (repeatsReports(state, reporter)) node.failReports.set(reporter, reporter.pongReceivedMs);
+    }
+  }
+}
+
+/** See restartTiming() of the node. */
+export function restartClusterTiming(state: ClusterState, startedAtMs: number): void {
+  state.cronIteration = 0;
+  state.firstStateUpdateMs = startedAtMs;
+  state.lastMinorityMs = state.ok ? 0 : state.host.nowMs();
+  for (const node of state.nodes.list) node.createdAtMs = startedAtMs;
+}
+
+/** The clock was shifted: moves every timestamp along. */
+export function shiftClusterTime(state: ClusterState, byMs: number): void {
+  const { election, manualFailover } = state;
+  state.nodes.shiftTime(byMs);
+  state.firstStateUpdateMs = shifted(state.firstStateUpdateMs, byMs);
+  state.lastMinorityMs = shifted(state.lastMinorityMs, byMs);
+  election.timeMs = shifted(election.timeMs, byMs);
+  election.stalledLoggedAtMs = shifted(election.stalledLoggedAtMs, byMs);
+  manualFailover.endMs = shifted(manualFailover.endMs, byMs);
+}
+
+/** Failure reports of this node keep arriving with its heartbeats. */
+export function repeatsReports(state: ClusterState, reporter: ClusterNode): boolean {
+  return !reporter.hasFlag(GIVEN_UP | NodeFlag.MYSELF) && isWitness(state, reporter);
+}
+
 function isSettled(node: ClusterNode): boolean {
-  if (node.isMyself || node.hasFlag(GIVEN_UP)) return true;
+  if (node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR)) return true;
+  if (node.hasFlag(GIVEN_UP)) return node.pingSentMs !== 0;
   return !node.inHandshake && node.hasLink && node.hasInboundLink && node.pingSentMs === 0;
 }
 

@@ -109,6 +109,10 @@ export interface ClusterHost {
   /** The release the node behaves as; 7.2 by default. Decides the form of nodes.conf. */
   readonly version?: RedisVersion;
   readonly random: Random;
+  /** For gossip, pings and election delays. Default: `random`. */
+  readonly timing?: Random | undefined;
+  /** See time/seconds.ts. Default 0. */
+  secondPhaseMs?: number;
   readonly config: ClusterConfig;
   readonly keys: SlotKeys;
   readonly replication: ReplicationPort;
@@ -116,6 +120,8 @@ export interface ClusterHost {
   readonly slotMigrations?: SlotMigrationsPort;
   /** Unix milliseconds, constant while the node handles one input. */
   nowMs(): number;
+  /** True when a connection to that address would be refused at once. The host wakes the cron when that changes. */
+  isRefused?(ip: string, busPort: number): boolean;
   /** Opens a bus link to that address. The object exists at once, the connect happens later; null = it failed on the spot. */
   connect(ip: string, busPort: number): BusLink | null;
   /**

@@ -108,7 +108,7 @@ export interface KeyWaiters {
 
 /** The counters behind INFO; plain numbers that their owners raise. */
 export interface NodeStats {
-  readonly startedAtMs: number;
+  startedAtMs: number;
   totalConnectionsReceived: number;
   rejectedConnections: number;
   totalCommandsProcessed: number;

@@ -22,6 +22,11 @@ const LOOK_MS = 50;
 /** `follow`: as the Date and the timers that the program sees at the moment, faked or not. */
 export type ClockMode = 'flowing' | 'manual' | 'follow';
 
+/** The second day of 1970: to Redis a time of 0 means never, and a cluster forms before its start time. */
+export const EARLIEST_START_MS = 86_400_000;
+/** The year 1990. */
+const LIFTED_UNTIL_MS = 631_152_000_000;
+
 export class RealTimePump {
   readonly clock: VirtualClock;
   #mode: ClockMode;
@@ -46,6 +51,14 @@ export class RealTimePump {
   skipsLostTime = false;
   /** Called when an input or a stretch of time has been handled. */
   afterWork: () => void = () => undefined;
+  /** Moves a clock that follows the Date forward. What it leaves of the way is covered by shift(). */
+  rush: (targetMs: number) => void = (targetMs) => this.clock.advanceTo(targetMs);
+  /** Called by shift(), to move stored timestamps along. */
+  onShift: (byMs: number) => void = () => undefined;
+  /** Added to a fake Date that is before EARLIEST_START_MS. */
+  #liftMs = 0;
+  /** The offset with which the clock began to follow the Date. */
+  #dateOffsetMs = 0;
 
   constructor(clock: VirtualClock, mode: ClockMode) {
     this.clock = clock;
@@ -54,6 +67,10 @@ export class RealTimePump {
     clock.onEarlierTimer((dueAtMs) => {
       if (!this.#running && dueAtMs < this.#armedForMs) this.#arm();
     });
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
   }
 
   get mode(): ClockMode {
@@ -76,6 +93,32 @@ export class RealTimePump {
     if (this.#offsetMs >= 0) return;
     this.#offsetMs = 0;
     this.sync();
+  }
+
+  /** @param isExact true: the clock shows the Date itself; false: it keeps its present distance from it. */
+  followDate(isExact: boolean): void {
+    this.setMode('follow');
+    this.#dateOffsetMs = isExact ? 0 : this.#offsetMs;
+    this.returnToDate();
+  }
+
+  /** A clock that follows the Date gives up what fast-forwards and pauses have put between the two. */
+  returnToDate(): void {
+    if (this.#mode === 'follow') this.shift(this.#dateOffsetMs - this.#offsetMs);
+  }
+
+  /** Changes the date, in either direction, without any time passing for timers and timeouts. */
+  shift(byMs: number): void {
+    if (byMs === 0) return;
+    this.#offsetMs += byMs;
+    this.#shiftClock(byMs);
+    if (!this.#running) this.#arm();
+  }
+
+  #shiftClock(byMs: number): void {
+    this.#disarm();
+    this.clock.shift(byMs);
+    this.onShift(byMs);
   }
 
   /** Handles something from outside at the right virtual time, then everything that it made due. */
@@ -106,18 +149,18 @@ export class RealTimePump {
   runNextInstant(limitMs: number): boolean {
     const dueAtMs = this.clock.nextDueAtMs();
     if (this.#stopped || dueAtMs === null || dueAtMs > limitMs) return false;
-    this.#jump(() => this.clock.advanceTo(Math.max(dueAtMs, this.clock.nowMs())));
+    this.jump(() => this.clock.advanceTo(Math.max(dueAtMs, this.clock.nowMs())));
     return true;
   }
 
   /** Moves the clock there without passing over a timer. */
   jumpTo(targetMs: number): void {
-    this.#jump(() => this.clock.advanceTo(targetMs));
+    this.jump(() => this.clock.advanceTo(targetMs));
   }
 
   /** Leaves a stretch of time out in which nothing but heartbeats is due. @param pass tells the nodes. */
   leaveOut(durationMs: number, pass: () => void): void {
-    this.#jump(() => {
+    this.jump(() => {
       this.clock.leaveOut(durationMs);
       pass();
     });
@@ -134,7 +177,8 @@ export class RealTimePump {
     this.clock.clear();
   }
 
-  #jump(move: () => void): void {
+  /** Runs a function that moves the clock. */
+  jump(move: () => void): void {
     if (this.#stopped) return;
     this.#running = true;
     try {
@@ -152,8 +196,13 @@ export class RealTimePump {
   #catchUp(): void {
     if (this.#mode === 'manual') return;
     const nowMs = Math.floor(this.#sourceMs() + this.#offsetMs);
-    // A Date that was set back, or is the real one again: time goes on from where it stands.
-    if (this.#mode === 'follow' && nowMs < this.clock.nowMs()) this.#offsetMs += this.clock.nowMs() - nowMs;
+    if (this.#mode === 'follow') {
+      const targetMs = Math.max(nowMs, EARLIEST_START_MS);
+      if (targetMs > this.clock.nowMs()) this.rush(targetMs);
+      if (targetMs !== this.clock.nowMs()) this.#shiftClock(targetMs - this.clock.nowMs());
+      this.clock.runDue();
+      return;
+    }
     // Timers come after what sockets brought, in each turn of the event loop of Redis (aeProcessEvents of ae.c).
     if (this.skipsLostTime) {
       this.clock.moveTo(nowMs);
@@ -164,7 +213,12 @@ export class RealTimePump {
 
   /** What the clock goes by. */
   #sourceMs(): number {
-    return this.#mode === 'follow' ? currentNowMs() : realNowMs();
+    if (this.#mode !== 'follow') return realNowMs();
+    const dateMs = Math.floor(currentNowMs());
+    // A Date that started in 1970 keeps its lift while it runs on from there.
+    if (dateMs >= LIFTED_UNTIL_MS) this.#liftMs = 0;
+    else this.#liftMs = Math.max(this.#liftMs, EARLIEST_START_MS - dateMs);
+    return dateMs + this.#liftMs;
   }
 
   /** After a jump: many of them follow each other, and no timer could run in between. */

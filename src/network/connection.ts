@@ -166,6 +166,7 @@ class End implements ConnectionEnd {
   #early: Frame[] | null = null;
   /** Frames that the rules hold or delay, and those behind them. */
   #lane: Lane | null = null;
+  /** On the steady clock. */
   #lastDueMs = 0;
 
   constructor(connection: Connection, isClient: boolean, handlers: ConnectionHandlers | null) {
@@ -308,8 +309,10 @@ class End implements ConnectionEnd {
   #earliestOf(frame: Frame): number {
     const { clock, latencyMs } = this.#connection.network;
     const ownMs = frame.step === 'connect' ? Math.max(latencyMs, MIN_CONNECT_MS) : latencyMs;
-    this.#lastDueMs = Math.max(clock.nowMs() + ownMs, this.#lastDueMs);
-    return this.#lastDueMs;
+    const steadyMs = clock.steadyMs();
+    // Stored only when needed: each stored time is a heap object, and large clusters have a million connections.
+    if (ownMs > 0) this.#lastDueMs = Math.max(steadyMs + ownMs, this.#lastDueMs);
+    return clock.nowMs() + Math.max(0, this.#lastDueMs - steadyMs);
   }
 
   #infoOf({ step, payload, bytes }: Frame): FrameInfo {

@@ -83,6 +83,15 @@ export class Lane {
     this.#arm();
   }
 
+  /** The clock was shifted. */
+  shiftTime(byMs: number): void {
+    for (const entry of this.#entries) {
+      entry.sentAtMs += byMs;
+      entry.earliestMs += byMs;
+      if (entry.dueAtMs !== null) entry.dueAtMs += byMs;
+    }
+  }
+
   /** What waits here never arrives. */
   clear(): void {
     this.#entries.length = 0;
@@ -172,7 +181,7 @@ const NO_DELAYS: readonly DelayingRule[] = [];
 
 class Entry implements WaitingFrame {
   readonly frame: FrameInfo;
-  readonly sentAtMs: number;
+  sentAtMs: number;
   readonly latencyMs: number;
   /** When it arrives if nothing delays it; counts from the moment at which it was let go. */
   earliestMs: number;

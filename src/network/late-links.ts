@@ -12,28 +12,22 @@ export interface Member {
 /** Connects all of them with each other, in both directions. All run, and know each other. */
 export function joinMembers(members: readonly Member[]): void {
   const byId = new Map(members.map((member) => [member.state.myself.id, member]));
-  const joinedAtMs = members[0]?.process.clock.nowMs() ?? 0;
   for (const member of members) {
     const { process, state } = member;
     state.nodes.joinLate((node, inbound) => {
       const other = byId.get(node.id);
       const seen = other?.state.nodes.get(state.myself.id);
       if (other === undefined || seen === undefined) return;
-      if (inbound) makeLink(other, member, [seen, node], joinedAtMs);
-      else makeLink(member, other, [node, seen], joinedAtMs);
+      if (inbound) makeLink(other, member, [seen, node]);
+      else makeLink(member, other, [node, seen]);
     });
     process.network.connectLate(process.name, () => state.nodes.makeLateLinks());
   }
 }
 
 /** @param views what each of the two knows the other as. */
-function makeLink(
-  from: Member,
-  to: Member,
-  [subject, caller]: readonly [ClusterNode, ClusterNode],
-  joinedAtMs: number,
-): void {
-  const ends = from.process.joinBus(to.process, joinedAtMs);
+function makeLink(from: Member, to: Member, [subject, caller]: readonly [ClusterNode, ClusterNode]): void {
+  const ends = from.process.joinBus(to.process);
   if (ends === null) return;
   subject.takeLateLink(ends[0]);
   caller.takeLateLink(ends[1]);

@@ -16,10 +16,19 @@ export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Ver
 const FIRST_EPHEMERAL_PORT = 32768;
 const LAST_EPHEMERAL_PORT = 60999;
 
+/** A running process on the network. */
+interface NetworkProcess {
+  wakeCron(): void;
+  shiftTime(byMs: number): void;
+}
+
 export class Network implements ConnectionNetwork {
   readonly clock: Clock;
-  /** One-way latency of every frame, ms. */
-  latencyMs = 0;
+  readonly processes = new Set<NetworkProcess>();
+  /** Grows whenever something changes about who can reach whom. */
+  changes = 0;
+  #latencyMs = 0;
+  #ranks = 0;
   /**
    * Counts the frames that somebody is interested in: those that a tap looked for, and those that a rule is about, whatever it
    * said in the end. A rule that does the same to each of them for ever, as a cut, counts none.
@@ -47,9 +56,60 @@ export class Network implements ConnectionNetwork {
     this.clock = clock;
   }
 
+  /** One-way latency of every frame, ms. */
+  get latencyMs(): number {
+    return this.#latencyMs;
+  }
+
+  set latencyMs(latencyMs: number) {
+    this.#latencyMs = latencyMs;
+    this.onChanged();
+  }
+
+  /** True when every frame arrives, and at once. */
+  get isFaultless(): boolean {
+    return this.#latencyMs === 0 && !this.hasRules;
+  }
+
+  get hasTaps(): boolean {
+    return this.#taps.size > 0;
+  }
+
+  /** True when a connection to this address would be refused without any delay. */
+  refusesAtOnce(ip: string, port: number): boolean {
+    return this.isFaultless && this.listenerAt(ip, port) === undefined && this.isOwn(ip, port);
+  }
+
+  /** Reachability may have changed, and with it the deadlines of sleeping crons. */
+  onChanged(): void {
+    this.changes++;
+    this.wakeCrons();
+  }
+
+  wakeCrons(): void {
+    for (const process of this.processes) process.wakeCron();
+  }
+
+  /** The clock was shifted: moves every stored timestamp along. */
+  shiftTime(byMs: number): void {
+    for (const lane of this.waitingLanes) lane.shiftTime(byMs);
+    for (const [held, untilMs] of this.heldUntil) this.heldUntil.set(held, untilMs + byMs);
+    for (const process of this.processes) process.shiftTime(byMs);
+  }
+
+  /** Numbers processes in the order in which they start. */
+  nextRank(): number {
+    return this.#ranks++;
+  }
+
+  restartEphemeralPorts(): void {
+    this.#lastPort = LAST_EPHEMERAL_PORT;
+  }
+
   /** @returns a function that stops listening. */
   listen(ip: string, port: number, listener: Listener): () => void {
     this.#listeners.set(ip, port, listener);
+    this.onChanged();
     return () => {
       if (this.#listeners.get(ip, port) === listener) this.#listeners.delete(ip, port);
     };
@@ -148,6 +208,7 @@ export class Network implements ConnectionNetwork {
   /** Is told of every frame from now on. @returns a function that ends it. */
   addTap(tap: Tap): () => void {
     this.#taps.add(tap);
+    this.changes++;
     return () => {
       this.#taps.delete(tap);
     };
@@ -155,6 +216,7 @@ export class Network implements ConnectionNetwork {
 
   /** Looks again at every frame that waits: call it when a rule changed its mind. */
   rulesChanged(): void {
+    this.onChanged();
     for (const lane of [...this.waitingLanes]) lane.release();
   }
 
@@ -241,6 +303,7 @@ export class Network implements ConnectionNetwork {
 
   #add(rules: Set<Rule>, rule: Rule): () => void {
     rules.add(rule);
+    this.onChanged();
     return () => {
       if (rules.delete(rule)) this.rulesChanged();
     };

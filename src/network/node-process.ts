@@ -9,6 +9,7 @@ import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import type { ClientGate } from '../node/clients/client-gate.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import { attachClients, type DetachedClients, detachClients } from '../node/lifecycle/client-handover.js';
+import { restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
 import { Node } from '../node/node.js';
 import type {
   ClientConnection,
@@ -21,7 +22,7 @@ import type {
 import type { ChildProcess } from '../persistence/ports.js';
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import type { Clock, Timer } from '../time/clock.js';
-import type { Random } from '../time/random.js';
+import { Random } from '../time/random.js';
 import { connectBlocking } from './blocking-connection.js';
 import type { Source } from './inbox.js';
 import { acceptStream, connectStream } from './memory-stream.js';
@@ -81,6 +82,7 @@ export class NodeProcess implements NodeHost {
   readonly options: NodeProcessOptions;
   readonly network: Network;
   readonly random: Random;
+  timing: Random;
   readonly storage: NodeStorage;
   readonly scripting: ScriptingHost | null;
   outside: OutsideConnector | null = null;
@@ -112,6 +114,7 @@ export class NodeProcess implements NodeHost {
   constructor(network: Network, random: Random, options: NodeProcessOptions, observer: ProcessObserver) {
     this.network = network;
     this.random = random;
+    this.timing = random;
     this.options = options;
     this.storage = options.storage;
     this.scripting = options.scripting ?? null;
@@ -135,8 +138,28 @@ export class NodeProcess implements NodeHost {
 
   /** The clock of its machine is set while the process runs, or while it does not. @param byMs back when negative. */
   jumpClock(byMs: number): void {
+    this.network.onChanged();
     this.#clockAheadMs += byMs;
     this.#clock.jump(byMs);
+  }
+
+  /** The cluster's clock was shifted. Unlike after jumpClock(), no timeout notices. */
+  shiftTime(byMs: number): void {
+    this.#clock.onShifted(byMs);
+    this.#inputs?.shiftTime(byMs);
+    if (this.#node !== null) shiftTime(this.#node, byMs);
+  }
+
+  wakeCron(): void {
+    this.#node?.cron.wake();
+  }
+
+  /** From now on the process's timing depends only on the seed. @param startedAtMs when its links count as opened. */
+  beginRun(startedAtMs: number): void {
+    if (this.#inputs === null) return;
+    this.#inputs.startedAtMs = startedAtMs;
+    this.timing.restart(0);
+    restartTiming(this.node, startedAtMs);
   }
 
   /** Its clock is as if nobody had ever set it. */
@@ -171,6 +194,7 @@ export class NodeProcess implements NodeHost {
   start(loadingMs = 0): void {
     if (this.#node !== null) return;
     this.#clock = this.#newClock();
+    this.timing = new Random(this.random.nextUint32());
     const { ip, port, busPort, version } = this.options;
     const config = readConfig(this.options);
     this.storage.changeDirectory(config.values.dir);
@@ -179,6 +203,7 @@ export class NodeProcess implements NodeHost {
     this.#ended = null;
     this.#node = node;
     this.#inputs = new ProcessInputs(node, this);
+    this.network.processes.add(this);
     this.#stopListening = [
       this.network.listen(ip, busPort, {
         host: this.name,
@@ -208,6 +233,7 @@ export class NodeProcess implements NodeHost {
     if (myself !== undefined) this.lastIdentity = { id: myself.id, isReplica: myself.isReplica };
     this.#node = null;
     this.#ended = node;
+    this.network.processes.delete(this);
     this.#inputs?.end();
     this.#inputs = null;
     for (const stop of this.#stopListening) stop();
@@ -252,11 +278,13 @@ export class NodeProcess implements NodeHost {
 
   /** As SIGSTOP: connections stay open, nothing is handled or answered. */
   pause(): void {
+    this.network.onChanged();
     this.#inputs?.pause();
   }
 
   /** As SIGCONT: what arrived meanwhile is handled in order. */
   resume(): void {
+    this.network.onChanged();
     this.#inputs?.resume();
   }
 
@@ -294,10 +322,10 @@ export class NodeProcess implements NodeHost {
     return link;
   }
 
-  /** Has a bus link to another process, as if they had connected at that time. @returns its two ends; null when one of them does not run. */
-  joinBus(other: NodeProcess, joinedAtMs: number): readonly [own: BusLink, others: BusLink] | null {
-    const own = this.#newLink(false, joinedAtMs);
-    const others = other.#newLink(true, joinedAtMs);
+  /** Has a bus link to another process, as if they had connected when they started. @returns its two ends; null when one of them does not run. */
+  joinBus(other: NodeProcess): readonly [own: BusLink, others: BusLink] | null {
+    const own = this.#newLink(false, this.#inputs?.startedAtMs);
+    const others = other.#newLink(true, other.#inputs?.startedAtMs);
     if (own === null || others === null) return null;
     const { ip, busPort } = other.options;
     const [near, far] = this.network.join(this.name, this.options.ip, ip, busPort, 'bus', [own, others]);
@@ -312,6 +340,10 @@ export class NodeProcess implements NodeHost {
     const born = this.#born;
     this.#born = null;
     return born;
+  }
+
+  isBusRefused(ip: string, busPort: number): boolean {
+    return this.outside?.carriesInnerBus !== true && this.network.refusesAtOnce(ip, busPort);
   }
 
   connectBus(ip: string, busPort: number): BusLink | null {
@@ -400,10 +432,15 @@ export class NodeProcess implements NodeHost {
   }
 
   #newClock(): ProcessClock {
-    const clock: ProcessClock = new ProcessClock(this.network.clock, this.#clockAheadMs, (run) => {
-      // Timers of an earlier life of the process are not run.
-      if (this.#clock === clock) this.#inputs?.onTimer(run);
-    });
+    const clock: ProcessClock = new ProcessClock(
+      this.network.clock,
+      this.#clockAheadMs,
+      this.network.nextRank(),
+      (run) => {
+        // Timers of an earlier life of the process are not run.
+        if (this.#clock === clock) this.#inputs?.onTimer(run);
+      },
+    );
     return clock;
   }
 

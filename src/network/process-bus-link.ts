@@ -38,6 +38,8 @@ const GOSSIP_ENTRY_BYTES = 104;
 
 /** What a link needs of the process it belongs to. */
 export interface LinkOwner {
+  /** When the process started, by its own clock. */
+  readonly startedAtMs: number;
   /** Null once the life of the process that the link was made in is over. */
   readonly brain: ClusterBrain | null;
   /** The message as the process gets it; null = not at all. */
@@ -54,7 +56,8 @@ export interface LinkOwner {
 export class ProcessBusLink implements BusLink, BusTransportHandlers, ConnectionHandlers {
   node: ClusterNode | null = null;
   readonly inbound: boolean;
-  readonly createdAtMs: number;
+  /** Relative to the start of the process, so that it follows when the clock is shifted. */
+  readonly #createdAfterMs: number;
   readonly #owner: LinkOwner;
   #transport: BusTransport | null = null;
   #queue: BusMessage[] | null = null;
@@ -63,7 +66,11 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
   constructor(owner: LinkOwner, inbound: boolean, createdAtMs: number) {
     this.#owner = owner;
     this.inbound = inbound;
-    this.createdAtMs = createdAtMs;
+    this.#createdAfterMs = createdAtMs - owner.startedAtMs;
+  }
+
+  get createdAtMs(): number {
+    return this.#owner.startedAtMs + this.#createdAfterMs;
   }
 
   attach(transport: BusTransport): void {

@@ -14,9 +14,12 @@ export class ProcessClock implements Clock {
   /** The latest time that it has shown before it was set back; 0 = it never was. */
   #latestMs = 0;
   #wasSet = false;
+  /** Orders the cron ticks of processes within one millisecond. */
+  readonly #rank: number;
 
   /** @param deliver runs a due timer in the process, now or when it wakes. */
-  constructor(clock: Clock, aheadMs: number, deliver: (run: () => void) => void) {
+  constructor(clock: Clock, aheadMs: number, rank: number, deliver: (run: () => void) => void) {
+    this.#rank = rank;
     this.#clock = clock;
     this.#aheadMs = aheadMs;
     this.#deliver = deliver;
@@ -41,6 +44,24 @@ export class ProcessClock implements Clock {
       timer.waitFor(this.#clock.schedule(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
+  /** The cluster's clock was shifted, together with its timers. */
+  onShifted(byMs: number): void {
+    if (this.#latestMs !== 0) this.#latestMs += byMs;
+    for (const [timer, dueAtMs] of this.#byTimeOfDay) this.#byTimeOfDay.set(timer, dueAtMs + byMs);
+  }
+
+  get secondPhaseMs(): number {
+    return this.#clock.secondPhaseMs;
+  }
+
+  get cronsSleep(): boolean {
+    return this.#clock.cronsSleep;
+  }
+
+  get expiresOnTime(): boolean {
+    return this.#clock.expiresOnTime;
+  }
+
   nowMs(): number {
     return this.#clock.nowMs() + this.#aheadMs;
   }
@@ -61,7 +82,7 @@ export class ProcessClock implements Clock {
 
   scheduleHeartbeat(dueAtMs: number, run: () => void): Timer {
     const timer = new ProcessTimer(run, this.#deliver, null);
-    return timer.waitFor(this.#clock.scheduleHeartbeat(dueAtMs - this.#aheadMs, timer.onDue));
+    return timer.waitFor(this.#clock.scheduleHeartbeat(dueAtMs - this.#aheadMs, timer.onDue, this.#rank));
   }
 
   scheduleAfter(durationMs: number, run: () => void): Timer {

@@ -16,6 +16,7 @@ interface InputProcess {
 
 export class ProcessInputs implements LinkOwner {
   brain: ClusterBrain | null;
+  startedAtMs: number;
   readonly #process: InputProcess;
   /** Null once the process has exited. */
   #node: Node | null;
@@ -36,6 +37,7 @@ export class ProcessInputs implements LinkOwner {
     this.#node = node;
     this.#process = process;
     this.brain = node.cluster;
+    this.startedAtMs = node.nowMs();
   }
 
   get isPaused(): boolean {
@@ -55,6 +57,11 @@ export class ProcessInputs implements LinkOwner {
     this.#script = null;
     this.#afterScript = [];
     this.#linksToFlush = [];
+  }
+
+  shiftTime(byMs: number): void {
+    this.startedAtMs += byMs;
+    if (this.#frozenUntilMs !== 0) this.#frozenUntilMs += byMs;
   }
 
   pause(): void {
@@ -94,7 +101,7 @@ export class ProcessInputs implements LinkOwner {
   deliver(run: () => void, link: ProcessBusLink, message: BusMessage | null): void {
     const node = this.#node;
     if (node !== null && this.#backlog.size === 0 && this.#isOpenTo('bus')) {
-      this.#handle(node, run);
+      this.#handle(node, run, message?.type === 'ping' || message?.type === 'pong');
       return;
     }
     const bytes = message === null ? 0 : messageBytes(message);
@@ -166,8 +173,8 @@ export class ProcessInputs implements LinkOwner {
     return kind !== 'timer' || this.#script === null;
   }
 
-  #handle(node: Node, run: () => void): void {
-    node.handle(run);
+  #handle(node: Node, run: () => void, isHeartbeat = false): void {
+    node.handle(run, isHeartbeat);
     // After DEBUG SLEEP in that input, they leave when the node wakes.
     if (!node.halted) this.#flushLinks();
     if (this.#backlog.size > 0 && !node.isStarting) this.#acceptWaiting();

@@ -121,13 +121,13 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly #host: NodeHost;
   readonly #dispatcher: Dispatcher;
   readonly #masterSession: ClientSession;
-  readonly #cron: ServerCron;
+  readonly cron: ServerCron;
   readonly #loop = new EventLoop(this);
   readonly #start = new NodeStart(
     this,
     () => this.#host.emit({ kind: 'loaded' }),
     () => {
-      this.#cron.start();
+      this.cron.start();
       this.#loop.afterInput();
     },
   );
@@ -248,7 +248,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
       host.scripting === null || this.scripting === null
         ? null
         : new Functions(this, host.scripting, this.scripting.runner);
-    this.#cron = new ServerCron(this, host);
+    this.cron = new ServerCron(this, host);
     followConfig(this);
   }
 
@@ -270,7 +270,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   /** The process ends: nothing more comes in or goes out. */
   stop(): void {
     if (!this.#loop.stop()) return;
-    this.#cron.stop();
+    this.cron.stop();
     for (const session of [...this.sessions.values()]) session.close('shutdown');
     this.migrationLinks.closeAll();
     this.scripting?.close();
@@ -335,7 +335,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this;
   }
 
-  get masterClient(): Session | null {
+  get masterClient(): ClientSession | null {
     return this.replication.linkState === 'connected' ? this.#masterSession : null;
   }
 
@@ -344,12 +344,15 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   }
 
   /** Handles one input: what it queued leaves after the cluster's state is saved. Errors in our own code do not end the node. */
-  handle(input: () => void): void {
+  handle(input: () => void, isHeartbeat = false): void {
+    this.cron.catchUp();
     this.#loop.handle(input);
+    this.cron.afterInput(isHeartbeat);
   }
 
   /** A client connected. Give its bytes to receive() of the session, within handle(). */
   acceptClient(connection: ClientConnection): ClientSession {
+    this.cron.wake();
     return this.clients.accept(connection);
   }
 

@@ -43,6 +43,8 @@ export interface NodeHost {
   readonly scripting: ScriptingHost | null;
   readonly clock: Clock;
   readonly random: Random;
+  /** For heartbeats and elections, so that they and commands such as SPOP do not change each other. Default: `random`. */
+  readonly timing?: Random;
   readonly storage: NodeStorage;
   /** Null or absent: clients are served without further ado. */
   readonly gate?: ClientGate | null;
@@ -52,6 +54,8 @@ export interface NodeHost {
   readonly configFile: ConfigFile | null;
   /** What the cluster side begins with instead of what nodes.conf says, in the first life of a process at most. */
   takeBornState?(): BornState | null;
+  /** True when a bus connection to that address would be refused at once. */
+  isBusRefused?(ip: string, busPort: number): boolean;
   /** Opens a bus link; the callbacks of links go to the node's bus methods. Null = failed on the spot. */
   connectBus(ip: string, busPort: number): BusLink | null;
   /** Opens a byte stream to a master's client port. */

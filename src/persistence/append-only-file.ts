@@ -1,7 +1,9 @@
 /** The AOF that is being written: what is appended when, when it is durable, and how it is switched on and off (aof.c). https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/ */
+
 import type { ByteString } from '../resp/byte-string.js';
 import { addPiece, lengthOfPieces, piecesToBytes } from '../resp/pieces.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
+import { wholeSeconds } from '../time/seconds.js';
 import { type AofFiles, wordsOf } from './aof-files.js';
 import type { BackgroundChild } from './child.js';
 import type { PersistenceHost } from './ports.js';
@@ -70,9 +72,10 @@ export class AppendOnlyFile {
   feed(dbIndex: number, argv: readonly ByteString[]): void {
     if (this.state === 'off') return;
     let bytes = '';
-    if (this.#host.config['aof-timestamp-enabled'] && this.#lastTimestampS < this.#nowS) {
-      this.#lastTimestampS = this.#nowS;
-      bytes += timestampAnnotation(this.#nowS);
+    const unixS = wholeSeconds(this.#host.clock.nowMs(), 0);
+    if (this.#host.config['aof-timestamp-enabled'] && this.#lastTimestampS < unixS) {
+      this.#lastTimestampS = unixS;
+      bytes += timestampAnnotation(unixS);
     }
     if (dbIndex !== -1 && dbIndex !== this.#selectedDb) {
       bytes += encodeRequest(['SELECT', String(dbIndex)]);
@@ -190,7 +193,13 @@ export class AppendOnlyFile {
   }
 
   get #nowS(): number {
-    return Math.floor(this.#host.clock.nowMs() / 1000);
+    const { clock } = this.#host;
+    return wholeSeconds(clock.nowMs(), clock.secondPhaseMs);
+  }
+
+  /** Seconds are counted differently from now on: the next fsync must not wait for a second of the old count. */
+  allowSync(): void {
+    this.#lastSyncS = this.#nowS - 1;
   }
 
   /** A disk that is busy with an fsync would hold up the write, and with it the node. */

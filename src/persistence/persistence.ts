@@ -33,7 +33,6 @@ export class Persistence {
   lastLoad: LastLoad = { startedAtMs: 0, bytes: 0, keys: 0, expired: 0 };
   /** The last child that sent a snapshot straight to replicas. */
   #streaming: Child | null = null;
-  #cronRuns = 0;
 
   constructor(host: PersistenceHost) {
     this.#host = host;
@@ -140,7 +139,7 @@ export class Persistence {
   }
 
   /** Ten times a second: children, save points, growth of the AOF (serverCron of server.c). */
-  cron(): void {
+  cron(isFullSecond: boolean): void {
     this.rewriter.startScheduled();
     if (this.child.running !== null) {
       this.child.check();
@@ -148,7 +147,7 @@ export class Persistence {
       this.rdb.checkSavePoints();
       this.rewriter.checkGrowth();
     }
-    if (++this.#cronRuns % 10 === 0) this.aof.retry();
+    if (isFullSecond) this.aof.retry();
   }
 
   /** The last part of the cron, after that of replication. */

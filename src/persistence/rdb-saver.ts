@@ -1,6 +1,8 @@
 /** SAVE, BGSAVE and save points: when the dataset is written to the RDB file, and how that went (rdb.c, serverCron of server.c). */
+
 import * as errors from '../resp/errors/index.js';
 import { OK, type Reply, SimpleString } from '../resp/reply.js';
+import { secondsSince } from '../time/seconds.js';
 import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
 import type { PersistenceHost } from './ports.js';
 
@@ -115,7 +117,7 @@ export class RdbSaver {
   checkSavePoints(): void {
     const { config, clock } = this.#host;
     if (config.save.length === 0) return;
-    const sinceSaveS = seconds(clock.nowMs()) - seconds(this.lastSaveMs);
+    const sinceSaveS = secondsSince(this.lastSaveMs, clock);
     for (const point of config.save) {
       if (this.changes < point.changes || sinceSaveS <= point.seconds || !this.#mayTry) continue;
       this.#host.log('notice', `${point.changes} changes in ${point.seconds} seconds. Saving...`);
@@ -132,7 +134,7 @@ export class RdbSaver {
   }
 
   get #mayTry(): boolean {
-    const sinceTryS = seconds(this.#host.clock.nowMs()) - seconds(this.#lastTryMs);
+    const sinceTryS = secondsSince(this.#lastTryMs, this.#host.clock);
     return this.lastStatusOk || sinceTryS > RETRY_DELAY_S;
   }
 
@@ -161,7 +163,7 @@ export class RdbSaver {
       (outcome) => {
         const ok = this.#settle(outcome, file);
         if (ok) this.#savedDirty = dirty;
-        this.lastDurationS = seconds(clock.nowMs()) - seconds(child.startedAtMs);
+        this.lastDurationS = secondsSince(child.startedAtMs, clock);
         watcher?.onEnd(ok ? outcome : { ...outcome, failed: true });
       },
       (part) => watcher?.onProgress(part),
@@ -216,10 +218,6 @@ export class RdbSaver {
       return false;
     }
   }
-}
-
-function seconds(ms: number): number {
-  return Math.floor(ms / 1000);
 }
 
 function textOf(error: unknown): string {

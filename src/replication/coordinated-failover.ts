@@ -53,6 +53,10 @@ export class CoordinatedFailover implements PlannedFailover {
     return this.#endAtMs !== 0;
   }
 
+  shiftTime(byMs: number): void {
+    if (this.hasTimeLimit) this.#endAtMs += byMs;
+  }
+
   start({ target, force, timeoutMs }: FailoverRequest): void {
     const to = target === null ? 'any replica' : `${target.host}:${target.port}`;
     this.#host.log('notice', `FAILOVER requested to ${to}.`);

@@ -2,13 +2,13 @@
 import { DEFAULT_VERSION } from '../releases/releases.js';
 import { perRelease, since } from '../releases/since.js';
 import type { Reply } from '../resp/reply.js';
+import { secondsSince } from '../time/seconds.js';
 import type { FailoverState } from './coordinated-failover.js';
 import type { ReplicationHistory } from './history.js';
 import type { ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import type { Replica, ReplicaState } from './replica.js';
 import type { ReplicaSide } from './replica-side.js';
-import { secondsSince } from './unix-seconds.js';
 
 export interface DescribedReplication {
   readonly host: ReplicationHost;
@@ -80,7 +80,7 @@ function linkLines(
   master: { readonly host: string; readonly port: number },
 ): Lines {
   const nowMs = host.clock.nowMs();
-  const secondsAgo = (thenMs: number): string => String(secondsSince(thenMs, nowMs));
+  const secondsAgo = (thenMs: number): string => String(secondsSince(thenMs, host.clock, nowMs));
   const lines: Lines = [
     ['master_host', master.host],
     ['master_port', String(master.port)],
@@ -141,7 +141,7 @@ function replicaLines({ host, primary }: DescribedReplication): Lines {
   const nowMs = host.clock.nowMs();
   for (const [index, replica] of primary.replicas.entries()) {
     if (replica.state === null) continue;
-    const lag = replica.state === 'online' ? secondsSince(replica.ackAtMs, nowMs) : 0;
+    const lag = replica.state === 'online' ? secondsSince(replica.ackAtMs, host.clock, nowMs) : 0;
     const state = STATE_NAMES[replica.state];
     lines.push([
       `slave${index}`,

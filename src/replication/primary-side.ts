@@ -4,10 +4,10 @@ import { DEFAULT_VERSION } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
+import { secondsSince, shifted } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
 import type { ReplicaSession, ReplicationHost } from './ports.js';
 import { Replica } from './replica.js';
-import { secondsSince } from './unix-seconds.js';
 
 /** The offset counts commands while there are no replicas to count bytes for: WAITAOF needs it to grow. */
 const countsWithoutReplicas = since('7.2');
@@ -16,6 +16,12 @@ const countsWithoutReplicas = since('7.2');
 const NOTHING_SELECTED = -1;
 const PING = encodeRequest(['PING']);
 const GETACK = encodeRequest(['REPLCONF', 'GETACK', '*']);
+
+export interface SkippedPings {
+  readonly count: number;
+  /** How long ago the last one would have been sent. */
+  readonly lastAgoMs: number;
+}
 
 export class PrimarySide {
   readonly #host: ReplicationHost;
@@ -29,6 +35,8 @@ export class PrimarySide {
   #noReplicasSinceMs: number;
   #goodReplicas = 0;
   #cronRuns = 0;
+  /** On the steady clock; null before the first run. */
+  #lastCronMs: number | null = null;
 
   constructor(host: ReplicationHost, history: ReplicationHistory) {
     this.#host = host;
@@ -168,7 +176,9 @@ export class PrimarySide {
     const maxLag = config['min-replicas-max-lag'];
     if (config['min-replicas-to-write'] === 0 || maxLag === 0) return;
     const nowMs = clock.nowMs();
-    this.#goodReplicas = this.#countOnline((replica) => secondsSince(replica.ackAtMs, nowMs) <= maxLag);
+    this.#goodReplicas = this.#countOnline(
+      (replica) => secondsSince(replica.ackAtMs, this.#host.clock, nowMs) <= maxLag,
+    );
   }
 
   /** See Replication.idleUntil(). */
@@ -184,17 +194,31 @@ export class PrimarySide {
     return this.#noReplicasSinceMs + ttl * 1000;
   }
 
-  /** How many pings the cron sends in that time. */
-  heartbeatsWithin(durationMs: number): number {
-    if (this.#attached.length === 0) return 0;
+  /** The pings that the cron would have sent in the time that was just skipped; null when there are none. */
+  heartbeatsWithin(durationMs: number): SkippedPings | null {
     const period = this.#host.config['repl-ping-replica-period'];
-    const runs = Math.floor(durationMs / 1000);
-    return Math.ceil((this.#cronRuns + runs) / period) - Math.ceil(this.#cronRuns / period);
+    const runs = this.#cronRuns + Math.floor(durationMs / 1000);
+    const count = Math.ceil(runs / period) - Math.ceil(this.#cronRuns / period);
+    if (this.#attached.length === 0 || count === 0) return null;
+    if (this.#lastCronMs === null) return { count, lastAgoMs: 0 };
+    const sinceCronMs = this.#host.clock.steadyMs() - durationMs - this.#lastCronMs;
+    return { count, lastAgoMs: sinceCronMs + ((runs - 1) % period) * 1000 };
+  }
+
+  restartTiming(): void {
+    this.#cronRuns = 0;
+    for (const replica of this.#attached) replica.ackAtMs = this.#host.clock.nowMs();
+  }
+
+  shiftTime(byMs: number): void {
+    this.#noReplicasSinceMs += byMs;
+    for (const replica of this.#attached) replica.ackAtMs = shifted(replica.ackAtMs, byMs);
   }
 
   /** @param pings that went through the stream in that time, of our own or of our master. @returns their bytes. */
   leaveOutHeartbeats(durationMs: number, pings: number): number {
     this.#cronRuns += Math.floor(durationMs / 1000);
+    if (this.#lastCronMs !== null) this.#lastCronMs += durationMs;
     const bytes = PING.length * pings;
     this.#history.appendRepeated(PING, pings);
     for (const replica of this.#attached) {
@@ -217,6 +241,7 @@ export class PrimarySide {
       if (isMaster && !isFailoverPause) this.feed(PING);
     }
     this.#cronRuns++;
+    this.#lastCronMs = this.#host.clock.steadyMs();
     for (const replica of this.#attached) {
       if (replica.awaitsSnapshotFile) replica.session.sendRaw('\n', false);
     }
@@ -232,7 +257,8 @@ export class PrimarySide {
     const nowMs = this.#host.clock.nowMs();
     for (const replica of [...this.#attached]) {
       if (replica.state !== 'online' || replica.usesSync) continue;
-      if (secondsSince(replica.ackAtMs, nowMs) <= this.#host.config['repl-timeout']) continue;
+      if (secondsSince(replica.ackAtMs, this.#host.clock, nowMs) <= this.#host.config['repl-timeout'])
+        continue;
       this.#host.log('warning', `Disconnecting timedout replica (streaming sync): ${replica.name}`);
       this.disconnect(replica, 'replica timeout');
     }
@@ -243,7 +269,7 @@ export class PrimarySide {
     const { clock, config, log } = this.#host;
     const ttl = config['repl-backlog-ttl'];
     if (this.#attached.length > 0 || ttl === 0 || this.#history.backlog === null) return;
-    if (secondsSince(this.#noReplicasSinceMs, clock.nowMs()) <= ttl) return;
+    if (secondsSince(this.#noReplicasSinceMs, clock) <= ttl) return;
     this.#history.restart();
     this.#history.dropBacklog();
     log('notice', `Replication backlog freed after ${ttl} seconds without connected replicas.`);

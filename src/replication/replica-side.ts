@@ -2,6 +2,7 @@
 
 import type { ByteString } from '../resp/byte-string.js';
 import { encodeRequest } from '../resp/request-encoder.js';
+import { secondsSince, shifted } from '../time/seconds.js';
 import { FullSync } from './full-sync.js';
 import type { PsyncAnswer } from './handshake.js';
 import { HandshakeDialog, type StreamPosition } from './handshake-dialog.js';
@@ -9,10 +10,12 @@ import type { ReplicationHistory } from './history.js';
 import { MasterStream } from './master-stream.js';
 import type { ByteStream, LoadedSnapshot, MasterAddress, ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
-import { secondsSince } from './unix-seconds.js';
 
 /** As ROLE tells them. */
 export type LinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
+
+/** A replica retries forever. After this long only an attempt that succeeds is an event, so that the others can be skipped. */
+const REPORTED_RETRIES_MS = 30_000;
 
 interface LiveMaster {
   replicationId: string;
@@ -48,6 +51,9 @@ export class ReplicaSide {
   #downSinceMs = 0;
   /** Connections to this master that were begun, for INFO. */
   #attempts = 0;
+  /** On the steady clock: when the link was lost or the master was set. */
+  #tryingSinceMs = 0;
+  #isAttemptReported = false;
   #upSinceMs = 0;
   #downSeconds = 0;
   #refusal: ByteString | null = null;
@@ -107,10 +113,17 @@ export class ReplicaSide {
   }
 
   /** @param bytes of heartbeats that the master sent meanwhile. */
-  leaveOutHeartbeats(durationMs: number, bytes: number): void {
+  leaveOutHeartbeats(lastAgoMs: number, bytes: number): void {
     if (this.#live === null) return;
-    this.#live.lastInteractionMs += durationMs;
+    this.#live.lastInteractionMs = this.#host.clock.nowMs() - lastAgoMs;
     this.#live.stream.leaveOut(bytes);
+  }
+
+  shiftTime(byMs: number): void {
+    if (this.#live !== null) this.#live.lastInteractionMs += byMs;
+    this.#lastTransferMs = shifted(this.#lastTransferMs, byMs);
+    this.#downSinceMs = shifted(this.#downSinceMs, byMs);
+    this.#upSinceMs = shifted(this.#upSinceMs, byMs);
   }
 
   /** Offset of the last byte that was executed; null = neither a link nor a position to go on from. */
@@ -154,6 +167,7 @@ export class ReplicaSide {
     this.#host.log('notice', `Connecting to MASTER ${master.host}:${master.port}`);
     this.#refusal = null;
     this.#attempts = 0;
+    this.#tryingSinceMs = this.#host.clock.steadyMs();
     this.#downSeconds = 0;
     this.#connect();
   }
@@ -190,7 +204,7 @@ export class ReplicaSide {
     if (this.#master === null) return;
     const nowMs = this.#host.clock.nowMs();
     const timeout = this.#host.config['repl-timeout'];
-    const isSilent = secondsSince(this.#lastTransferMs, nowMs) > timeout;
+    const isSilent = secondsSince(this.#lastTransferMs, this.#host.clock, nowMs) > timeout;
     if (this.#state === 'connecting' || this.#state === 'handshake') {
       if (isSilent) {
         this.#host.log('warning', 'Timeout connecting to the MASTER...');
@@ -207,7 +221,10 @@ export class ReplicaSide {
       );
       this.#reconnect();
     }
-    if (this.#live !== null && secondsSince(this.#live.lastInteractionMs, nowMs) > timeout) {
+    if (
+      this.#live !== null &&
+      secondsSince(this.#live.lastInteractionMs, this.#host.clock, nowMs) > timeout
+    ) {
       this.#host.log('warning', 'MASTER timeout: no data nor PING received...');
       this.#loseMaster('keep position');
     }
@@ -240,7 +257,14 @@ export class ReplicaSide {
     this.#lastTransferMs = this.#host.clock.nowMs();
     this.#state = 'connecting';
     this.#host.log('notice', 'MASTER <-> REPLICA sync started');
-    this.#host.emit({ kind: 'sync-started', ...master });
+    this.#isAttemptReported = false;
+    if (this.#host.clock.steadyMs() - this.#tryingSinceMs < REPORTED_RETRIES_MS) this.#reportAttempt();
+  }
+
+  #reportAttempt(): void {
+    if (this.#isAttemptReported || this.#master === null) return;
+    this.#isAttemptReported = true;
+    this.#host.emit({ kind: 'sync-started', ...this.#master });
   }
 
   #onConnected(): void {
@@ -315,6 +339,7 @@ export class ReplicaSide {
       this.#state = 'connect';
       return;
     }
+    if (accepted) this.#reportAttempt();
     if (answer.kind === 'continue') {
       this.#continueStream(answer.replicationId);
       return;
@@ -428,7 +453,7 @@ export class ReplicaSide {
     this.#state = 'connected';
     this.#refusal = null;
     const nowMs = this.#host.clock.nowMs();
-    if (this.#downSinceMs > 0) this.#downSeconds += secondsSince(this.#downSinceMs, nowMs);
+    if (this.#downSinceMs > 0) this.#downSeconds += secondsSince(this.#downSinceMs, this.#host.clock, nowMs);
     this.#upSinceMs = nowMs;
     this.#downSinceMs = 0;
     this.#host.emit({ kind: 'in-sync', offset });
@@ -459,6 +484,7 @@ export class ReplicaSide {
     this.#host.resetMasterSession(null);
     this.#state = 'connect';
     this.#downSinceMs = this.#host.clock.nowMs();
+    this.#tryingSinceMs = this.#host.clock.steadyMs();
     const master = this.#master;
     if (master === null) return;
     this.#host.emit({ kind: 'link-down', ...master, offset: live.stream.offset });

@@ -11,7 +11,7 @@ import { CoordinatedFailover } from './coordinated-failover.js';
 import { type DescribedReplication, describeReplication, describeRole } from './describe.js';
 import { ReplicationHistory } from './history.js';
 import type { MasterAddress, ReplicaSession, ReplicationHost } from './ports.js';
-import { PrimarySide } from './primary-side.js';
+import { PrimarySide, type SkippedPings } from './primary-side.js';
 import type { Replica } from './replica.js';
 import { applyReplconf } from './replica-options.js';
 import { type LinkState, ReplicaSide } from './replica-side.js';
@@ -106,16 +106,29 @@ export class Replication {
     return this.#primary.idleUntil(!this.isReplica);
   }
 
-  /** How many pings this node sends to its replicas in that time; none of its own as a replica. */
-  heartbeatsWithin(durationMs: number): number {
-    return this.isReplica ? 0 : this.#primary.heartbeatsWithin(durationMs);
+  /** The pings that this node would have sent to its replicas in the time that was just skipped. */
+  heartbeatsWithin(durationMs: number): SkippedPings | null {
+    return this.isReplica ? null : this.#primary.heartbeatsWithin(durationMs);
   }
 
   /** As if heartbeats had gone on for so long: everybody was heard of as recently as before. @param pings in the stream. */
-  leaveOutHeartbeats(durationMs: number, pings: number): void {
+  leaveOutHeartbeats(durationMs: number, pings: SkippedPings | undefined): void {
     const isCut = this.isReplica && !this.isMasterLinkUp();
-    const bytes = this.#primary.leaveOutHeartbeats(durationMs, isCut ? 0 : pings);
-    this.#link.leaveOutHeartbeats(durationMs, bytes);
+    const bytes = this.#primary.leaveOutHeartbeats(durationMs, isCut ? 0 : (pings?.count ?? 0));
+    if (pings !== undefined) this.#link.leaveOutHeartbeats(pings.lastAgoMs, bytes);
+  }
+
+  /** As if both ends of every link had just heard from each other. The next cron run sends a ping. */
+  restartTiming(): void {
+    this.#primary.restartTiming();
+    this.#link.leaveOutHeartbeats(0, 0);
+  }
+
+  /** The clock was shifted: moves every timestamp along. */
+  shiftTime(byMs: number): void {
+    this.#primary.shiftTime(byMs);
+    this.#link.shiftTime(byMs);
+    this.failover.shiftTime(byMs);
   }
 
   // The state, for whoever shows or checks it

@@ -3,12 +3,12 @@ import { DEFAULT_VERSION } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import * as errors from '../resp/errors/index.js';
+import { secondsSince } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
 import type { ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import type { Replica } from './replica.js';
 import { SnapshotTransfer } from './snapshot-transfer.js';
-import { secondsSince } from './unix-seconds.js';
 
 const EOF_MARK_LENGTH = 40;
 const VALKEY_9 = 0x90000;
@@ -119,7 +119,9 @@ export class Resynchronization {
     if (first === undefined) return;
     const waiting = this.#waitingLike(first);
     const nowMs = clock.nowMs();
-    const longest = Math.max(...waiting.map(({ session }) => secondsSince(session.lastInteractionMs, nowMs)));
+    const longest = Math.max(
+      ...waiting.map(({ session }) => secondsSince(session.lastInteractionMs, clock, nowMs)),
+    );
     const maxReplicas = config['repl-diskless-sync-max-replicas'];
     if (
       !config['repl-diskless-sync'] ||

@@ -1,9 +1,10 @@
 /** A snapshot on its way to replicas: a child makes it, over the disk or straight to their connections, while the stream waits (updateSlavesWaitingBgsave and rdbPipeReadHandler of replication.c). */
+
+import { secondsSince } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
 import type { ReplicationHost, SnapshotOutcome } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import type { Replica } from './replica.js';
-import { secondsSince } from './unix-seconds.js';
 
 /** What the pipe between the child and its parent takes: only with less than that to go can the child end. */
 const PIPE_BYTES = 64 * 1024;
@@ -85,7 +86,7 @@ export class SnapshotTransfer {
   #disconnectStuck(): void {
     const { clock, config } = this.#host;
     for (const [replica, { sinceMs }] of this.#slow) {
-      const isStuck = secondsSince(sinceMs, clock.nowMs()) > config['repl-timeout'];
+      const isStuck = secondsSince(sinceMs, clock) > config['repl-timeout'];
       if (isStuck && !replica.isGone) {
         this.#log('warning', `Disconnecting timedout replica (full sync): ${replica.name}`);
         this.#primary.disconnect(replica, 'replica timeout');

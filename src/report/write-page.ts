@@ -46,7 +46,7 @@ export async function writePage(
   mkdirSync(target, { recursive: true });
   const recorded: Recorded = {
     failure: redactText(failure),
-    repeat: repeat ?? `await startCluster({ seed: ${cluster.seed} })`,
+    repeat: repeat ?? cluster.parts.events.repeatLine,
     ...(run === undefined ? {} : playgroundFor(target, run)),
     picture: await pictureOf(cluster, numbering, MOST_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),

@@ -9,6 +9,7 @@ import { type Duration, toMilliseconds, toUnixMs } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ConfigValue } from '../config/config.js';
 import type { ClockMode } from '../io/real-time-pump.js';
+import { EARLIEST_START_MS } from '../io/real-time-pump.js';
 import { checkValue } from '../protocol/check-value.js';
 import { MOST_NODES, startOptions } from '../protocol/start-options.js';
 import { readVersion, type VersionInput } from '../releases/read-version.js';
@@ -105,6 +106,8 @@ export interface ClusterOptions {
 }
 
 export interface ResolvedClusterOptions {
+  /** The options as the caller wrote them. */
+  readonly given: ClusterOptions;
   readonly masters: number;
   readonly replicas: number;
   readonly host: string;
@@ -162,8 +165,6 @@ function isOptionsObject(value: unknown): value is ClusterOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The second day of 1970: to Redis a time of 0 means never, and the cluster forms before its start time. */
-export const EARLIEST_START_MS = 86_400_000;
 /** The year 9999: room for expiry times behind it. */
 const LATEST_START_MS = Date.UTC(9999, 11, 31);
 /** Directives of redis.conf that follow from other options. */
@@ -210,6 +211,7 @@ export function resolveClusterOptions(
   const formed = options.formed ?? true;
   if (formed && replicas > 0) checkPasswords(config);
   return {
+    given: { ...options },
     masters,
     replicas,
     host,

@@ -6,6 +6,7 @@ import { configProblem } from '../backends/tls.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { ConfigError } from '../config/config-error.js';
 import { currentNowMs, realNowMs } from '../io/natives.js';
+import { EARLIEST_START_MS } from '../io/real-time-pump.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
 import { reported } from '../report/reported.js';
 import { EventLog } from '../testkit/events/event-log.js';
@@ -15,7 +16,7 @@ import type { Foundation, Kit } from '../testkit/kit.js';
 import { Random } from '../time/random.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
-import { EARLIEST_START_MS } from './cluster-options.js';
+import { repeatLine } from './repeat-line.js';
 
 export interface Launch<Handle extends Deployment> {
   readonly topology: TopologyKind;
@@ -39,12 +40,17 @@ export async function launch<Handle extends Deployment>(
 ): Promise<Handle> {
   const { seed, report: reportFolder } = options;
   const log = new EventLog();
-  const backend = await openBackend(options, how, observerOf(log, options.onLog));
+  // Fixed before forming, so that the run does not depend on how long that takes in real time.
+  const readyAtMs = startTimeOf(options);
+  const backend = await openBackend(options, how, readyAtMs, observerOf(log, options.onLog));
   let handle: Handle | undefined;
   try {
-    handle = await how.form({ seed, log, backend, reportFolder }, () => startTimeOf(options));
-    const { time, life, events, clients } = handle.parts;
-    const earlyMs = startTimeOf(options) - time.now();
+    handle = await how.form(
+      { seed, repeatLine: () => repeatLine(how.topology, options), log, backend, reportFolder },
+      () => readyAtMs,
+    );
+    const { time, life, clients } = handle.parts;
+    const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
     if (options.hazards) {
       const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');
@@ -53,8 +59,9 @@ export async function launch<Handle extends Deployment>(
       );
     }
     await life.rememberBaseline();
+    if (backend.kind === 'built-in') backend.pump.shift(Math.max(0, startTimeOf(options) - time.now()));
     clients.reset();
-    events.beginTimeline();
+    handle.parts.beginRun();
     if (backend.kind === 'built-in') startClock(handle.parts, options);
     return handle;
   } catch (error) {
@@ -74,12 +81,12 @@ export function observerOf(log: EventLog, given: LogListener | null): NodeObserv
 async function openBackend(
   options: ResolvedClusterOptions,
   { topology, hasSockets }: Launch<Deployment>,
+  readyAtMs: number,
   observer: NodeObserver,
 ): Promise<Backend> {
   const { engine, masters, replicas, config } = options;
   if (engine === null || !hasSockets) {
-    const nowMs =
-      startTimeOf(options) - (topology === 'standalone' && replicas === 0 ? 0 : formationMs(config));
+    const nowMs = readyAtMs - (topology === 'standalone' && replicas === 0 ? 0 : formationMs(config));
     return new BuiltInBackend({ ...options, topology, hasSockets, nowMs }, observer);
   }
   const { openProcessBackend } = await import('../backends/process/process-backend.js');
@@ -90,6 +97,7 @@ function startClock({ pump, time, network }: Kit, { clock, startTimeMs }: Resolv
   if (clock === 'skipping') time.skip(network);
   // Exactly on the wall clock: clients compute the deadlines of EXPIREAT from their own Date.now().
   else if (clock === 'flowing' && startTimeMs === null) pump.flowWithRealTime();
+  else if (clock === 'follow') pump.followDate(startTimeMs === null);
   else if (clock !== 'manual') pump.setMode(clock);
 }
 

@@ -4,6 +4,7 @@ import type { Backend, Instance, UnderWay } from '../backends/backend.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import type { RealTimePump } from '../io/real-time-pump.js';
 import type { Network } from '../network/network.js';
+import type { NodeProcess } from '../network/node-process.js';
 import type { CallTarget } from '../protocol/check-calls.js';
 import { NodeDirectory } from '../protocol/node-directory.js';
 import { assertAble } from '../protocol/refusals.js';
@@ -19,6 +20,7 @@ import { RunningState } from './nodes/running-state.js';
 import type { NodeOwner } from './nodes/test-node.js';
 import { TestNode } from './nodes/test-node.js';
 import { IdleTime } from './time/idle-time.js';
+import { beginFormation, beginRun } from './time/seeded-run.js';
 import { Time } from './time/time.js';
 import { TimeControl } from './time/time-control.js';
 import { whatIsUnderWay } from './time/under-way.js';
@@ -26,6 +28,8 @@ import type { Topology } from './topology.js';
 
 export interface Foundation {
   readonly seed: number;
+  /** The call that starts the same nodes again; absent for nodes that we did not start. */
+  readonly repeatLine?: () => string;
   readonly backend: Backend;
   readonly log: EventLog;
   /** Where failure reports go; null: where the environment says. */
@@ -56,7 +60,10 @@ export class Kit<Formed extends Topology = Topology> {
   readonly #nodeOwner: NodeOwner;
 
   /** @param createTopology may keep the kit, and use `time`, `faults` and `clients` at once. */
-  constructor({ seed, backend, log, reportFolder }: Foundation, createTopology: (kit: Kit) => Formed) {
+  constructor(
+    { seed, repeatLine, backend, log, reportFolder }: Foundation,
+    createTopology: (kit: Kit) => Formed,
+  ) {
     const { pump, network } = backend;
     const { members: nodes, running } = this;
     this.backend = backend;
@@ -65,7 +72,7 @@ export class Kit<Formed extends Topology = Topology> {
     this.log = log;
     this.reportFolder = reportFolder;
     const nowMs = (): number => pump.clock.nowMs();
-    this.events = new Events({ seed, log, nodes, nowMs });
+    this.events = new Events({ seed, repeatLine, log, nodes, nowMs });
     const shared = {
       seed,
       pump,
@@ -79,7 +86,13 @@ export class Kit<Formed extends Topology = Topology> {
     };
 
     const control = new TimeControl(pump);
-    control.idleTime = new IdleTime(nodes, pump, network, log);
+    const idleTime = new IdleTime(nodes, pump, network, log);
+    control.idleTime = idleTime;
+    pump.rush = (targetMs) => idleTime.rush(targetMs);
+    pump.onShift = (byMs) => {
+      network.shiftTime(byMs);
+      this.events.shiftTimeline(byMs);
+    };
     const underWay = (): UnderWay | null =>
       whatIsUnderWay(nodes, book.active, this.clients.blockedClients, network, topology);
     this.time = new Time({
@@ -151,6 +164,7 @@ export class Kit<Formed extends Topology = Topology> {
   /** Starts all members at the same instant. */
   startNodes(): void {
     this.pump.input(() => {
+      beginFormation(this.pump, this.#builtIn);
       for (const { instance } of this.members) instance.start();
     });
   }
@@ -161,6 +175,17 @@ export class Kit<Formed extends Topology = Topology> {
     this.pushes.reset();
     this.addresses.restore();
     this.time.restoreFlow();
+    this.beginRun();
+  }
+
+  /** The nodes are ready for a test: the timeline starts, and what follows depends only on the seed. */
+  beginRun(): void {
+    this.faults.book.random.restart(0);
+    beginRun(this.pump, this.#builtIn);
     this.events.beginTimeline();
+  }
+
+  get #builtIn(): NodeProcess[] {
+    return this.members.flatMap(({ instance }) => instance.builtIn ?? []);
   }
 }

@@ -8,6 +8,12 @@ export interface Timer {
 }
 
 export interface Clock {
+  /** The millisecond (0 to 999) at which a new second begins for timeouts; see seconds.ts. */
+  readonly secondPhaseMs: number;
+  /** True when crons may sleep through ticks on which they would do nothing. */
+  readonly cronsSleep: boolean;
+  /** True while a test moves time: keys expire at their deadline, not on the next cron tick. */
+  readonly expiresOnTime: boolean;
   /** Current time in whole milliseconds since the Unix epoch. */
   nowMs(): number;
   /** Current time in whole microseconds since the Unix epoch. */
@@ -16,8 +22,11 @@ export interface Clock {
   steadyMs(): number;
   /** Runs `run` once when the clock reaches `dueAtMs`, or is set to a later time; timers of the same due time run in the order of their scheduling. */
   schedule(dueAtMs: number, run: () => void): Timer;
-  /** As schedule(), for what happens again and again: it is not missed when a stretch of time is left out in which nothing else happens. */
-  scheduleHeartbeat(dueAtMs: number, run: () => void): Timer;
+  /**
+   * Like schedule(), for periodic work: the timer is postponed when idle time is skipped.
+   * @param rank timers with a rank run first in their millisecond, lowest rank first, whenever they were scheduled.
+   */
+  scheduleHeartbeat(dueAtMs: number, run: () => void, rank?: number): Timer;
   /** Runs `run` once after that time, however the clock is set meanwhile. */
   scheduleAfter(durationMs: number, run: () => void): Timer;
 }

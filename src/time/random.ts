@@ -1,18 +1,23 @@
-/** One seeded generator for a whole cluster: the same seed gives the same run. Algorithm: xoshiro128** (Blackman and Vigna), seeded by splitmix32. */
+/** A seeded random number generator: the same seed gives the same numbers. Algorithm: xoshiro128** (Blackman and Vigna), seeded by splitmix32. */
 
 const HEX_DIGITS = '0123456789abcdef';
 
 export class Random {
   readonly seed: number;
-  #a: number;
-  #b: number;
-  #c: number;
-  #d: number;
+  #a = 0;
+  #b = 0;
+  #c = 0;
+  #d = 0;
 
   /** @param seed any integer; its low 32 bits are used. */
   constructor(seed: number) {
     this.seed = seed >>> 0;
-    let state = this.seed;
+    this.restart(0);
+  }
+
+  /** @internal Starts over with a sequence that depends only on the seed and on `stream`. */
+  restart(stream: number): void {
+    let state = this.seed ^ Math.imul(stream, 0x85ebca6b);
     const split = (): number => {
       state = (state + 0x9e3779b9) | 0;
       let mixed = state ^ (state >>> 16);

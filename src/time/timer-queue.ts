@@ -23,6 +23,9 @@ export class QueuedTimer implements Timer {
 /** Timers that ran and are still in the list of those that were due. */
 const MOST_DONE = 1024;
 
+/** Below all sequence numbers. */
+const FIRST_RANK = -(2 ** 30);
+
 const DONE = new QueuedTimer(0, -1, false, () => undefined);
 DONE.cancel();
 
@@ -36,8 +39,9 @@ export class TimerQueue {
   #firstDue = 0;
   #nextSequence = 0;
 
-  add(dueAtMs: number, run: () => void, isHeartbeat = false): QueuedTimer {
-    const timer = new QueuedTimer(dueAtMs, this.#nextSequence++, isHeartbeat, run);
+  add(dueAtMs: number, run: () => void, isHeartbeat = false, rank?: number): QueuedTimer {
+    const sequence = rank === undefined ? this.#nextSequence++ : FIRST_RANK + rank;
+    const timer = new QueuedTimer(dueAtMs, sequence, isHeartbeat, run);
     const heap = this.#heap;
     let hole = heap.length;
     heap.push(timer);
@@ -120,6 +124,12 @@ export class TimerQueue {
     for (const timer of this.#heap) if (timer.isHeartbeat) timer.dueAtMs += durationMs;
     // What is sorted is a heap.
     this.#heap.sort((a, b) => (isBefore(a, b) ? -1 : 1));
+  }
+
+  /** Moves all due times. */
+  shift(byMs: number): void {
+    for (const timer of this.#heap) timer.dueAtMs += byMs;
+    for (const timer of this.#due) if (timer !== DONE) timer.dueAtMs += byMs;
   }
 
   clear(): void {

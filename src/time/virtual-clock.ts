@@ -3,6 +3,13 @@ import type { Clock, Timer } from './clock.js';
 import { TimerQueue } from './timer-queue.js';
 
 export class VirtualClock implements Clock {
+  secondPhaseMs = 0;
+  cronsSleep = true;
+  expiresOnTime = false;
+  /** When the seeded run began. */
+  #runStartMs = 0;
+  /** What nowMs() is ahead of steadyMs(). */
+  #steadyOriginMs: number;
   readonly #queue = new TimerQueue();
   #nowMs: number;
   /** Microseconds past #nowMs that were given out, so that time never stands still for who asks in microseconds. */
@@ -12,6 +19,30 @@ export class VirtualClock implements Clock {
   /** @param startMs Unix milliseconds. */
   constructor(startMs: number) {
     this.#nowMs = Math.floor(startMs);
+    this.#steadyOriginMs = this.#nowMs;
+  }
+
+  /** Whole seconds and `runMs` count from now. */
+  beginRun(): void {
+    this.#setRunStart(this.#nowMs);
+  }
+
+  /** Virtual time since the run began. */
+  get runMs(): number {
+    return this.#nowMs - this.#runStartMs;
+  }
+
+  /** Changes the date, in either direction, without any time passing: every timer keeps its remaining delay. */
+  shift(byMs: number): void {
+    this.#nowMs += byMs;
+    this.#steadyOriginMs += byMs;
+    this.#setRunStart(this.#runStartMs + byMs);
+    this.#queue.shift(byMs);
+  }
+
+  #setRunStart(timeMs: number): void {
+    this.#runStartMs = timeMs;
+    this.secondPhaseMs = ((timeMs % 1000) + 1000) % 1000;
   }
 
   nowMs(): number {
@@ -25,27 +56,27 @@ export class VirtualClock implements Clock {
   }
 
   steadyMs(): number {
-    return this.#nowMs;
+    return this.#nowMs - this.#steadyOriginMs;
   }
 
   schedule(dueAtMs: number, run: () => void): Timer {
     return this.#schedule(dueAtMs, run, false);
   }
 
-  scheduleHeartbeat(dueAtMs: number, run: () => void): Timer {
-    return this.#schedule(dueAtMs, run, true);
+  scheduleHeartbeat(dueAtMs: number, run: () => void, rank?: number): Timer {
+    return this.#schedule(dueAtMs, run, true, rank);
   }
 
   scheduleAfter(durationMs: number, run: () => void): Timer {
     return this.#schedule(this.#nowMs + durationMs, run, false);
   }
 
-  #schedule(dueAtMs: number, run: () => void, isHeartbeat: boolean): Timer {
+  #schedule(dueAtMs: number, run: () => void, isHeartbeat: boolean, rank?: number): Timer {
     const earliest = this.#queue.peek();
     const timer =
-      dueAtMs <= this.#nowMs
+      dueAtMs <= this.#nowMs && rank === undefined
         ? this.#queue.addDue(this.#nowMs, run, isHeartbeat)
-        : this.#queue.add(Math.ceil(dueAtMs), run, isHeartbeat);
+        : this.#queue.add(Math.max(Math.ceil(dueAtMs), this.#nowMs), run, isHeartbeat, rank);
     if (earliest === null || timer.dueAtMs < earliest.dueAtMs) this.#onEarlierTimer(timer.dueAtMs);
     return timer;
   }

@@ -219,14 +219,14 @@ describe('nothing is left out', () => {
     expect(await pings(cluster)).toBeGreaterThan(before + 1500);
   });
 
-  it('of short advances', async () => {
+  it('of advances of a few seconds, but most of two minutes', async () => {
     const cluster = await startStill();
     const before = await pings(cluster);
+    for (let count = 0; count < 30; count++) await cluster.advance('2s');
+    const after = await pings(cluster);
+    expect(after - before).toBeGreaterThan(150);
     await cluster.advance('2m');
-    const each = (await pings(cluster)) - before;
-    await cluster.advance('2m', { skipIdle: false });
-    expect((await pings(cluster)) - before - each).toBeCloseTo(each, -2);
-    expect(each).toBeGreaterThan(300);
+    expect((await pings(cluster)) - after).toBeLessThan(30);
   });
 
   it('while clients come again and again', async () => {

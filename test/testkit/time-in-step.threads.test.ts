@@ -225,18 +225,18 @@ describe('following fake timers', () => {
     expect(replica!.role).toBe('master');
   });
 
-  it('time goes on from where it stands when the fakes come and go', async () => {
+  it('the clock returns to the real Date when the fakes are removed', async () => {
     const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
     vi.useFakeTimers({ toFake: [...TIMERS] });
     const before = cluster.now();
     await vi.advanceTimersByTimeAsync(3_600_000);
     expect(cluster.now() - before).toBeGreaterThanOrEqual(3_600_000);
-    const far = cluster.now();
     vi.useRealTimers();
-    expect(cluster.now()).toBeGreaterThanOrEqual(far);
-    expect(cluster.now() - far).toBeLessThan(60_000);
+    const real = Date.now();
+    expect(cluster.now()).toBeGreaterThanOrEqual(real);
+    expect(cluster.now()).toBeLessThanOrEqual(Date.now());
     await cluster.masters[0]!.command('WAIT', 1, 10);
-    expect(cluster.now()).toBeGreaterThanOrEqual(far + 10);
+    expect(cluster.now()).toBeGreaterThanOrEqual(real + 10);
   });
 
   it('steps to the next timers work; running all of them never ends, which the fakes notice', async () => {

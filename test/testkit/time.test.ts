@@ -84,13 +84,15 @@ describe('advance()', () => {
     vi.spyOn(node!.process.node, 'notify').mockImplementation((_class, event, key) => {
       if (event === 'expired') expired.push([key, cluster.now() - START_TIME]);
     });
+    await node!.command('CONFIG', 'SET', 'notify-keyspace-events', 'Ex');
     await node!.command('SET', 'late', 1, 'EX', 60);
     await node!.command('SET', 'early', 1, 'EX', 10);
     await node!.command('SET', 'later', 1, 'EX', 90);
     await cluster.advance('70s');
-    expect(expired.map(([key]) => key)).toEqual(['early', 'late']);
-    expect(expired[0]![1]).toBeGreaterThanOrEqual(10_000);
-    expect(expired[0]![1]).toBeLessThanOrEqual(10_200);
+    expect(expired).toEqual([
+      ['early', 10_000],
+      ['late', 60_000],
+    ]);
     expect(await node!.command('DBSIZE')).toBe(1);
   });
 
@@ -205,7 +207,7 @@ describe('waitFor()', () => {
     );
     const lines = await failed.then(
       () => [],
-      (error: Error) => error.message.split('\n').slice(2),
+      (error: Error) => error.message.split('\n').slice(2, -2),
     );
     expect(lines.length).toBeGreaterThan(5);
     expect(lines.length).toBeLessThanOrEqual(25);

@@ -80,10 +80,10 @@ function extensionsOfValkey({ myself, version }: ClusterState): PingExtensions {
 
 function forgotten(state: ClusterState): { id: string; ttlS: number }[] | null {
   let entries: { id: string; ttlS: number }[] | null = null;
-  const nowS = Math.floor(state.host.nowMs() / 1000);
+  const nowS = state.seconds(state.host.nowMs());
   for (const [id, untilMs] of state.nodes.blacklisted()) {
     entries ??= [];
-    entries.push({ id, ttlS: Math.floor(untilMs / 1000) - nowS });
+    entries.push({ id, ttlS: state.seconds(untilMs) - nowS });
   }
   return entries;
 }

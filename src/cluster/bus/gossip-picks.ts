@@ -1,5 +1,6 @@
 /** The gossip of one ping. Between nodes that know each other from birth an entry is a row number with what changes; whoever wants to see entries gets them made. */
 
+import { startOfSecond, wholeSeconds } from '../../time/seconds.js';
 import type { Kin, NodeRows } from '../membership/node-rows.js';
 import type { Gossip, GossipEntry } from './message.js';
 
@@ -15,13 +16,15 @@ export class GossipPicks implements Gossip {
   #length = 0;
   readonly #specials: GossipEntry[] = [];
   readonly #tls: boolean;
+  readonly #phaseMs: number;
   #entries: readonly GossipEntry[] | null = null;
 
   /**
    * @param size about how many there will be.
    * @param tls the TLS port is the first one.
    */
-  constructor(kin: Kin, size: number, tls: boolean) {
+  constructor(kin: Kin, size: number, tls: boolean, phaseMs: number) {
+    this.#phaseMs = phaseMs;
     this.kin = kin;
     this.#numbers = new Array(size * PICK_LENGTH);
     this.#tls = tls;
@@ -36,8 +39,8 @@ export class GossipPicks implements Gossip {
     const start = this.#length++ * PICK_LENGTH;
     const numbers = this.#numbers;
     numbers[start] = ((rows.flags[row] as number) << ROW_BITS) | row;
-    numbers[start + 1] = Math.floor((rows.pongReceivedMs[row] as number) / 1000);
-    numbers[start + 2] = rows.isPinged(row) ? Math.floor((rows.pingSentMs[row] as number) / 1000) : 0;
+    numbers[start + 1] = wholeSeconds(rows.pongReceivedMs[row] as number, this.#phaseMs);
+    numbers[start + 2] = rows.isPinged(row) ? wholeSeconds(rows.pingSentMs[row] as number, this.#phaseMs) : 0;
   }
 
   push(entry: GossipEntry): void {
@@ -64,7 +67,7 @@ export class GossipPicks implements Gossip {
         continue;
       }
       if (rows.isPinged(row)) continue;
-      const pongMs = (numbers[start + 1] as number) * 1000;
+      const pongMs = startOfSecond(numbers[start + 1] as number, this.#phaseMs);
       if (pongMs > (pongReceivedMs[row] as number) && pongMs <= latestMs) pongReceivedMs[row] = pongMs;
     }
   }

@@ -23,11 +23,14 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
   const percent = state.host.config['cluster-message-gossip-perc'] ?? GOSSIP_PERCENT;
   const wanted = Math.min(Math.max(Math.floor((nodes.size * percent) / 100), GOSSIP_MIN_ENTRIES), candidates);
   const { list, rows, rowAt } = nodes;
-  const { random } = state.host;
+  const random = state.timing;
   const sparedPlace = spared !== null && list[spared.place] === spared ? spared.place : -1;
   const gossiped = rows.kin?.gossiped ?? null;
   gossiped?.beginPing();
-  const picks = rows.kin === null ? null : new GossipPicks(rows.kin, Math.max(0, wanted), tls);
+  const picks =
+    rows.kin === null
+      ? null
+      : new GossipPicks(rows.kin, Math.max(0, wanted), tls, state.host.secondPhaseMs ?? 0);
   const entries: GossipEntry[] = [];
   const pingNumber = ++state.pingsBuilt;
   let chosen = 0;
@@ -52,7 +55,7 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
     }
     if (node.gossipedInPing === pingNumber) continue;
     node.gossipedInPing = pingNumber;
-    (picks ?? entries).push(gossipEntry(node, tls));
+    (picks ?? entries).push(gossipEntry(state, node, tls));
     candidates--;
     chosen++;
   }
@@ -61,18 +64,18 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
   if (failingWanted > 0) {
     for (const node of nodes.suspects) {
       if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR)) continue;
-      (picks ?? entries).push(gossipEntry(node, tls));
+      (picks ?? entries).push(gossipEntry(state, node, tls));
       if (--failingWanted === 0) break;
     }
   }
   return picks ?? entries;
 }
 
-function gossipEntry(node: ClusterNode, tls: boolean): GossipEntry {
+function gossipEntry(state: ClusterState, node: ClusterNode, tls: boolean): GossipEntry {
   return {
     id: node.id,
-    pingSentS: Math.floor(node.pingSentMs / 1000),
-    pongReceivedS: Math.floor(node.pongReceivedMs / 1000),
+    pingSentS: state.seconds(node.pingSentMs),
+    pongReceivedS: state.seconds(node.pongReceivedMs),
     ip: node.ip,
     port: tls ? node.tlsPort : node.port,
     secondaryPort: tls ? node.port : node.tlsPort,

@@ -1,5 +1,7 @@
 /** What third nodes are said to be like (cluster.c, clusterProcessGossipSection; specification, "Heartbeat packet content" and "Failure detection"). */
+
 import { allOf, perRelease, since, until } from '../../releases/since.js';
+import { startOfSecond } from '../../time/seconds.js';
 import type { ClusterState } from '../cluster-state.js';
 import { markFailingIfNeeded } from '../failover/failure-detection.js';
 import {
@@ -81,7 +83,7 @@ function processKnownNode(
   // Somebody else heard of the node, which saves this one a ping.
   const isDoubted = node.hasFlag(FAILING | NodeFlag.HANDSHAKE | NodeFlag.MEET) && asksSuspects(state.version);
   if (!saidToFail && !isDoubted && node.pingSentMs === 0 && countFailureReports(state, node) === 0) {
-    const pongMs = entry.pongReceivedS * 1000;
+    const pongMs = startOfSecond(entry.pongReceivedS, state.host.secondPhaseMs ?? 0);
     if (pongMs > node.pongReceivedMs && pongMs <= state.host.nowMs() + CLOCK_TOLERANCE_MS) {
       node.pongReceivedMs = pongMs;
     }

@@ -81,7 +81,7 @@ function isDataTooOld(state: ClusterState, nowMs: number): boolean {
   const sinceMs = replication.isMasterLinkUp()
     ? replication.lastMasterInteractionMs()
     : replication.masterLinkDownSinceMs();
-  let dataAgeMs = (Math.floor(nowMs / 1000) - Math.floor(sinceMs / 1000)) * 1000;
+  let dataAgeMs = (state.seconds(nowMs) - state.seconds(sinceMs)) * 1000;
   // The master was silent for this long before it counted as failing: that is no fault of the replica.
   if (dataAgeMs > nodeTimeoutMs) dataAgeMs -= nodeTimeoutMs;
   return dataAgeMs > config['repl-ping-replica-period'] * 1000 + nodeTimeoutMs * factor;
@@ -99,7 +99,7 @@ function scheduleElection(state: ClusterState, master: ClusterNode, nowMs: numbe
   election.timeMs =
     nowMs +
     delays.fixedMs +
-    (delays.randomMs === 0 ? 0 : host.random.below(delays.randomMs)) +
+    (delays.randomMs === 0 ? 0 : state.timing.below(delays.randomMs)) +
     election.rank * delays.rankMs +
     election.failedMasterRank * delays.failedMasterMs;
   if (offset === 0 && holdsBackNewcomers(state.version)) election.timeMs += ELECTION_NEWCOMER_DELAY_MS;

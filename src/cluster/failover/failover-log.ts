@@ -22,7 +22,7 @@ function relogPeriodS({ version }: ClusterState, reason: StalledReason): number 
 export function logStalledFailover(state: ClusterState, reason: StalledReason): void {
   const { election, host, myself } = state;
   const nowMs = host.nowMs();
-  const elapsedS = Math.floor(nowMs / 1000) - Math.floor(election.stalledLoggedAtMs / 1000);
+  const elapsedS = state.seconds(nowMs) - state.seconds(election.stalledLoggedAtMs);
   if (reason === election.stalledReason && elapsedS < relogPeriodS(state, reason)) return;
   election.stalledReason = reason;
 

@@ -1,5 +1,5 @@
 /** What heartbeats bring about in time, at once: nodes that are started as a formed cluster know each other as if they had talked for long. */
-import type { BusLink } from '../bus/bus-link.js';
+import { DeadEndLink } from '../bus/dead-end-link.js';
 import { myExtensions } from '../bus/extensions.js';
 import { buildHeader } from '../bus/header.js';
 import type { PingMessage } from '../bus/message.js';
@@ -8,7 +8,6 @@ import type { ClusterState } from '../cluster-state.js';
 import { WRITABLE_DELAY_MS } from '../constants.js';
 import { updateClusterState } from '../health.js';
 import { replicateFrom } from '../shards/roles.js';
-import type { ClusterNode } from './cluster-node.js';
 
 /** A replica turns to its master, as its first cron would let it. */
 export function followMyMaster(state: ClusterState): void {
@@ -32,7 +31,8 @@ export function hearIntroductions(
   state: ClusterState,
   introductions: ReadonlyMap<string, PingMessage>,
 ): void {
-  const link = new IntroductionLink();
+  // The real links are created when they are first used.
+  const link = new DeadEndLink(0);
   for (const node of state.nodes.list) {
     const introduction = introductions.get(node.id);
     if (!node.hasLink || introduction === undefined) continue;
@@ -42,38 +42,5 @@ export function hearIntroductions(
     state.messagesSent.ping++;
     state.messagesSent.pong++;
     state.messagesReceived.ping++;
-  }
-  spreadHeartbeats(state);
-}
-
-/** Stands for the links over which the introductions would have come: those are made when they are needed. */
-class IntroductionLink implements BusLink {
-  node: ClusterNode | null = null;
-  readonly inbound = false;
-  readonly createdAtMs = 0;
-  readonly peerIp = '';
-  readonly localIp = '';
-  readonly sendBufferBytes = 0;
-
-  send(): void {
-    // Nobody is answered.
-  }
-
-  close(): void {
-    // There is nothing to close.
-  }
-}
-
-/** Heartbeats with a node come at any time, not with all of them at once. */
-function spreadHeartbeats(state: ClusterState): void {
-  const { config, random } = state.host;
-  const halfTimeoutMs = Math.floor(config['cluster-node-timeout'] / 2);
-  const intervalMs = config['cluster-ping-interval'] || halfTimeoutMs;
-  // Of myself others tell, in full seconds.
-  state.myself.pongReceivedMs = Math.floor(state.host.nowMs() / 1000) * 1000;
-  for (const node of state.nodes.list) {
-    if (!node.hasLink) continue;
-    node.pongReceivedMs -= random.below(Math.max(1, intervalMs));
-    node.dataReceivedMs = node.pongReceivedMs;
   }
 }

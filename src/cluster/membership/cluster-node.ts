@@ -1,4 +1,5 @@
 /** What one node knows of another (clusterNode of Redis). Times are Unix milliseconds of the knowing node's clock, 0 = never. */
+import { shifted } from '../../time/seconds.js';
 import type { BusMessage } from '../bus/message.js';
 import { SlotBitmap } from '../slots/slot-bitmap.js';
 import { describeNode, type NodeDescription } from './node-description.js';
@@ -200,6 +201,15 @@ export class ClusterNode {
     return false;
   }
 
+  /** The clock was shifted. */
+  shiftTime(byMs: number): void {
+    for (let which = 0; which < TIMES; which++) this.#setTime(which, shifted(this.#time(which), byMs));
+    this.pingSentMs = shifted(this.pingSentMs, byMs);
+    this.pongReceivedMs = shifted(this.pongReceivedMs, byMs);
+    if (this.#failReports === null) return;
+    for (const [reporter, timeMs] of this.#failReports) this.#failReports.set(reporter, timeMs + byMs);
+  }
+
   #time(which: number): number {
     return this.rows.times[this.row * TIMES + which] as number;
   }
@@ -210,6 +220,10 @@ export class ClusterNode {
 
   get createdAtMs(): number {
     return this.#time(Time.CREATED);
+  }
+
+  set createdAtMs(timeMs: number) {
+    this.#setTime(Time.CREATED, timeMs);
   }
 
   /** When the ping that is still unanswered was sent; 0 = none is pending. */

@@ -7,7 +7,7 @@ import type { ClusterNode, NodeWatcher } from './cluster-node.js';
 import type { NodeRows } from './node-rows.js';
 
 export class NodeTable implements NodeWatcher {
-  readonly #host: Pick<ClusterHost, 'nowMs' | 'random'>;
+  readonly #host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>;
   /** Those of this node and its kin. */
   readonly rows: NodeRows;
   readonly #byId = new Map<string, ClusterNode>();
@@ -24,10 +24,12 @@ export class NodeTable implements NodeWatcher {
   #makeLink: NodeWatcher['makeLink'] | null = null;
   /** Grows when any of them changes in what a cron looks for. */
   changes = 0;
+  /** Grows when any of them gets or loses its outbound link. */
+  linkChanges = 0;
   /** Forgotten ids and the time until which gossip may not bring them back. */
   readonly #blacklist = new Map<string, number>();
 
-  constructor(host: Pick<ClusterHost, 'nowMs' | 'random'>, rows: NodeRows) {
+  constructor(host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>, rows: NodeRows) {
     this.#host = host;
     this.rows = rows;
   }
@@ -105,6 +107,7 @@ export class NodeTable implements NodeWatcher {
   }
 
   onLinkChanged(node: ClusterNode, hadLink: boolean): void {
+    this.linkChanges++;
     if (!node.isGone) {
       if (hadLink && !node.hasLink) this.#countUnlinked(node);
       else if (!hadLink && node.hasLink) this.#unlinkedCount--;
@@ -166,10 +169,10 @@ export class NodeTable implements NodeWatcher {
     this.changes++;
   }
 
-  /** A uniformly random node. The table is never empty: it holds myself. */
-  random(): ClusterNode {
-    const { list } = this;
-    return list[this.#host.random.below(list.length)] as ClusterNode;
+  shiftTime(byMs: number): void {
+    for (const node of this.list) node.shiftTime(byMs);
+    for (const [id, untilMs] of this.#blacklist) this.#blacklist.set(id, untilMs + byMs);
+    this.lookAtAll();
   }
 
   /** Keeps gossip from adding the id again for `ttlMs`, counted from the last full second as Redis does. */
@@ -208,6 +211,6 @@ export class NodeTable implements NodeWatcher {
   /** The current time without its milliseconds: the blacklist of Redis knows seconds only. */
   #fullSecondMs(): number {
     const nowMs = this.#host.nowMs();
-    return nowMs - (nowMs % 1000);
+    return nowMs - ((nowMs - (this.#host.secondPhaseMs ?? 0)) % 1000);
   }
 }

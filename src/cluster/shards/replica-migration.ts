@@ -5,23 +5,35 @@ import { REPLICA_MIGRATION_DELAY_MS } from '../constants.js';
 import { loggedPlace } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
-import type { ReplicaCensus } from './replica-census.js';
+import { ReplicaCensus } from './replica-census.js';
 import { countNonFailingReplicas } from './replica-list.js';
 import { setMyMaster } from './roles.js';
 
 const namesShard = since({ valkey: '8.0.0' });
 
-/** A master keeps its only replica, whatever the others have. */
-export function mayMigrate({ myself }: ClusterState): boolean {
-  return (myself.replicaOf?.replicas.length ?? 0) > 1;
+/** Counted anew only when something changed. */
+function censusOf(state: ClusterState): ReplicaCensus {
+  const { nodes, census } = state;
+  if (census?.at === nodes.changes) return census.count;
+  const count = new ReplicaCensus(state.myself);
+  for (const node of nodes.list) {
+    if (!node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR | NodeFlag.HANDSHAKE)) count.count(node);
+  }
+  state.census = { at: nodes.changes, count };
+  return count;
 }
 
 /** Only a replica of a master with the most replicas, at least two, has a reason to move. */
-export function considerReplicaMigration(state: ClusterState, census: ReplicaCensus): void {
-  const { orphanedMasters, maxReplicas, siblings } = census;
-  if (orphanedMasters === 0 || maxReplicas < 2 || siblings !== maxReplicas) return;
-  if (!state.host.config['cluster-allow-replica-migration'] || !state.ok) return;
-  if (!leavesEnoughReplicas(state)) return;
+export function mayMigrate(state: ClusterState): boolean {
+  if ((state.myself.replicaOf?.replicas.length ?? 0) < 2) return false;
+  const { orphanedMasters, maxReplicas, siblings } = censusOf(state);
+  if (orphanedMasters === 0 || maxReplicas < 2 || siblings !== maxReplicas) return false;
+  return state.host.config['cluster-allow-replica-migration'] && state.ok && leavesEnoughReplicas(state);
+}
+
+export function considerReplicaMigration(state: ClusterState): void {
+  if (!mayMigrate(state)) return;
+  const { maxReplicas } = censusOf(state);
   const { target, candidate } = findTargetAndCandidate(state, maxReplicas);
   if (target === null || candidate !== state.myself) return;
   // During a failover a new master looks orphaned until its replicas have said that they follow it.

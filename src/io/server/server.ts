@@ -65,6 +65,7 @@ export class Server {
     log.isStarting = false;
     this.#pump = new RealTimePump(new VirtualClock(realNowMs()), 'flowing');
     this.#pump.skipsLostTime = true;
+    this.#pump.clock.cronsSleep = false;
     const tls = new ServerTls(log);
     if (!tls.load(this.#values))
       throw new UnreadableConfig('Failed to configure TLS. Check logs for more info.');

@@ -68,9 +68,12 @@ export class ClientLimits {
   #noteBuffers(session: ClientSession, output: OutputBytes): void {
     const second = Math.floor(this.#host.nowMs() / 1000);
     if (second !== this.#notedSecond) {
+      // Skipped seconds count too.
+      const missed = Math.min(SECONDS_NOTED, second - this.#notedSecond - 1);
+      for (let count = 0; count < missed; count++) this.#recentBuffers.push({ input: 0, output: 0 });
       this.#notedSecond = second;
       this.#recentBuffers.push({ input: 0, output: 0 });
-      if (this.#recentBuffers.length > SECONDS_NOTED) this.#recentBuffers.shift();
+      while (this.#recentBuffers.length > SECONDS_NOTED) this.#recentBuffers.shift();
     }
     const noted = this.#recentBuffers.at(-1);
     if (noted === undefined) return;

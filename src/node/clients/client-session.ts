@@ -262,6 +262,16 @@ export class ClientSession implements Session {
     if (this.decoder.queryBufferBytes === 0) this.sharesInput = sharesInput(this.#owner.version);
   }
 
+  /** The clock was shifted. */
+  shiftTime(byMs: number): void {
+    this.createdAtMs += byMs;
+    this.lastInteractionMs += byMs;
+    const blocked = this.#blocked;
+    // In place: the timer knows the wait by its identity.
+    if (blocked !== null && blocked.timeoutAtMs > 0)
+      Object.assign(blocked, { timeoutAtMs: blocked.timeoutAtMs + byMs });
+  }
+
   setRequestLimits(limits: RequestLimits): void {
     this.decoder.maxBulkLength = limits.bulk;
     this.decoder.queryBufferLimit = limits.queryBuffer;

@@ -46,6 +46,10 @@ export class PauseState implements PauseControl {
     this.#onEnd();
   }
 
+  shiftTime(byMs: number): void {
+    for (const pause of this.#pauses.values()) pause.untilMs += byMs;
+  }
+
   get active(): 'write' | 'all' | null {
     if (this.#pauses.size === 0) return null;
     let mode: 'write' | 'all' | null = null;

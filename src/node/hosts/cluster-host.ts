@@ -44,6 +44,9 @@ function createClusterHost(parts: ClusterHostParts): ClusterHost {
   return {
     version: parts.version,
     random: host.random,
+    timing: host.timing,
+    secondPhaseMs: host.clock.secondPhaseMs,
+    isRefused: (ip, busPort) => host.isBusRefused?.(ip, busPort) === true,
     config: config.values,
     keys: new KeyspaceSlotKeys(keyspace, deletesOnReplicas(parts.version)),
     replication,

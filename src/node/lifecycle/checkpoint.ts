@@ -48,8 +48,16 @@ type Unaffected =
       | 'unread'
       | 'limits'
     );
-/** Those that rewind() sets back. */
-type Rewound = 'keyspace' | 'tracking' | 'memory' | 'rates' | 'cluster' | 'clients' | 'nextSessionId';
+/** Those that rewind() sets back, or restartTiming() after it. */
+type Rewound =
+  | 'cron'
+  | 'keyspace'
+  | 'tracking'
+  | 'memory'
+  | 'rates'
+  | 'cluster'
+  | 'clients'
+  | 'nextSessionId';
 
 /** Every other part must pass a check. A new part of Node does not compile until it is here or in one of the two lists above. */
 const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node) => boolean>> = {

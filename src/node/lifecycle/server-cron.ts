@@ -1,162 +1,227 @@
-/** What a node does by itself, ten times a second: expiry, replication, the cluster's cron, idle clients (serverCron of server.c). */
-import type { DebugSwitches } from '../../commands/context.js';
-import type { Config } from '../../config/config.js';
+import type { ClusterBrain } from '../../cluster/brain.js';
+import { CRON_PERIOD_MS } from '../../cluster/constants.js';
+import { clusterCronDeadline, deadlineVersion } from '../../cluster/cron-deadline.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Persistence } from '../../persistence/persistence.js';
 import type { Replication } from '../../replication/replication.js';
-import type { ErrorReply } from '../../resp/reply.js';
-import type { Timer } from '../../time/clock.js';
-import type { ClientLimits } from '../clients/client-limits.js';
-import type { ClientSession } from '../clients/client-session.js';
+import type { Clock, Timer } from '../../time/clock.js';
 import type { KeptMigrationLinks } from '../dataset/migration-links.js';
 import type { Tracking } from '../notifications/tracking.js';
 import type { NodeHost } from '../ports.js';
 import type { LatencyMonitor } from '../statistics/latency-monitor.js';
 import type { NodeRates } from '../statistics/rates.js';
-import type { ServerStats } from '../statistics/stats.js';
+import { ClientsCron, type ClientsCronOwner } from './clients-cron.js';
 
-interface CronOwner {
-  readonly config: Config;
-  readonly sessions: ReadonlyMap<number, ClientSession>;
+interface CronOwner extends ClientsCronOwner {
   readonly keyspace: Keyspace;
   readonly persistence: Persistence;
   readonly replication: Replication;
-  readonly cluster: { cron(): void } | null;
-  readonly shutdown: { cron(): void };
-  readonly waiting: { redirectOf(session: ClientSession): ErrorReply | null };
-  readonly debugSwitches: DebugSwitches;
+  readonly cluster: ClusterBrain | null;
+  readonly shutdown: { cron(): void; readonly remainingMs: number | null };
   readonly migrationLinks: KeptMigrationLinks;
   readonly latency: LatencyMonitor;
-  readonly limits: ClientLimits;
   readonly rates: NodeRates;
-  readonly stats: ServerStats;
   readonly tracking: Tracking;
   readonly isReplica: boolean;
+  readonly isInScript: boolean;
   readonly halted: boolean;
   readonly loading: boolean;
   readonly asyncLoading: boolean;
 }
 
-const PERIOD_MS = 100;
-const RUNS_PER_SECOND = 1000 / PERIOD_MS;
-/** Then the buffer that a client got for itself is given back. */
-const IDLE_S = 2;
-const MIN_CLIENTS_A_RUN = 5;
+const TICKS_PER_SECOND = 1000 / CRON_PERIOD_MS;
+/** With more clients, looking for a deadline costs more than it saves. */
+const MOST_CLIENTS = 64;
 
 export class ServerCron {
+  readonly clients: ClientsCron;
   readonly #node: CronOwner;
   readonly #host: NodeHost;
+  readonly #clock: Clock;
   #timer: Timer | null = null;
-  #runs = 0;
-  /** Clients that wait for their turn, the next one last. */
-  #clients: ClientSession[] = [];
+  #ticks = 0;
+  /** On the steady clock: the first tick that was neither run nor made up for. */
+  #nextTickMs = 0;
+  /** How many ticks from that one on the timer leaves out. */
+  #ticksToSleep = 0;
+  /** The input that is being handled is a tick. */
+  #hasTicked = false;
+  /** The cluster's deadlineVersion() when the cron fell asleep. */
+  #version = 0;
+  #expiryTimer: Timer | null = null;
+  /** The expiry time that #expiryTimer was last set for. */
+  #armedExpiryMs = 0;
 
   constructor(node: CronOwner, host: NodeHost) {
     this.#node = node;
     this.#host = host;
+    this.#clock = host.clock;
+    this.clients = new ClientsCron(node, host);
   }
 
   start(): void {
-    this.#arm(this.#host.clock.nowMs() + this.#host.random.below(PERIOD_MS));
+    const { timing, random } = this.#host;
+    this.#nextTickMs = this.#clock.steadyMs() + (timing ?? random).below(CRON_PERIOD_MS);
+    this.#arm(0);
+  }
+
+  /** Starts over with a new phase, if the cron is running. */
+  restart(): void {
+    if (this.#timer === null) return;
+    this.#ticks = 0;
+    this.#armedExpiryMs = 0;
+    this.start();
   }
 
   stop(): void {
     this.#timer?.cancel();
+    this.#expiryTimer?.cancel();
     this.#timer = null;
+    this.#ticksToSleep = 0;
+    this.#hasTicked = false;
   }
 
-  #arm(dueAtMs: number): void {
-    this.#timer = this.#host.clock.scheduleHeartbeat(dueAtMs, this.#tick);
+  /** Something is in progress that needs every tick. */
+  get isBusy(): boolean {
+    const node = this.#node;
+    return (
+      node.halted ||
+      node.loading ||
+      node.asyncLoading ||
+      node.isInScript ||
+      node.debugSwitches.cronPaused ||
+      node.shutdown.remainingMs !== null ||
+      !node.persistence.isIdle ||
+      node.tracking.isOverLimit ||
+      node.replication.failover.state !== 'no-failover'
+    );
+  }
+
+  /** When the expiry cycle next has a key or hash field to delete. A replica only deletes keys that its own clients wrote. */
+  get nextExpiryMs(): number {
+    const { keyspace, isReplica, debugSwitches } = this.#node;
+    const expires = debugSwitches.activeExpire && (!isReplica || keyspace.ownExpiries.size > 0);
+    return (expires ? keyspace.nextExpiryAtMs : null) ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Updates the counters and statistics for the ticks that were slept through until now. */
+  catchUp(): void {
+    if (this.#ticksToSleep === 0) return;
+    const lateMs = this.#clock.steadyMs() - this.#nextTickMs;
+    if (lateMs < 0) return;
+    const ticks = Math.min(this.#ticksToSleep, Math.floor(lateMs / CRON_PERIOD_MS) + 1);
+    const { rates, stats, cluster } = this.#node;
+    rates.sample(stats, this.#nextTickMs, ticks);
+    this.clients.pass(ticks, this.#clock.nowMs() - lateMs + (ticks - 1) * CRON_PERIOD_MS);
+    stats.cycles += ticks;
+    if (cluster !== null) cluster.state.cronIteration += ticks;
+    this.#ticks += ticks;
+    this.#ticksToSleep -= ticks;
+    this.#nextTickMs += ticks * CRON_PERIOD_MS;
+  }
+
+  afterInput(isHeartbeat: boolean): void {
+    if (this.#hasTicked) {
+      this.#hasTicked = false;
+      this.#arm(this.#idleTicks());
+      this.#version = this.#clusterVersion;
+      this.#armExpiry();
+    } else if (!isHeartbeat || this.#clusterVersion !== this.#version) {
+      this.wake();
+    }
+  }
+
+  /** Makes sure that the next tick runs. */
+  wake(): void {
+    this.catchUp();
+    if (this.#ticksToSleep > 0) this.#arm(0);
+    this.#armExpiry();
+  }
+
+  /** Idle time was skipped, and the clock has postponed the timers. */
+  onSkipped(durationMs: number): void {
+    this.#nextTickMs += durationMs;
+    this.#armedExpiryMs = 0;
+    this.clients.pass(Math.floor(durationMs / CRON_PERIOD_MS), this.#clock.nowMs());
+    this.wake();
+  }
+
+  get #clusterVersion(): number {
+    const { cluster } = this.#node;
+    return cluster === null ? 0 : deadlineVersion(cluster.state);
+  }
+
+  #arm(ticksToSleep: number): void {
+    const clock = this.#clock;
+    const delayMs = this.#nextTickMs + ticksToSleep * CRON_PERIOD_MS - clock.steadyMs();
+    this.#ticksToSleep = ticksToSleep;
+    this.#timer?.cancel();
+    this.#timer = clock.scheduleHeartbeat(clock.nowMs() + delayMs, this.#tick);
+  }
+
+  /** How many of the next ticks will do nothing. */
+  #idleTicks(): number {
+    const { cluster, sessions, persistence, limits } = this.#node;
+    const toReplicationCron = (TICKS_PER_SECOND - (this.#ticks % TICKS_PER_SECOND)) % TICKS_PER_SECOND;
+    if (toReplicationCron === 0 || !this.#clock.cronsSleep || sessions.size > MOST_CLIENTS) return 0;
+    const clusterMs = cluster === null ? Number.POSITIVE_INFINITY : clusterCronDeadline(cluster.state);
+    if (clusterMs === 0 || this.isBusy || persistence.aof.state !== 'off' || limits.isEvicting) return 0;
+    for (const session of sessions.values()) if (session.pendingBytes > 0) return 0;
+    const leftMs = Math.min(clusterMs, this.nextExpiryMs, this.clients.deadlineMs) - this.#clock.nowMs();
+    return Math.max(0, Math.min(toReplicationCron, Math.ceil(leftMs / CRON_PERIOD_MS) - 1));
+  }
+
+  /** While a test moves time, the expiry cycle also runs between two ticks, exactly when a key is due. */
+  #armExpiry(): void {
+    const clock = this.#clock;
+    if (!clock.expiresOnTime || this.#timer === null) return;
+    const dueAtMs = this.nextExpiryMs;
+    // Once for each time: a key that cannot be deleted now (CLIENT PAUSE) is left to the ticks.
+    if (dueAtMs === this.#armedExpiryMs || dueAtMs > clock.nowMs() + 1000) return;
+    this.#armedExpiryMs = dueAtMs;
+    this.#expiryTimer?.cancel();
+    this.#expiryTimer = clock.scheduleHeartbeat(dueAtMs, () => {
+      if (!clock.expiresOnTime) this.#armedExpiryMs = 0;
+      else if (!this.#node.debugSwitches.cronPaused) this.#expireKeys();
+    });
   }
 
   readonly #tick = (): void => {
-    this.#arm(this.#host.clock.nowMs() + PERIOD_MS);
-    this.#run();
-  };
-
-  #run(): void {
     const node = this.#node;
+    const steadyMs = this.#clock.steadyMs();
+    this.#nextTickMs = steadyMs + CRON_PERIOD_MS;
+    this.#hasTicked = true;
     if (node.debugSwitches.cronPaused) return;
     node.shutdown.cron();
     // It may have ended the process.
     if (node.halted) return;
-    if (node.debugSwitches.activeExpire) node.latency.duringExpireCycle(() => this.#expireKeys());
-    node.rates.sample(node.stats, this.#host.clock.steadyMs() * 1000);
-    this.#clientsCron();
+    this.#expireKeys();
+    node.rates.sample(node.stats, steadyMs);
+    this.clients.tick();
+    const isFullSecond = this.#ticks % TICKS_PER_SECOND === 0;
     const hadChild = node.persistence.child.running !== null;
-    node.persistence.cron();
+    node.persistence.cron(isFullSecond);
     if (hadChild && node.persistence.child.running === null) node.replication.onChildEnded();
-    if (this.#runs % RUNS_PER_SECOND === 0) {
+    if (isFullSecond) {
       node.migrationLinks.closeUnused();
       node.replication.cron();
     }
     node.tracking.limit();
     node.replication.fastCron();
-    // Redis loads in its main thread, and answers nodes meanwhile without any doing of its own.
+    // Redis loads in its main thread: it answers other nodes meanwhile, but runs no cluster cron.
     if (!node.loading && !node.asyncLoading) node.cluster?.cron();
     node.persistence.lateCron();
-    this.#runs++;
-  }
+    this.#ticks++;
+  };
 
   /** A replica of the cluster is one from its start on, before it replicates. */
   #expireKeys(): void {
-    const { keyspace, isReplica } = this.#node;
-    if (isReplica) keyspace.expireOwnKeys();
-    else keyspace.activeExpireCycle(this.#host.clock.nowMs());
-  }
-
-  /** Each in its turn, then the first one again. */
-  #nextClient(): ClientSession | null {
-    for (;;) {
-      if (this.#clients.length === 0) this.#clients = [...this.#node.sessions.values()].reverse();
-      const session = this.#clients.pop();
-      if (session === undefined) return null;
-      if (!session.closed) return session;
-    }
-  }
-
-  /** A few clients each time, so that each has its turn once a second, and ten times a second where there are up to five: its buffers shrink, and its limits are looked at though nothing happens (clientsCron). */
-  #clientsCron(): void {
-    const { sessions, limits, stats, debugSwitches } = this.#node;
-    if (sessions.size === 0) return;
-    const buffers = {
-      resizesReplies: debugSwitches.resizesReplyBuffers,
-      peakResetMs: debugSwitches.replyPeakResetMs,
-    };
-    const count = Math.min(
-      sessions.size,
-      Math.max(MIN_CLIENTS_A_RUN, Math.floor(sessions.size / RUNS_PER_SECOND)),
+    const { keyspace, isReplica, latency, debugSwitches } = this.#node;
+    if (!debugSwitches.activeExpire) return;
+    const nowMs = this.#clock.nowMs();
+    if (isReplica ? keyspace.ownExpiries.size === 0 : this.nextExpiryMs > nowMs) return;
+    latency.duringExpireCycle(() =>
+      isReplica ? keyspace.expireOwnKeys() : keyspace.activeExpireCycle(nowMs),
     );
-    const nowMs = this.#host.clock.nowMs();
-    for (let visited = 0; visited < count; visited++) {
-      const session = this.#nextClient();
-      if (session === null) return;
-      const idleS = Math.floor(nowMs / 1000) - Math.floor(session.lastInteractionMs / 1000);
-      if (this.#handleTimeout(session, idleS)) continue;
-      if (idleS > IDLE_S) session.shareInputAgain();
-      const resized = session.buffers.cron(nowMs, idleS, session.queryBytes, buffers);
-      if (resized === 'shrunk') stats.replyBufferShrinks++;
-      else if (resized === 'expanded') stats.replyBufferExpands++;
-      limits.visit(session);
-    }
-  }
-
-  /**
-   * The directive timeout closes clients that sent nothing for that many seconds; replicas, monitors, subscribers and
-   * blocked clients are spared. A blocked one is sent away when it waits for what never comes (clientsCronHandleTimeout).
-   * @returns true when it was closed.
-   */
-  #handleTimeout(session: ClientSession, idleS: number): boolean {
-    const { isReplica, isMonitor, blocked, subscriptions } = session;
-    if (blocked !== null) {
-      const redirect = this.#node.waiting.redirectOf(session);
-      if (redirect !== null) session.unblock(redirect);
-      return false;
-    }
-    const timeoutS = this.#node.config.values.timeout;
-    if (timeoutS === 0 || idleS <= timeoutS || isReplica || isMonitor || subscriptions !== null) return false;
-    this.#host.log('verbose', 'Closing idle client');
-    session.close('idle');
-    return true;
   }
 }

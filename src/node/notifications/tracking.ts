@@ -143,6 +143,11 @@ export class Tracking implements TrackingPort {
     this.#failedRounds = this.#readers.size <= maxKeys ? 0 : this.#failedRounds + 1;
   }
 
+  /** The last call of limit() did not finish. */
+  get isOverLimit(): boolean {
+    return this.#failedRounds > 0;
+  }
+
   #invalidate(key: ByteString): void {
     const readers = this.#readers.get(key);
     if (readers === undefined) return;

@@ -1,79 +1,85 @@
 /** What happens per second of late: the instantaneous_ fields of INFO, as means over the last 16 samples of the cron (trackInstantaneousMetric of server.c). */
+import { CRON_PERIOD_MS } from '../../cluster/constants.js';
 import type { Rates } from '../../commands/context.js';
 import type { ServerStats } from './stats.js';
 
 const SAMPLES = 16;
-const US_PER_SECOND = 1_000_000;
 
-class Rate {
-  readonly #samples = new Array<number>(SAMPLES).fill(0);
-  #next = 0;
-  #lastBase = 0;
-  #lastValue = 0;
-
-  /** @param base what the value is set in relation to. */
-  sample(value: number, base: number, factor: number): void {
-    if (this.#lastBase > 0) {
-      const passed = base - this.#lastBase;
-      this.#samples[this.#next] = passed > 0 ? Math.floor(((value - this.#lastValue) * factor) / passed) : 0;
-      this.#next = (this.#next + 1) % SAMPLES;
-    }
-    this.#lastBase = base;
-    this.#lastValue = value;
-  }
-
-  get mean(): number {
-    let sum = 0;
-    for (const sample of this.#samples) sum += sample;
-    return Math.floor(sum / SAMPLES);
-  }
-}
+type Counter =
+  | 'totalCommandsProcessed'
+  | 'totalNetInputBytes'
+  | 'totalNetOutputBytes'
+  | 'replicationInputBytes'
+  | 'replicationOutputBytes'
+  | 'cycles'
+  | 'heldUs';
+/** The counters at the first of `ticks` consecutive cron ticks, between which the node had no input. */
+type Sample = Readonly<Record<Counter | 'atMs' | 'ticks', number>>;
 
 export class NodeRates implements Rates {
-  readonly #commands = new Rate();
-  readonly #input = new Rate();
-  readonly #output = new Rate();
-  readonly #replicationInput = new Rate();
-  readonly #replicationOutput = new Rate();
-  readonly #cycles = new Rate();
-  readonly #cycleDuration = new Rate();
+  readonly #samples: Sample[] = [];
 
   /** To be called by the cron. */
-  sample(stats: ServerStats, nowUs: number): void {
-    this.#commands.sample(stats.totalCommandsProcessed, nowUs, US_PER_SECOND);
-    this.#input.sample(stats.totalNetInputBytes, nowUs, US_PER_SECOND);
-    this.#output.sample(stats.totalNetOutputBytes, nowUs, US_PER_SECOND);
-    this.#replicationInput.sample(stats.replicationInputBytes, nowUs, US_PER_SECOND);
-    this.#replicationOutput.sample(stats.replicationOutputBytes, nowUs, US_PER_SECOND);
-    this.#cycles.sample(stats.cycles, nowUs, US_PER_SECOND);
-    this.#cycleDuration.sample(stats.heldUs, stats.cycles, 1);
+  sample(stats: ServerStats, atMs: number, ticks = 1): void {
+    if (this.#samples.length > SAMPLES) this.#samples.shift();
+    this.#samples.push({
+      atMs,
+      ticks,
+      totalCommandsProcessed: stats.totalCommandsProcessed,
+      totalNetInputBytes: stats.totalNetInputBytes,
+      totalNetOutputBytes: stats.totalNetOutputBytes,
+      replicationInputBytes: stats.replicationInputBytes,
+      replicationOutputBytes: stats.replicationOutputBytes,
+      cycles: stats.cycles,
+      heldUs: stats.heldUs,
+    });
   }
 
   get commandsPerSecond(): number {
-    return this.#commands.mean;
+    return this.#mean('totalCommandsProcessed');
   }
 
   get inputBytesPerSecond(): number {
-    return this.#input.mean;
+    return this.#mean('totalNetInputBytes');
   }
 
   get outputBytesPerSecond(): number {
-    return this.#output.mean;
+    return this.#mean('totalNetOutputBytes');
   }
 
   get replicationInputBytesPerSecond(): number {
-    return this.#replicationInput.mean;
+    return this.#mean('replicationInputBytes');
   }
 
   get replicationOutputBytesPerSecond(): number {
-    return this.#replicationOutput.mean;
+    return this.#mean('replicationOutputBytes');
   }
 
   get cyclesPerSecond(): number {
-    return this.#cycles.mean;
+    return this.#mean('cycles');
   }
 
   get cycleDurationUs(): number {
-    return this.#cycleDuration.mean;
+    return this.#mean('heldUs', 'cycles', 1);
+  }
+
+  #mean(counter: Counter, base: 'atMs' | 'cycles' = 'atMs', factor = 1000): number {
+    const [values, bases] = [this.#series(counter), this.#series(base)];
+    let sum = 0;
+    for (let index = 1; index < values.length; index++) {
+      const passed = (bases[index] as number) - (bases[index - 1] as number);
+      const grown = (values[index] as number) - (values[index - 1] as number);
+      if (passed > 0 && grown > 0) sum += Math.floor((grown * factor) / passed);
+    }
+    return Math.floor(sum / SAMPLES);
+  }
+
+  /** One value for each of the latest ticks. */
+  #series(field: Counter | 'atMs'): number[] {
+    const step = field === 'atMs' ? CRON_PERIOD_MS : Number(field === 'cycles');
+    const values: number[] = [];
+    for (const sample of this.#samples)
+      for (let tick = 0; tick < sample.ticks; tick++) values.push(sample[field] + tick * step);
+    return values.slice(-SAMPLES - 1);
   }
 }

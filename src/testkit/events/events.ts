@@ -10,6 +10,7 @@ const SHOWN_EVENTS = 25;
 
 export interface EventsOwner {
   readonly seed: number;
+  readonly repeatLine: (() => string) | undefined;
   readonly log: EventLog;
   readonly nodes: readonly TestNode[];
   nowMs(): number;
@@ -41,6 +42,11 @@ export class Events {
     this.#timelineStartMs = this.#owner.nowMs();
   }
 
+  /** The clock was shifted: later events must not fall before the start of the timeline. */
+  shiftTimeline(byMs: number): void {
+    if (this.#owner.nowMs() < this.#timelineStartMs) this.#timelineStartMs += byMs;
+  }
+
   /** For the page and for reports. */
   get timelineStartMs(): number {
     return this.#timelineStartMs;
@@ -56,12 +62,18 @@ export class Events {
     return formatTimeline(this.eventsWith({ ...options, since }, 'timeline()'), since, this.names.nameOfId);
   }
 
+  /** The call that starts the same run again; '' for attached servers. */
+  get repeatLine(): string {
+    return this.#owner.repeatLine?.() ?? '';
+  }
+
   /** A failure with the last events of the cluster and its seed. */
   failure(code: 'TIMEOUT', message: string): RedisTestClusterError {
     const events = this.timeline({ last: SHOWN_EVENTS });
+    const repeat = this.repeatLine === '' ? '' : `\nrepeat it with\n  ${this.repeatLine}`;
     return new RedisTestClusterError(
       code,
-      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`,
+      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}${repeat}`,
     );
   }
 }

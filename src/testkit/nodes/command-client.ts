@@ -126,7 +126,11 @@ export class CommandClient {
       localAddress: this.#process.name,
       tls: this.#tls,
       isOurs: true,
-      write: (bytes) => this.#parser?.execute(Buffer.from(bytes as string, 'latin1')),
+      write: (bytes) => {
+        // A fast-forward lets the caller react before time moves on.
+        this.#pump.traffic++;
+        this.#parser?.execute(Buffer.from(bytes as string, 'latin1'));
+      },
       end: () => this.#onClosed(),
       destroy: () => this.#onClosed(),
     });

@@ -1,112 +1,119 @@
 /**
- * Long stretches of virtual time in which nothing but heartbeats happens, and how to leave them out: a day of a cluster at
- * rest has a hundred thousand seconds of pings. Everything else that a node waits for is a timer, or something that it can
- * tell the time of; a stretch ends well before the first of them, so that nodes are as ever when it comes. Nodes that are
- * dead, paused or cut off change nothing in that: after a while nobody expects anything of them any more.
+ * Moves the clock, and skips time in which the nodes only exchange heartbeats.
+ *
+ * Which node pinged which one last decides when a later failure is detected. So that skipping cannot change that, the run has a
+ * checkpoint every few seconds. At the last checkpoint of a rest the heartbeat state is drawn again from the seed, whether the time
+ * before it was skipped or not. That erases the difference, and also that between one long advance and several short ones.
  */
+import { restartHeartbeats } from '../../cluster/idle.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
-import { idleUntil, passIdly } from '../../node/lifecycle/idle.js';
+import { passIdly } from '../../node/lifecycle/idle.js';
 import type { Node } from '../../node/node.js';
+import type { VirtualClock } from '../../time/virtual-clock.js';
 import type { EventLog } from '../events/event-log.js';
 import type { TestNode } from '../nodes/test-node.js';
+import { restOf } from './rest.js';
 
-/** Time in which nothing happened before any is left out, at least; and in node timeouts. */
-const REST_MS = 30_000;
-const REST_TIMEOUTS = 4;
-/** Less is not worth it. */
-const SHORTEST_MS = 60_000;
-/** Times that are left out: the crons of nodes and of replication come in the same order then. */
-const GRAIN_MS = 10_000;
-/** Virtual time between two looks. */
+/** Only whole seconds are skipped, so that all crons keep their phases. */
 const LOOK_MS = 1000;
+const CHECKPOINT_MS = 5000;
+/** Runs after any activity and after a skip: time for acknowledgements, the AOF's fsync and the rates in INFO. */
+const MARGIN_MS = 2000;
+/** Runs after a skip under faults, so that delayed pings are in flight and broken links are being retried again. Also after many keys expired at once. */
+const LONG_MARGIN_MS = 20_000;
+/** Deleting this many keys at once does not grow the buffers of replicas. */
+const FEW_KEYS = 16;
+/** Following a Date blocks the event loop. If nothing can be skipped, only this much of a jump is run. */
+const LONGEST_BLOCKING_MS = 2 * 3_600_000;
 
 export class IdleTime {
-  readonly #nodes: readonly TestNode[];
+  readonly #members: readonly TestNode[];
   readonly #pump: RealTimePump;
+  readonly #clock: VirtualClock;
   readonly #network: Network;
-  #restSinceMs = 0;
-  #lookAtMs = 0;
-  #traffic = 0;
-  #notable = 0;
+  /** On the steady clock. */
+  #quietSinceMs = 0;
+  #activity = 0;
+  #skippedMs = 0;
 
-  constructor(nodes: readonly TestNode[], pump: RealTimePump, network: Network, log: EventLog) {
-    this.#nodes = nodes;
+  constructor(members: readonly TestNode[], pump: RealTimePump, network: Network, log: EventLog) {
+    this.#members = members;
     this.#pump = pump;
+    this.#clock = pump.clock;
     this.#network = network;
-    log.onEvent(({ event }) => {
-      // A replica that cannot reach its master tries every second.
-      if (event.kind !== 'sync-started') this.#restSinceMs = pump.clock.nowMs();
+    log.onEvent(() => {
+      this.#quietSinceMs = pump.clock.steadyMs();
     });
   }
 
-  /** A fast-forward begins: what was before may not have come to rest. */
-  begin(): void {
-    this.#restSinceMs = this.#pump.clock.nowMs();
-    this.#lookAtMs = this.#restSinceMs;
+  /** Makes keys expire at their deadlines, or on the next cron tick again. */
+  expireOnTime(isOn: boolean): void {
+    if (this.#clock.expiresOnTime === isOn) return;
+    this.#clock.expiresOnTime = isOn;
+    if (isOn) this.#network.wakeCrons();
   }
 
-  /** Something can be left out from now to that moment; most of the time nothing can. */
-  isBefore(targetMs: number): boolean {
-    const nowMs = this.#pump.clock.nowMs();
-    if (nowMs < this.#lookAtMs) return false;
-    this.#lookAtMs = nowMs + LOOK_MS;
-    return this.#stretchTo(targetMs, this.#runningNodes) > 0;
+  /** Runs the next instant on the way to `targetMs`, and skips what it can after it. */
+  step(targetMs: number, skips: boolean): void {
+    const clock = this.#clock;
+    this.#noteActivity();
+    const lookAtMs = clock.nowMs() + LOOK_MS - (clock.runMs % LOOK_MS);
+    const nextMs = Math.min(targetMs, lookAtMs, clock.nextDueAtMs() ?? targetMs);
+    clock.advanceTo(nextMs);
+    if (nextMs === lookAtMs) this.#look(targetMs, skips);
   }
 
-  /** Leaves that out. */
-  leaveOut(targetMs: number): void {
-    const nodes = this.#runningNodes;
-    const durationMs = this.#stretchTo(targetMs, nodes);
-    if (durationMs === 0) return;
-    this.#pump.leaveOut(durationMs, () => passIdly(nodes, durationMs));
-    this.begin();
+  /** Moves towards `targetMs` without yielding to the event loop, and gives up if that takes too long. */
+  rush(targetMs: number): void {
+    const clock = this.#clock;
+    const wasOnTime = clock.expiresOnTime;
+    const limitMs = clock.nowMs() - this.#skippedMs + LONGEST_BLOCKING_MS;
+    this.expireOnTime(true);
+    while (clock.nowMs() < Math.min(targetMs, limitMs + this.#skippedMs)) this.step(targetMs, true);
+    this.expireOnTime(wasOnTime);
   }
 
-  #stretchTo(targetMs: number, nodes: readonly Node[]): number {
-    const nowMs = this.#pump.clock.nowMs();
-    if (this.#hasMoved) this.#restSinceMs = nowMs;
-    const restMs = restOf(nodes);
-    if (targetMs - nowMs < SHORTEST_MS + restMs || nowMs - this.#restSinceMs < restMs) return 0;
-    const eventMs = Math.min(targetMs, this.#pump.clock.nextEventMs, this.#idleUntilMs(nodes));
-    const durationMs = Math.floor((eventMs - restMs - nowMs) / GRAIN_MS) * GRAIN_MS;
-    return durationMs >= SHORTEST_MS ? durationMs : 0;
-  }
-
-  /** Something came from outside, or went between nodes that somebody looks for. */
-  get #hasMoved(): boolean {
-    const { traffic } = this.#pump;
-    const { notable } = this.#network;
-    const hasMoved = traffic !== this.#traffic || notable !== this.#notable;
-    this.#traffic = traffic;
-    this.#notable = notable;
-    return hasMoved;
-  }
-
-  get #runningNodes(): Node[] {
-    return this.#nodes.filter(({ state }) => state === 'running').map(({ process }) => process.node);
-  }
-
-  /** Nothing happens by itself before; 0: something is under way. */
-  #idleUntilMs(nodes: readonly Node[]): number {
-    const ids = new Set(this.#nodes.map(({ id }) => id));
-    let untilMs = Number.POSITIVE_INFINITY;
-    // Who had its clock set back may wait for a moment that it has seen before.
-    if (this.#nodes.some(({ process }) => process.repeatsTime)) return 0;
-    for (const node of nodes) {
-      // Others, such as a real redis-server, live in real time.
-      if (node.cluster?.state.nodes.list.every(({ id }) => ids.has(id)) !== true) return 0;
-      const ownMs = idleUntil(node);
-      if (ownMs === null) return 0;
-      // By its own clock.
-      untilMs = Math.min(untilMs, ownMs - node.nowMs() + this.#pump.clock.nowMs());
+  #look(targetMs: number, skips: boolean): void {
+    const clock = this.#clock;
+    this.#noteActivity();
+    const nowMs = clock.nowMs();
+    const quietMs = clock.steadyMs() - this.#quietSinceMs;
+    const isCheckpoint = clock.runMs % CHECKPOINT_MS === 0;
+    const maySkip = skips && quietMs >= MARGIN_MS && this.#lastCheckpointMs(targetMs) - MARGIN_MS > nowMs;
+    if (!isCheckpoint && !maySkip) return;
+    const rest = restOf(this.#members, this.#network, quietMs);
+    if (rest === null) return;
+    const checkpointMs = this.#lastCheckpointMs(Math.min(targetMs, clock.nextEventMs - 1, rest.untilMs - 1));
+    const expiresMany = rest.nodes.some(
+      ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
+    );
+    const durationMs = checkpointMs - (rest.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS) - nowMs;
+    if (isCheckpoint && checkpointMs <= nowMs) {
+      this.#restartHeartbeats(rest.nodes);
+    } else if (maySkip && rest.isSkippable && durationMs > 0) {
+      clock.leaveOut(durationMs);
+      passIdly(rest.nodes, durationMs);
+      this.#skippedMs += durationMs;
     }
-    return untilMs;
   }
-}
 
-/** Before a stretch, and after it. */
-function restOf(nodes: readonly Node[]): number {
-  const timeouts = nodes.map(({ config }) => config.values['cluster-node-timeout']);
-  return Math.max(REST_MS, REST_TIMEOUTS * Math.max(0, ...timeouts));
+  /** The last checkpoint at or before that time. */
+  #lastCheckpointMs(timeMs: number): number {
+    const startMs = this.#clock.nowMs() - this.#clock.runMs;
+    return startMs + Math.floor((timeMs - startMs) / CHECKPOINT_MS) * CHECKPOINT_MS;
+  }
+
+  #restartHeartbeats(nodes: readonly Node[]): void {
+    const states = nodes.flatMap(({ cluster }) => cluster?.state ?? []);
+    restartHeartbeats(states, this.#clock.runMs / CHECKPOINT_MS);
+    this.#network.wakeCrons();
+  }
+
+  /** Client traffic, a change of faults, or a message that a fault or a recording counts. */
+  #noteActivity(): void {
+    const activity = this.#pump.traffic + this.#network.notable + this.#network.changes;
+    if (activity !== this.#activity) this.#quietSinceMs = this.#clock.steadyMs();
+    this.#activity = activity;
+  }
 }

@@ -18,6 +18,8 @@ const MOST_TURNS = 200;
 const RESTLESS_TURNS = 8;
 /** Instants after which the event loop gets a turn although no socket moved. */
 const INSTANTS_PER_TURN = 500;
+/** A condition is checked after every instant, and at least this often. */
+const ASK_MS = 100;
 /** Steps of fake time at most where nobody tells when the next fake timer is due. */
 const BLIND_STEPS = 1000;
 /** The last moment that a Date can be, in the year 275760. */
@@ -33,7 +35,8 @@ export class TimeControl implements BackendTime {
   readonly #pump: RealTimePump;
   #sinceTurn = 0;
   #mostTurns = MOST_TURNS;
-  /** Where the advances so far lead to: one that begins while another is under way goes on from there. */
+  #advances = 0;
+  /** On the steady clock: where the advances so far lead. One that begins during another continues from there. */
   #targetMs = 0;
 
   constructor(pump: RealTimePump) {
@@ -51,19 +54,16 @@ export class TimeControl implements BackendTime {
    * @throws RedisTestClusterError INVALID_ARGUMENT when that is after the end of time.
    */
   async advanceBy(durationMs: number, timers: SteppedTimers | null = null, skipsIdle = false): Promise<void> {
-    assertBeforeTheEnd(Math.max(this.nowMs, this.#targetMs), durationMs);
+    assertBeforeTheEnd(this.nowMs + this.#pendingMs, durationMs);
     await this.#begin(timers);
-    const idleTime = skipsIdle ? this.idleTime : null;
-    idleTime?.begin();
-    const targetMs = Math.max(this.nowMs, this.#targetMs) + durationMs;
-    this.#targetMs = targetMs;
-    if (timers === null) {
-      // One instant of virtual time for each round.
-      while (await this.#step(targetMs)) await this.#leaveOut(idleTime, targetMs);
-      this.#pump.jumpTo(targetMs);
-    } else {
-      await this.#advanceInStep(targetMs, timers, undefined, idleTime);
-    }
+    const aheadMs = this.#pendingMs + durationMs;
+    this.#targetMs = this.#pump.clock.steadyMs() + aheadMs;
+    const targetMs = this.nowMs + aheadMs;
+    await this.#withTimelyExpiry(() =>
+      timers === null
+        ? this.#advance(targetMs, skipsIdle, () => true)
+        : this.#advanceInStep(targetMs, timers, undefined, skipsIdle),
+    );
     await this.settle(timers);
   }
 
@@ -78,28 +78,37 @@ export class TimeControl implements BackendTime {
   ): Promise<boolean> {
     await this.#begin(timers);
     if (await condition()) return true;
-    const targetMs = Math.min(this.nowMs + limitMs, LAST_MS);
+    const targetMs = Math.min(Math.floor(this.nowMs + limitMs), LAST_MS);
     if (timers !== null) return await this.#advanceInStep(targetMs, timers, condition);
-    while (await this.#step(targetMs)) {
-      if (await condition()) return true;
+    const pump = this.#pump;
+    const { clock } = pump;
+    const endMs = clock.steadyMs() + targetMs - this.nowMs;
+    while (clock.steadyMs() < endMs && !pump.isStopped) {
+      const { traffic } = pump;
+      // The condition may depend on the time alone, and crons sleep for up to a second.
+      const latestMs = this.nowMs + Math.min(endMs - clock.steadyMs(), ASK_MS - (clock.runMs % ASK_MS));
+      pump.jumpTo(Math.min(latestMs, clock.nextDueAtMs() ?? latestMs));
+      await this.#afterInstant(traffic);
+      const answer = condition();
+      if (answer !== false && (await answer)) return true;
     }
-    this.#pump.jumpTo(targetMs);
     await this.settle();
     return condition();
   }
 
   /** Moves towards a moment for as long as that holds. */
   async approach(targetMs: number, goesOn: () => boolean): Promise<void> {
-    this.idleTime?.begin();
-    while (goesOn() && (await this.#step(targetMs))) await this.#leaveOut(this.idleTime, targetMs);
-    if (goesOn()) this.#pump.jumpTo(targetMs);
+    await this.#withTimelyExpiry(() => this.#advance(targetMs, true, goesOn));
     await this.settle();
   }
 
   /** Moves to the next virtual timer and runs all that is due then. @returns false when there is none. */
   async next(): Promise<boolean> {
     await this.#begin(null);
-    return await this.#step(Number.POSITIVE_INFINITY);
+    const { traffic } = this.#pump;
+    if (!this.#pump.runNextInstant(Number.POSITIVE_INFINITY)) return false;
+    await this.#afterInstant(traffic);
+    return true;
   }
 
   /** Waits, in real time, until nothing moves on the sockets any more; also without any, for a client may be connecting. */
@@ -133,22 +142,27 @@ export class TimeControl implements BackendTime {
     targetMs: number,
     timers: SteppedTimers,
     condition?: () => boolean | Promise<boolean>,
-    idleTime: IdleTime | null = null,
+    skipsIdle = false,
   ): Promise<boolean> {
     const startMs = this.nowMs;
-    const totalMs = targetMs - startMs;
+    const totalMs = Math.floor(targetMs - startMs);
     const blindStepMs = Math.max(1, Math.ceil(totalMs / BLIND_STEPS));
     let fakeMs = 0;
-    for (let elapsedMs = 0; elapsedMs < totalMs; ) {
+    for (let elapsedMs = 0; elapsedMs < totalMs && !this.#pump.isStopped; ) {
       const toFake = timers.msToNext();
       const fakeDueMs = toFake === null ? totalMs : fakeMs + (toFake ?? blindStepMs);
       // A clock that follows the faked Date goes along by itself.
       const follows = this.#pump.mode === 'follow';
-      if (!follows) await this.#leaveOut(idleTime, startMs + Math.min(totalMs, fakeDueMs));
-      const ownDueMs = (this.#pump.clock.nextDueAtMs() ?? targetMs) - startMs;
-      elapsedMs = Math.min(totalMs, Math.max(elapsedMs + 1, Math.min(ownDueMs, fakeDueMs)));
+      const stopMs = Math.min(totalMs, Math.max(elapsedMs + 1, Math.ceil(fakeDueMs)));
       const { traffic } = this.#pump;
-      if (!follows) this.#pump.jumpTo(startMs + elapsedMs);
+      if (follows || condition !== undefined) {
+        const ownDueMs = (this.#pump.clock.nextDueAtMs() ?? targetMs) - startMs;
+        elapsedMs = Math.min(stopMs, Math.max(elapsedMs + 1, ownDueMs));
+        if (!follows) this.#pump.jumpTo(startMs + elapsedMs);
+      } else {
+        this.#step(startMs + stopMs, skipsIdle);
+        elapsedMs = Math.min(stopMs, this.nowMs - startMs);
+      }
       const isSeen = this.#pump.traffic !== traffic;
       if (isSeen || follows || elapsedMs >= fakeDueMs || elapsedMs === totalMs) {
         await timers.advance(elapsedMs - fakeMs);
@@ -164,23 +178,45 @@ export class TimeControl implements BackendTime {
     return condition === undefined || (await condition());
   }
 
-  /** Who waited for something sees the time at which it came, before that leaps. */
-  async #leaveOut(idleTime: IdleTime | null, targetMs: number): Promise<void> {
-    if (idleTime?.isBefore(targetMs) !== true) return;
-    await nextLoopTurn();
-    idleTime.leaveOut(targetMs);
+  /** Virtual time that advances in progress still have to cover. */
+  get #pendingMs(): number {
+    return Math.max(0, this.#targetMs - this.#pump.clock.steadyMs());
   }
 
-  async #step(targetMs: number): Promise<boolean> {
-    const { traffic } = this.#pump;
-    if (!this.#pump.runNextInstant(targetMs)) return false;
-    if (this.#pump.traffic !== traffic) {
-      await this.settle();
-    } else if (++this.#sinceTurn >= INSTANTS_PER_TURN) {
-      this.#sinceTurn = 0;
-      await nextLoopTurn();
+  async #withTimelyExpiry(advance: () => Promise<unknown>): Promise<void> {
+    this.#advances++;
+    this.idleTime?.expireOnTime(true);
+    try {
+      await advance();
+    } finally {
+      if (--this.#advances === 0) this.idleTime?.expireOnTime(false);
     }
-    return true;
+  }
+
+  async #advance(targetMs: number, skipsIdle: boolean, goesOn: () => boolean): Promise<void> {
+    const pump = this.#pump;
+    // On the steady clock, because the date may be shifted meanwhile.
+    const endMs = pump.clock.steadyMs() + Math.floor(targetMs) - this.nowMs;
+    while (goesOn() && !pump.isStopped) {
+      const { traffic } = pump;
+      this.#step(this.nowMs + endMs - pump.clock.steadyMs(), skipsIdle);
+      if (pump.clock.steadyMs() >= endMs) return;
+      await this.#afterInstant(traffic);
+    }
+  }
+
+  #step(targetMs: number, skipsIdle: boolean): void {
+    const { idleTime } = this;
+    if (idleTime !== null) this.#pump.jump(() => idleTime.step(targetMs, skipsIdle));
+    else if (!this.#pump.runNextInstant(targetMs)) this.#pump.jumpTo(targetMs);
+  }
+
+  /** Lets clients react if the instant sent them anything. @param traffic the pump's count before it. */
+  #afterInstant(traffic: number): Promise<void> | undefined {
+    if (this.#pump.traffic !== traffic) return this.settle();
+    if (++this.#sinceTurn < INSTANTS_PER_TURN) return undefined;
+    this.#sinceTurn = 0;
+    return nextLoopTurn();
   }
 }
 

@@ -130,6 +130,7 @@ export class Time {
   restoreFlow(): void {
     if (this.#firstMode !== null && this.#firstMode !== this.#owner.pump.mode)
       this.#owner.pump.setMode(this.#firstMode);
+    this.#owner.pump.returnToDate();
     this.#firstMode = null;
     this.#follows = false;
     this.#skipping?.start();

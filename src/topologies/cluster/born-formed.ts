@@ -15,6 +15,7 @@ import type { RealTimePump } from '../../io/real-time-pump.js';
 import { joinMembers, type Member } from '../../network/late-links.js';
 import type { NodeProcess } from '../../network/node-process.js';
 import { passIdly } from '../../node/lifecycle/idle.js';
+import { beginFormation } from '../../testkit/time/seeded-run.js';
 
 /** Virtual time that connecting to a master may take: the network opens a connection in a millisecond. */
 const CONNECT_LIMIT_MS = 10;
@@ -27,6 +28,7 @@ export function startTogether(
 ): void {
   let members: readonly Member[] = [];
   pump.input(() => {
+    beginFormation(pump, processes);
     for (const process of processes) process.start();
     members = processes.map((process) => ({ process, state: stateOf(process) }));
     joinMembers(members);
@@ -81,7 +83,7 @@ function pingReplicas(processes: readonly NodeProcess[]): void {
   for (const process of processes) {
     const { replication } = process.node;
     if (replication.isReplica || replication.replicas.length > 0)
-      process.deliver(() => replication.leaveOutHeartbeats(0, 1));
+      process.deliver(() => replication.leaveOutHeartbeats(0, { count: 1, lastAgoMs: 0 }));
   }
 }
 

@@ -1,0 +1,34 @@
+/** Rewrites the timestamps that a node has stored. */
+import { restartClusterTiming, shiftClusterTime } from '../../cluster/idle.js';
+import type { Node } from '../node.js';
+
+/** Moves a node to another date without letting any of its timeouts notice. Keys keep their absolute expiry times, as in Redis. */
+export function shiftTime(node: Node, byMs: number): void {
+  const { cluster, persistence, masterClient } = node;
+  if (cluster !== null) {
+    cluster.state.host.secondPhaseMs = node.clock.secondPhaseMs;
+    shiftClusterTime(cluster.state, byMs);
+  }
+  node.replication.shiftTime(byMs);
+  node.pause.shiftTime(byMs);
+  for (const session of node.sessions.values()) session.shiftTime(byMs);
+  masterClient?.shiftTime(byMs);
+  node.stats.startedAtMs += byMs;
+  persistence.rdb.lastSaveMs += byMs;
+  persistence.aof.allowSync();
+  node.cron.wake();
+}
+
+/** Gives a healthy node the same timestamps and cron phases whether it is new or has served earlier tests. */
+export function restartTiming(node: Node, startedAtMs: number): void {
+  const { cluster, persistence, clock } = node;
+  node.cron.restart();
+  if (cluster !== null) {
+    cluster.state.host.secondPhaseMs = clock.secondPhaseMs;
+    restartClusterTiming(cluster.state, startedAtMs);
+  }
+  node.replication.restartTiming();
+  node.stats.startedAtMs = startedAtMs;
+  persistence.rdb.lastSaveMs = startedAtMs;
+  persistence.aof.allowSync();
+}

@@ -1,0 +1,114 @@
+/** How virtual time is moved makes no difference to data, events and notifications. */
+import fc from 'fast-check';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
+
+/** When it is detected depends on the heartbeats before it. */
+const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };
+const YEAR_MS = 365 * 86_400_000;
+
+it('sleeping crons give the same events at the same times as running every tick', async () => {
+  await fc.assert(
+    fc.asyncProperty(setups, stories, async (setup, story) => {
+      await using sleeping = await start(setup);
+      await using ticking = await start(setup);
+      ticking.parts.pump.clock.cronsSleep = false;
+      const [actual, expected] = await Promise.all(
+        [sleeping, ticking].map(async (handle) => [
+          ...(await play(handle, [...story, CRASH], (ms) => handle.advance(ms, { skipIdle: false }))),
+          ...handle.nodes.map(({ isRunning, process }) =>
+            JSON.stringify(
+              isRunning && [
+                process.node.cluster?.state.messagesSent,
+                process.node.stats.totalCommandsProcessed,
+              ],
+            ),
+          ),
+        ]),
+      );
+      assertSame(actual, expected);
+    }),
+    runs(5),
+  );
+});
+
+it('advance(a + b) equals advance(a) then advance(b), with or without skipping', async () => {
+  const splits = fc.noBias(fc.record({ percent: fc.nat(100), first: fc.boolean(), second: fc.boolean() }));
+  await fc.assert(
+    fc.asyncProperty(setups, calmStories, splits, async (setup, story, { percent, first, second }) => {
+      await using whole = await start(setup);
+      await using split = await start(setup);
+      const inTwo = async (ms: number) => {
+        const firstMs = Math.floor((ms * percent) / 100);
+        await split.advance(firstMs, { skipIdle: first });
+        await split.advance(ms - firstMs, { skipIdle: second });
+      };
+      assertSame(await play(split, [...story, CRASH], inTwo), await play(whole, [...story, CRASH]));
+    }),
+    runs(6),
+  );
+});
+
+it('skipping changes nothing during a long advance under faults', async () => {
+  await fc.assert(
+    fc.asyncProperty(setups, stories, async (setup, given) => {
+      const story = given.with(-1, { ...given.at(-1), thenMs: 200_000 });
+      await using skipping = await start(setup);
+      await using running = await start(setup);
+      assertSame(
+        await play(skipping, story, (ms) => skipping.advance(ms, { skipIdle: ms === 200_000 })),
+        await play(running, story, (ms) => running.advance(ms, { skipIdle: false })),
+      );
+    }),
+    runs(2),
+  );
+});
+
+it('advance(ttl) delivers the expiry notifications, and not a millisecond earlier', async () => {
+  const kinds = fc.constantFrom(['set', ':expired'], ['field', ':hexpired']);
+  const ttls = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: YEAR_MS }));
+  await fc.assert(
+    fc.asyncProperty(
+      setups,
+      fc.constantFrom('8.6', 'valkey-9.1'),
+      kinds,
+      ttls,
+      async (setup, version, [what, event], ms) => {
+        await using handle = await start({ ...setup, version });
+        const lines = await play(handle, [
+          { what: 'subscribe', node: 0, thenMs: 0 },
+          { what, node: 0, ms, thenMs: ms },
+        ]);
+        expect(lines.find((line) => line.includes(`${event}\\r`))).toMatch(new RegExp(`^${ms} `));
+      },
+    ),
+    runs(8),
+  );
+});
+
+it("with clock: 'follow' the nodes read the Date wherever it is set, and still fail over in time", async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  const dates = fc.noBias(
+    fc.array(fc.integer({ min: 25 * YEAR_MS, max: 80 * YEAR_MS }), { minLength: 2, maxLength: 4 }),
+  );
+  await fc.assert(
+    fc.asyncProperty(setups, dates, async (setup, jumps) => {
+      vi.useFakeTimers({ toFake: ['Date'], now: 81 * YEAR_MS });
+      await using handle = await start(setup, { clock: 'follow', startTime: undefined });
+      const [master] = handle.nodes;
+      const earlier = handle.events.length;
+      for (const dateMs of jumps) {
+        vi.setSystemTime(dateMs);
+        expect((await master.command('TIME'))[0]).toBe(String(Math.floor(dateMs / 1000)));
+        expect(handle.now()).toBe(dateMs);
+      }
+      await handle.advance('2m');
+      expect(handle.events.slice(earlier)).toEqual([]);
+      await master.kill();
+      if (!setup.standalone) await handle.waitFor('ok', { timeout: 6 * setup.nodeTimeout + 10_000 });
+      await handle.reset();
+      expect(handle.now()).toBe(Date.now());
+    }),
+    runs(4),
+  );
+});
