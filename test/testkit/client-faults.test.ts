@@ -376,7 +376,7 @@ describe('options', () => {
       () => node.inject('LOADING' as never),
       "fault must be an object such as { error: 'LOADING' }",
     ],
-    ['an empty error', () => node.inject({ error: '' }), 'got an empty text'],
+    ['an empty error', () => node.inject({ error: '' }), 'got an empty string'],
     [
       'an unknown option',
       () => node.inject({ error: 'OOM', at: 'reply' } as never),
@@ -441,7 +441,7 @@ describe('options', () => {
     [
       'a closed port sometimes',
       () => node.refuseConnections({ times: 1 }),
-      'a closed port refuses everybody',
+      'a closed port refuses every client',
     ],
   ])('refuses %s', (_what, run, words) => {
     expect(run).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
