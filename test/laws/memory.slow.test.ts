@@ -1,0 +1,45 @@
+/** 100 MB go through every log at once, in each place of a command. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, it } from 'vitest';
+import { startStill } from '../testkit/testkit.js';
+import { dial } from './wire.js';
+
+setFlagsFromString('--expose-gc');
+const collect = runInNewContext('gc');
+
+async function megabytes(): Promise<number> {
+  for (let turn = 0; turn < 3; turn++) {
+    collect();
+    await new Promise(setImmediate);
+  }
+  const { heapUsed, external } = process.memoryUsage();
+  return (heapUsed + external) / 1e6;
+}
+
+it.each([
+  ['values', (large) => [['SET', 'a', large]]],
+  [
+    'keys',
+    (large) => [
+      ['SET', large, '1'],
+      ['DEL', large],
+    ],
+  ],
+  ['command names', (large) => [[large]]],
+  ['subcommand names', (large) => [['CLIENT', large]]],
+  ['client names', (large) => [['CLIENT', 'SETNAME', large]]],
+  ['user names', (large) => [['AUTH', large, 'x']]],
+  ['messages', (large) => [['PUBLISH', 'news', large]]],
+])('large %s are not kept', async (_what, commands) => {
+  const cluster = await startStill({ masters: 1, config: { 'slowlog-log-slower-than': 0 } });
+  const messages = { scope: ['bus', 'replication'] };
+  cluster.record({ commands: true, messages });
+  cluster.delayMessages(0, messages);
+  const fault = cluster.inject({ delay: 0 });
+  const send = dial(cluster, cluster.nodes[0]);
+  const before = await megabytes();
+  for (let index = 0; index < 100; index++) await send(...commands(`${index}`.padEnd(1e6, 'x')));
+  expect(fault.hits).toBeGreaterThanOrEqual(100);
+  expect((await megabytes()) - before).toBeLessThan(60);
+});

@@ -1,0 +1,86 @@
+import { describe, expect, it } from 'vitest';
+import { openSocket, read, startStill } from '../testkit/testkit.js';
+import { checkScenario } from './check.js';
+import { dial } from './wire.js';
+
+const atomic = (pauseAt) => ({
+  call: 'migrateSlot',
+  params: { how: 'atomic', key: 'a', to: { $: 'master', n: 0 }, pauseAt },
+});
+const send = (line) => ({ send: line.split(' '), on: 0 });
+
+it.each([
+  ['HOTKEYS', '8.6', send('HOTKEYS START METRICS 1 NET')],
+  ['COMMANDLOG', 'valkey-9.1', send(`SET b ${'x'.repeat(1_100_000)}`)],
+  ['ACL LOG', '7.2', send('AUTH nobody wrong')],
+  ['statistics', '7.2', send('GET b')],
+  ['a migration of Redis', '8.6', atomic('handoff')],
+  ['a migration of Valkey', 'valkey-9.1', atomic('failover-paused')],
+])('leaves no trace of %s', async (_what, version, step) => {
+  const setup = { topology: 'cluster', version, clock: 'manual', seed: 1, masters: 2, replicas: 0 };
+  await expect(
+    checkScenario({ setup, steps: [step, { call: 'reset', on: 0, params: {} }] }),
+  ).resolves.toBeUndefined();
+});
+
+describe.each([
+  ['rewound', 'PING'],
+  ['replaced', 'CONFIG SET maxmemory-samples 9'],
+])('when the nodes are %s', (how, command) => {
+  it('clients keep their state, and time stands still', async () => {
+    const cluster = await startStill();
+    const node = cluster.nodeForKey('a');
+    const [subscriber, worker, late, cache, watcher] = Array.from({ length: 5 }, () => dial(cluster, node));
+    await node.command('SET', 'a', 1);
+    await subscriber('SUBSCRIBE news');
+    await worker('CLIENT SETNAME worker', 'BLPOP {a}jobs 0');
+    await late('BLPOP {a}never 2');
+    await cache('HELLO 3', 'CLIENT TRACKING ON', 'GET a');
+    await watcher(command, 'WATCH {a}jobs');
+    await cluster.advance('1s');
+    const [before, at] = [node.process.node, cluster.now()];
+
+    await cluster.reset();
+
+    expect(node.process.node === before).toBe(how === 'rewound');
+    expect(cluster.now() - at).toBeLessThan(10);
+    expect(await cache('GET a')).toBe('>2 $10 invalidate _ _');
+    await node.command('PUBLISH', 'news', 'hi');
+    await node.command('RPUSH', '{a}jobs', 'job');
+    await node.command('SET', 'a', 2);
+    expect(await subscriber()).toBe('*3 $7 message $4 news $2 hi');
+    expect(await worker('CLIENT GETNAME', 'WAIT 1 0')).toBe('*2 $7 {a}jobs $3 job $6 worker :1');
+    expect(await cache()).toBe('>2 $10 invalidate *1 $1 a');
+    expect(await watcher('MULTI', 'EXEC')).toBe('+OK *-1');
+    expect(await late()).toBe('');
+    await cluster.advance('1s');
+    expect(await late()).toBe('*-1');
+  });
+});
+
+it('disconnects only the clients of users that it deletes', async () => {
+  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const [guest, other] = [dial(cluster, cluster.nodes[0]), dial(cluster, cluster.nodes[0])];
+  expect(await guest('ACL SETUSER guest on nopass +@all', 'AUTH guest x')).toBe('+OK +OK');
+  await cluster.reset();
+  expect([await guest(), await other('PING')]).toEqual(['closed', '+PONG']);
+});
+
+it('keeps sockets open with the bus over TCP', async () => {
+  const cluster = await startStill({ masters: 2, replicas: 0, bus: 'tcp' });
+  const socket = await openSocket(cluster.nodeForKey('a').port);
+  socket.write('CONFIG RESETSTAT\r\n');
+  await read(socket, 5);
+  await cluster.reset();
+  socket.write('GET a\r\n');
+  expect(await read(socket, 5)).toBe('$-1\r\n');
+});
+
+it('keeps the ids of nodes that were never formed into a cluster', async () => {
+  const cluster = await startStill({ masters: 1, replicas: 0, formed: false });
+  const [node] = cluster.nodes;
+  const { id } = node;
+  await node.command('CLUSTER', 'RESET', 'HARD');
+  await cluster.reset();
+  expect(node.id).toBe(id);
+});

@@ -1,0 +1,103 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { createFunctionPayload } from '../../src/rdb/function-payload.js';
+import { REDIS_VERSIONS } from '../../src/releases/releases.js';
+import { failure, startStill } from '../testkit/testkit.js';
+import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js';
+
+/** Written by the first released version, on release 7.2. */
+const FORMAT_1 = JSON.parse(readFileSync('test/laws/files/snapshot-format-1.json', 'utf8'));
+const DATABASES = { version: 'valkey-9.1', config: { 'cluster-databases': 4 } };
+const start = (options = {}) => startStill({ replicas: 0, ...options });
+
+it.each(REDIS_VERSIONS)('loads a file of format 1 on %s', async (version) => {
+  const cluster = await start({ version, masters: 1 });
+  await cluster.restore(FORMAT_1);
+  expect(
+    await readKeys(
+      cluster,
+      ['string', 'list', 'set', 'zset', 'hash', 'stream'].map((key) => `0 ${key}`),
+    ),
+  ).toEqual({
+    '0 string': ['string', 60_000, 'größe'],
+    '0 list': ['list', -1, ['a', '1']],
+    '0 set': ['set', -1, ['a', 'b']],
+    '0 zset': ['zset', -1, ['a', 1.5]],
+    '0 hash': ['hash', -1, 1, ['v', null, null]],
+    '0 stream': ['stream', -1, [['1-1', ['f', 'v']]], []],
+  });
+  expect(await cluster.nodes[0].command('FCALL', 'one', 0)).toBe(1);
+  expect((await cluster.snapshot()).format).toBe(FORMAT_1.format);
+});
+
+it('restores other databases, field TTLs, idle times and the functions of one master', async () => {
+  const cluster = await start(DATABASES);
+  await onKey(cluster, 3, 'a', WRITES.fieldTtl);
+  await onKey(cluster, 0, 'b', WRITES.group);
+  await cluster.nodeForKey('a').command('FUNCTION', 'LOAD', library('one'));
+  await cluster.advance('1s');
+  const saved = await cluster.snapshot();
+  await cluster.reset();
+  await cluster.advance('1h');
+  await cluster.restore(saved);
+  expect(await onKey(cluster, 3, 'a', ['HTTL K FIELDS 2 f g'])).toEqual([[2999, -1]]);
+  expect(await onKey(cluster, 0, 'b', ['XPENDING K g - + 1'])).toEqual([[['1-1', 'c', 1000, 1]]]);
+  expect(await readLibraries(cluster)).toEqual([['one'], [], []]);
+});
+
+it.each(['continue', 'abort'])(
+  'works in the middle of a slot migration, which can then %s',
+  async (ending) => {
+    const cluster = await start();
+    await cluster.nodeForKey('a').command('MSET', '{a}1', 1, '{a}2', 2);
+    const move = await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b'), pauseAt: { keys: 1 } });
+    await cluster.restore(await cluster.snapshot());
+    await move[ending]();
+    expect(await cluster.nodeForKey('a').command('MGET', '{a}1', '{a}2')).toEqual(['1', '2']);
+  },
+);
+
+it('refuses a snapshot that would lack the keys of a dead master', async () => {
+  const cluster = await start();
+  await cluster.nodeForSlot(0).kill();
+  await expect(cluster.snapshot()).rejects.toMatchObject(
+    failure('INVALID_ARGUMENT', 'slot 0 has no running master'),
+  );
+});
+
+describe('a refused restore() changes nothing', () => {
+  const [name, value] = FORMAT_1.keys[0];
+  const withKey = (entry) => () => ({ ...FORMAT_1, keys: [...FORMAT_1.keys, entry] });
+  const takenOn = (options, db, lines) => async () => {
+    const source = await start({ masters: 1, ...options });
+    await onKey(source, db, 'k', lines);
+    return await source.snapshot();
+  };
+  const after =
+    (...command) =>
+    (cluster) =>
+      cluster.nodes[2].command(...command).then(() => FORMAT_1);
+
+  it.each([
+    ["'k' has hash fields with a TTL, which release 7.2", takenOn(DATABASES, 0, WRITES.fieldTtl)],
+    ['keys in database 3', takenOn(DATABASES, 3, WRITES.string)],
+    ['type vectorset', takenOn({ version: '8.6' }, 0, WRITES.vectorset)],
+    ['checksum is wrong', withKey(['aw==', `/${value.slice(1)}`, null])],
+    ['twice', withKey([name, value, null])],
+    ['keys[6] must be', withKey(['aw==', value, 'soon'])],
+    ['needs a newer version', () => ({ format: 'redis-test-cluster snapshot 3' })],
+    ['libraries are damaged', () => ({ ...FORMAT_1, functions: 'AAAA' })],
+    [
+      'Error compiling',
+      () => ({ ...FORMAT_1, functions: createFunctionPayload(['#!lua name=x\n('], 10).toString('base64') }),
+    ],
+    ['OOM', after('CONFIG', 'SET', 'maxmemory', 1)],
+    ['NOREPLICAS', after('CONFIG', 'SET', 'min-replicas-to-write', 1)],
+    ['writes are paused', after('CLIENT', 'PAUSE', 1000, 'WRITE')],
+  ])('%s', async (reason, prepare) => {
+    const cluster = await start();
+    for (const key of TAGS) await cluster.nodeForKey(key).command('SET', key, 'before');
+    await expect(cluster.restore(await prepare(cluster))).rejects.toThrow(reason);
+    for (const key of TAGS) expect(await cluster.nodeForKey(key).command('KEYS', '*')).toEqual([key]);
+  });
+});

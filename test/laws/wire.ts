@@ -1,0 +1,18 @@
+import { encodeRequest } from '../../src/resp/request-encoder.js';
+
+/** An in-memory client. The function sends commands, and returns what has arrived since its last call, on one line. */
+export function dial(cluster, node) {
+  let received = '';
+  const stream = node.createConnection().on('error', () => undefined);
+  stream.on('data', (bytes) => {
+    received += bytes;
+  });
+  return async (...commands: (string | string[])[]) => {
+    for (const words of commands)
+      stream.write(encodeRequest(typeof words === 'string' ? words.split(' ') : words));
+    await cluster.advance(0);
+    const text = received.replaceAll('\r\n', ' ').trim();
+    received = '';
+    return stream.destroyed ? 'closed' : text;
+  };
+}
