@@ -84,3 +84,10 @@ function isAscii(text: string): boolean {
 export function detached(text: string): string {
   return Buffer.from(text, 'utf16le').toString('utf16le');
 }
+
+const LONGEST_LOGGED_NAME = 65_536;
+
+/** A name for a log that Redis limits only by its number of entries. */
+export function clipped(name: ByteString): ByteString {
+  return name.length > LONGEST_LOGGED_NAME ? detached(name.slice(0, LONGEST_LOGGED_NAME)) : name;
+}

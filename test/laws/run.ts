@@ -1,5 +1,5 @@
 /** Starts a deployment and executes the steps of a scenario on it. The laws are checked elsewhere. */
-import * as library from '../../src/index.js';
+import { startCluster, startServer } from '../../src/index.js';
 import { argumentsOf, shortName } from '../../src/protocol/method.js';
 import { methodOf } from '../../src/protocol/methods/index.js';
 import { encodeRequest } from '../../src/resp/request-encoder.js';
@@ -22,8 +22,8 @@ export function start(setup, more = {}) {
     ...(topology === 'cluster' && hasDatabases(setup) && { 'cluster-databases': 4 }),
   };
   const options = { version, clock, seed, replicas, config };
-  if (topology === 'standalone') return library.startServer({ ...options, ...more });
-  return library.startCluster({
+  if (topology === 'standalone') return startServer({ ...options, ...more });
+  return startCluster({
     ...options,
     masters,
     nodeTimeout: '3s',

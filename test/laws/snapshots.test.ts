@@ -73,7 +73,7 @@ describe('a refused restore() changes nothing', () => {
     await onKey(source, db, 'k', lines);
     return await source.snapshot();
   };
-  const after =
+  const following =
     (...command) =>
     (cluster) =>
       cluster.nodes[2].command(...command).then(() => FORMAT_1);
@@ -91,13 +91,23 @@ describe('a refused restore() changes nothing', () => {
       'Error compiling',
       () => ({ ...FORMAT_1, functions: createFunctionPayload(['#!lua name=x\n('], 10).toString('base64') }),
     ],
-    ['OOM', after('CONFIG', 'SET', 'maxmemory', 1)],
-    ['NOREPLICAS', after('CONFIG', 'SET', 'min-replicas-to-write', 1)],
-    ['writes are paused', after('CLIENT', 'PAUSE', 1000, 'WRITE')],
+    ['OOM', following('CONFIG', 'SET', 'maxmemory', 1)],
+    ['NOREPLICAS', following('CONFIG', 'SET', 'min-replicas-to-write', 1)],
+    ['writes are paused', following('CLIENT', 'PAUSE', 1000, 'WRITE')],
   ])('%s', async (reason, prepare) => {
     const cluster = await start();
     for (const key of TAGS) await cluster.nodeForKey(key).command('SET', key, 'before');
     await expect(cluster.restore(await prepare(cluster))).rejects.toThrow(reason);
     for (const key of TAGS) expect(await cluster.nodeForKey(key).command('KEYS', '*')).toEqual([key]);
   });
+});
+
+it('notices a snapshot that was edited between two restores', async () => {
+  const cluster = await start({ masters: 1 });
+  await cluster.nodes[0].command('MSET', '{a}1', 'one', '{a}2', 'two');
+  const saved = await cluster.snapshot();
+  await cluster.restore(saved);
+  saved.keys[0][1] = saved.keys[1][1];
+  await cluster.restore(saved);
+  expect(await cluster.nodes[0].command('GET', '{a}1')).toBe('two');
 });

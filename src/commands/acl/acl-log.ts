@@ -1,5 +1,5 @@
 /** What ACL LOG shows: refused commands and failed logins, alike ones counted together (addACLLogEntry of acl.c). https://redis.io/docs/latest/commands/acl-log/ */
-import type { ByteString } from '../../resp/byte-string.js';
+import { type ByteString, clipped } from '../../resp/byte-string.js';
 import type { DeniedReason } from './permission.js';
 
 export interface AclLogEvent {
@@ -34,7 +34,13 @@ export class AclLog {
     return this.#entries;
   }
 
-  add({ atMs, ...event }: AclLogEvent, maxLength: number): void {
+  add({ atMs, ...whole }: AclLogEvent, maxLength: number): void {
+    const event = {
+      ...whole,
+      object: clipped(whole.object),
+      userName: clipped(whole.userName),
+      clientInfo: clipped(whole.clientInfo),
+    };
     const alike = this.#entries.slice(0, SEARCHED_ENTRIES).find((entry) => isAlike(entry, event, atMs));
     if (alike !== undefined) {
       const { clientInfo } = event;

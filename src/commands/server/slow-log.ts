@@ -1,5 +1,5 @@
 /** The commands that took longest, and those with large requests or replies: what SLOWLOG and COMMANDLOG show. Dispatch adds to it (slowlog.c). https://redis.io/docs/latest/commands/slowlog/ */
-import { type ByteString, detached } from '../../resp/byte-string.js';
+import { type ByteString, clipped, detached } from '../../resp/byte-string.js';
 import { bulkAt } from '../../resp/long-bytes.js';
 
 export interface SlowLogEntry {
@@ -29,7 +29,12 @@ export class SlowLog {
 
   /** @param maxLength slowlog-max-len. */
   add(entry: Omit<SlowLogEntry, 'id'>, maxLength: number): void {
-    this.#entries.unshift({ ...entry, argv: shorten(entry.argv), id: this.#nextId++ });
+    this.#entries.unshift({
+      ...entry,
+      argv: shorten(entry.argv),
+      clientName: clipped(entry.clientName),
+      id: this.#nextId++,
+    });
     if (this.#entries.length > maxLength) this.#entries.length = maxLength;
   }
 

@@ -9,7 +9,9 @@ import { NodeRates } from '../statistics/rates.js';
 
 /** Commands of these groups change only keys and their own connection, unless they are for administrators. */
 const DATA_GROUPS = new Set(
-  'generic string list set sorted-set hash stream geo bitmap hyperloglog transactions connection'.split(' '),
+  'generic string list set sorted-set hash stream geo bitmap hyperloglog transactions pubsub connection'.split(
+    ' ',
+  ),
 );
 /** What replicas and client libraries send besides. */
 const ROUTINE_COMMANDS = new Set(
@@ -117,8 +119,8 @@ function isDataCommand({ commands }: Node, name: string): boolean {
   if (ROUTINE_COMMANDS.has(name)) return true;
   const command = commands.original.resolve(name.split('|'));
   if (command === undefined || command.flags.has('admin')) return false;
-  // MIGRATE keeps its connection open.
-  return DATA_GROUPS.has(command.declaration.group) && name !== 'migrate';
+  // MIGRATE keeps its connection open, and the cluster bus counts what is published.
+  return DATA_GROUPS.has(command.declaration.group) && !['migrate', 'publish', 'spublish'].includes(name);
 }
 
 function numbersOf(part: object): object {

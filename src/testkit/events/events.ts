@@ -1,3 +1,4 @@
+import { escaped } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClusterLogEntry, EventFilter } from '../../protocol/types/events.js';
 import type { MessageNames } from '../faults/message.js';
@@ -73,7 +74,7 @@ export class Events {
     const repeat = this.repeatLine === '' ? '' : `\nrepeat it with\n  ${this.repeatLine}`;
     return new RedisTestClusterError(
       code,
-      `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}${repeat}`,
+      `${escaped(message)}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}${repeat}`,
     );
   }
 }

@@ -69,13 +69,11 @@ export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: R
   }
   for (const { node, libraries } of plans) node.process.deliver(() => empty(node.process.node, libraries));
   for (const plan of plans) {
-    const batches = fill(plan);
-    for (let hasMore = true; hasMore; ) {
-      hasMore = false;
-      plan.node.process.deliver(() => {
-        hasMore = batches.next().done !== true;
-      });
-      pump.clock.runDue();
+    for (const [db, keys] of plan.databases) {
+      for (const batch of batchesOf(keys)) {
+        plan.node.process.deliver(() => store(plan, db, batch));
+        pump.clock.runDue();
+      }
     }
   }
 }
@@ -120,8 +118,8 @@ function memoryProblem({ node, databases }: Plan): string | null {
   if (maxmemory === 0 || databases.size === 0) return null;
   let bytes = memory.usedBytes - memory.uncountedBytes - keyspace.memoryBytes;
   for (const keys of databases.values()) {
-    bytes += dictTableBytes(keys.size);
-    for (const [name, { value, ttlMs }] of keys)
+    bytes += dictTableBytes(keys.length);
+    for (const { name, value, ttlMs } of keys)
       bytes += storedBytes(name, value as StoredValue) + (ttlMs === null ? 0 : EXPIRY_BYTES);
   }
   return bytes > maxmemory ? `OOM it would use ${bytes} bytes, and maxmemory is ${maxmemory}` : null;
@@ -144,49 +142,46 @@ function empty(node: Node, libraries: readonly ByteString[]): void {
   else if (node.functions?.libraryCount) run('FUNCTION', 'FLUSH');
 }
 
-/** Yields after each batch. */
-function* fill({ node: master, databases, versions }: Plan): Generator<void> {
+function batchesOf(keys: readonly PlannedKey[]): PlannedKey[][] {
+  const batches: PlannedKey[][] = [];
+  let [first, bytes] = [0, 0];
+  for (let index = 0; index < keys.length; index++) {
+    const { name, value } = keys[index] as PlannedKey;
+    bytes += storedBytes(name, value as StoredValue);
+    if (bytes < BATCH_BYTES && index < keys.length - 1) continue;
+    batches.push(keys.slice(first, index + 1));
+    [first, bytes] = [index + 1, 0];
+  }
+  return batches;
+}
+
+/** Does what RESTORE does for each key, and passes the keys on to replicas and the AOF in the cheapest form. */
+function store({ node: master, versions, nowMs }: Plan, db: number, keys: readonly PlannedKey[]): void {
   const { node } = master.process;
+  const database = node.keyspace.database(db);
   const inShard = versions.map((version) => releaseOf(version).rdbVersion);
   const rdbVersion =
     inShard.find((candidate) => inShard.every((own) => isReadable(candidate, own))) ?? RDB_VERSION_72;
-  let bytes = 0;
-  for (const [db, keys] of databases) {
-    for (const [name, key] of keys) {
-      const argv = store(node, db, name, key, rdbVersion);
-      node.propagation.add(db, argv);
-      for (const { length } of argv) bytes += length;
-      if (bytes < BATCH_BYTES) continue;
-      bytes = 0;
-      yield;
-    }
+  // After rename-command, SET may mean another command.
+  const usesSet = node.commands === node.commands.original;
+  // An MSET across slots must not reach a real server, as a replica or through an AOF.
+  const usesMset =
+    !node.config.values.appendonly &&
+    ![...node.sessions.values()].some(({ isReplica, isGated }) => isReplica && isGated);
+  const mset = ['MSET'];
+  for (const { name, value: planned, ttlMs } of keys) {
+    const value = planned as StoredValue;
+    const atMs = ttlMs === null ? 0 : addTime(nowMs, ttlMs);
+    database.set(name, value);
+    if (atMs !== 0) database.setExpiry(name, atMs);
+    database.signalModified(name);
+    node.notify('g', 'restore', name, db);
+    if (typeof value !== 'string' || !usesSet) {
+      const payload = bytesToBulk(createDumpPayload(value, rdbVersion, false));
+      node.propagation.add(db, argvOf(['RESTORE', name, String(atMs), payload, 'ABSTTL', 'REPLACE']));
+    } else if (atMs !== 0) node.propagation.add(db, ['SET', name, value, 'PXAT', String(atMs)]);
+    else if (usesMset) mset.push(name, value);
+    else node.propagation.add(db, ['SET', name, value]);
   }
-}
-
-/** Does what RESTORE does. @returns the command for replicas and the AOF. */
-function store(
-  node: Node,
-  db: number,
-  name: ByteString,
-  key: PlannedKey,
-  rdbVersion: number,
-): readonly ByteString[] {
-  const value = key.value as StoredValue;
-  const database = node.keyspace.database(db);
-  const atMs = key.ttlMs === null ? 0 : addTime(node.nowMs(), key.ttlMs);
-  database.set(name, value);
-  if (atMs !== 0) database.setExpiry(name, atMs);
-  database.signalModified(name);
-  node.notify('g', 'restore', name, db);
-  // SET is much cheaper, but after rename-command that name may mean another command.
-  if (typeof value === 'string' && node.commands === node.commands.original)
-    return atMs === 0 ? ['SET', name, value] : ['SET', name, value, 'PXAT', String(atMs)];
-  return argvOf([
-    'RESTORE',
-    name,
-    String(atMs),
-    bytesToBulk(createDumpPayload(value, rdbVersion, false)),
-    'ABSTTL',
-    'REPLACE',
-  ]);
+  if (mset.length > 1) node.propagation.add(db, mset);
 }

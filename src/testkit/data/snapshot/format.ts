@@ -45,7 +45,6 @@ function isSavedKey(entry: SavedKey): boolean {
   const details = entry[3];
   return (
     typeof entry[0] === 'string' &&
-    /^[\w+/-]*=*$/.test(entry[0]) &&
     typeof entry[1] === 'string' &&
     (entry[2] === null || Number.isInteger(entry[2])) &&
     (details === undefined ||

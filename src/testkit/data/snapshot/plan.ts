@@ -10,7 +10,7 @@ import { isReadable } from '../../../rdb/rdb-file.js';
 import { RdbFormatError } from '../../../rdb/rdb-format-error.js';
 import type { ValueLimits } from '../../../rdb/value-codec.js';
 import type { RedisVersion } from '../../../releases/releases.js';
-import { type ByteString, fromByteString } from '../../../resp/byte-string.js';
+import { asBuffer, type ByteString, fromByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { refuseRestore, type SavedKey } from './format.js';
 import { type Masters, slotsOf } from './masters.js';
@@ -27,6 +27,10 @@ export interface Target {
 }
 
 export interface PlannedKey {
+  /** What it was decoded from. */
+  readonly savedName: string;
+  readonly savedValue: string;
+  readonly name: ByteString;
   /** A payload only where the target takes payloads and this one needs no conversion. */
   readonly value: StoredValue | Buffer;
   readonly ttlMs: number | null;
@@ -35,9 +39,12 @@ export interface PlannedKey {
 export interface Plan extends Target {
   /** Of the master and its replicas. */
   readonly versions: readonly RedisVersion[];
-  readonly databases: Map<number, Map<ByteString, PlannedKey>>;
+  readonly databases: Map<number, PlannedKey[]>;
   readonly libraries: readonly ByteString[];
 }
+
+/** A suite restores the same snapshot before every test. Strings are immutable and alike in all releases, so they are decoded once. */
+const lastDecoded = new WeakMap<ClusterSnapshot, readonly (PlannedKey | null)[]>();
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT, NO_SUCH_NODE */
 export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: readonly Target[]): Plan[] {
@@ -52,20 +59,43 @@ export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: r
       libraries: librariesFor(node, saved, masters),
     });
   }
-  for (const entry of saved.keys) {
-    const name = Buffer.from(entry[0], 'base64').toString('latin1');
+  const known = lastDecoded.get(saved);
+  let hasNewNames = false;
+  const decoded = saved.keys.map((entry, index) => {
+    const savedName = entry[0];
+    const savedValue = entry[1];
+    const ttlMs = entry[2] === null ? null : Math.max(1, entry[2]);
+    const last = known?.[index];
+    const isSame = last?.savedName === savedName && last.savedValue === savedValue && last.ttlMs === ttlMs;
+    hasNewNames ||= !isSame || entry.length > 3;
+    const name = isSame ? last.name : nameOf(savedName);
     const plan = plans.get(masters.homeOf(name)) as Plan;
+    const key = isSame ? last : { savedName, savedValue, name, ttlMs, value: valueFor(plan, name, entry) };
     const db = entry[3]?.db ?? 0;
-    const keys = plan.databases.get(db) ?? new Map<ByteString, PlannedKey>();
-    const { size } = keys;
-    if (size === 0) plan.databases.set(db, keys);
-    keys.set(name, {
-      value: valueFor(plan, name, entry),
-      ttlMs: entry[2] === null ? null : Math.max(1, entry[2]),
-    });
-    if (keys.size === size) refuseKey(name, 'is in the snapshot twice');
-  }
+    const keys = plan.databases.get(db);
+    if (keys === undefined) plan.databases.set(db, [key]);
+    else keys.push(key);
+    return typeof key.value === 'string' ? key : null;
+  });
+  if (hasNewNames) for (const { databases } of plans.values()) databases.forEach(checkUnique);
+  lastDecoded.set(saved, decoded);
   return [...plans.values()];
+}
+
+function checkUnique(keys: readonly PlannedKey[]): void {
+  const names = new Set<ByteString>();
+  for (const { name } of keys) {
+    const { size } = names;
+    if (names.add(name).size === size) refuseKey(name, 'is in the snapshot twice');
+  }
+}
+
+const scratch = asBuffer(Buffer.allocUnsafe(1024));
+
+function nameOf(base64: string): ByteString {
+  if (!/^[\w+/-]*=*$/.test(base64)) refuseRestore(`the key name ${show(base64)} is not in base64`);
+  if (base64.length > scratch.length) return Buffer.from(base64, 'base64').toString('latin1');
+  return scratch.latin1Slice(0, scratch.write(base64, 'base64'));
 }
 
 function valueFor(plan: Plan, name: ByteString, entry: SavedKey): StoredValue | Buffer {

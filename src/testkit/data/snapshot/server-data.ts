@@ -109,7 +109,7 @@ export class ServerData {
   /** A server checks permissions, its role and its state when it queues a command, so a discarded transaction shows what it refuses. */
   async #rehearse(client: CommandClient, plan: Plan): Promise<void> {
     const selects = [...plan.databases.keys()].filter((db) => db !== 0).map((db) => ['SELECT', db]);
-    const [name] = [...plan.databases.values()][0]?.keys() ?? [];
+    const name = [...plan.databases.values()][0]?.[0]?.name;
     // Alone first: without a transaction the writes would be executed.
     await client.runAll([
       ...selects,
@@ -130,7 +130,7 @@ export class ServerData {
       let commands: Command[] = [['FLUSHALL'], functionsOf(plan)];
       for (const [db, keys] of [...plan.databases].sort(([one], [other]) => one - other)) {
         if (db !== 0) commands.push(['SELECT', db]);
-        for (const [name, { value, ttlMs }] of keys) {
+        for (const { name, value, ttlMs } of keys) {
           const payload = Buffer.isBuffer(value) ? value : createDumpPayload(value, plan.rdbVersion);
           commands.push(...this.#onKey(node, 'RESTORE', name, BigInt(ttlMs ?? 0), payload, 'REPLACE'));
           if (commands.length < BATCH) continue;
