@@ -5,6 +5,7 @@ import type { RealTimePump } from '../io/real-time-pump.js';
 import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
 import { CommandClient } from '../testkit/nodes/command-client.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
+import { awaitReply } from '../testkit/time/await-reply.js';
 
 /** @returns the reply. @throws as pipelineOn */
 export async function runOn(
@@ -29,7 +30,7 @@ export async function pipelineOn(
     throw new RedisTestClusterError('COMMAND_FAILED', `${node.name} is paused; resume() it first`);
   const client = new CommandClient(node.instance, pump, { isOperator: true });
   try {
-    return await client.runAll(commands);
+    return await awaitReply(node.instance, pump, client.runAll(commands));
   } finally {
     client.close();
   }

@@ -46,6 +46,8 @@ export function resetLaw(run) {
     const outcome = await next();
     assert.ifError(outcome.error);
     assert.equal(run.handle.problem('ok'), null);
+    // As `await using` would, at the end of a test that called reset().
+    for (const move of run.moves) await move[Symbol.asyncDispose]();
     if (keepsClients) return outcome;
     const [actual, expected] = [await observe(run.handle), await observeFresh(run.setup)];
     const differences = [...actual].filter((line) => !expected.has(line)).map((line) => `+ ${line}`);

@@ -24,6 +24,11 @@ const WEIGHTS = {
   stop: 0,
 };
 
+const PAUSES = [
+  ...['importing', 'migrating', { keys: 1 }, 'node-dst', 'node-src'].map((pauseAt) => ({ pauseAt })),
+  ...['handoff', 'failover-paused'].map((pauseAt) => ({ pauseAt, how: 'atomic' })),
+];
+
 /** The declared methods that the handles of this topology have in process. */
 export function methodNames(topology): string[] {
   return Object.keys(METHODS).filter((name) => {
@@ -40,6 +45,11 @@ function callOf(name: string, topology) {
       ...(slot === undefined ? { key } : { slot }),
       ...rest,
     }));
+  // Mostly paused at a point that exists, so that other steps meet a migration in progress.
+  if (name === 'migrateSlot')
+    params = fc
+      .tuple(params, fc.constantFrom({}, ...PAUSES))
+      .map(([{ batch, how, ...rest }, pause]) => ({ ...rest, ...(pause.pauseAt ? pause : { batch, how }) }));
   return fc.record({ call: fc.constant(name), on: fc.nat(7), params });
 }
 

@@ -7,6 +7,7 @@ import type { EventLog } from '../events/event-log.js';
 import { CommandClient } from '../nodes/command-client.js';
 import type { RunningState } from '../nodes/running-state.js';
 import type { TestNode } from '../nodes/test-node.js';
+import { awaitReply } from '../time/await-reply.js';
 import type { Topology } from '../topology.js';
 import { BuiltInBaseline } from './baseline.js';
 
@@ -91,7 +92,7 @@ export class Lifecycle {
   async #flush(node: TestNode): Promise<void> {
     const client = new CommandClient(node.instance, this.#owner.pump, { isOperator: true });
     try {
-      await client.run(['FLUSHALL']);
+      await awaitReply(node.instance, this.#owner.pump, client.run(['FLUSHALL']));
     } finally {
       client.close();
     }

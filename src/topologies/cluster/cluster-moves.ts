@@ -2,7 +2,6 @@
 
 import { slotForKey } from '../../../fixtures/keys.js';
 import { invalid } from '../../base/arguments.js';
-import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { checkValue } from '../../protocol/check-value.js';
 import { movePoint } from '../../protocol/methods/topology.js';
@@ -17,7 +16,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { AtomicMove } from './moves/atomic-move.js';
 import { Failover, type FailoverResult } from './moves/failover.js';
 import { planFailover } from './moves/failover-plan.js';
-import { checkMaster, MIGRATE_TIMEOUT_MS } from './moves/node-commands.js';
+import { checkMaster } from './moves/node-commands.js';
 import { SlotMove, type SlotMoveOwner } from './moves/slot-move.js';
 
 /** Options of `migrateSlot()`. Give either `slot` or `key`. */
@@ -58,6 +57,7 @@ export class ClusterMoves {
   readonly #owner: MovesOwner;
   /** For all that moves slots. */
   readonly slotMoveOwner: SlotMoveOwner;
+  #resetCount = 0;
 
   constructor(owner: MovesOwner) {
     this.#owner = owner;
@@ -67,8 +67,13 @@ export class ClusterMoves {
       nodes,
       assertRunning: () => owner.assertRunning(),
       deliverDue: () => time.advance(0),
-      whileTimePasses: (work) => this.#whileTimePasses(work),
+      resetCount: () => this.#resetCount,
     };
+  }
+
+  /** Paused migrations end with reset(). Their handles must not act on the new nodes. */
+  onReset(): void {
+    this.#resetCount++;
   }
 
   async migrateSlotAtomically(options: AtomicMigrateOptions): Promise<AtomicMove> {
@@ -134,19 +139,5 @@ export class ClusterMoves {
     if (source.state !== 'running')
       invalid(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
     return { slot: moving, source, target };
-  }
-
-  /** Links may be slow: with time that stands still, MIGRATE would wait for ever. */
-  async #whileTimePasses(work: Promise<void>): Promise<void> {
-    let isDone = false;
-    const end = (): void => {
-      isDone = true;
-    };
-    // Mostly it is done at once.
-    await Promise.race([work.then(end, end), nextLoopTurn()]);
-    if (!isDone) await this.#owner.time.settle();
-    if (!isDone && this.#owner.pump.mode === 'manual')
-      await this.#owner.time.runUntil(() => isDone, { limit: 2 * MIGRATE_TIMEOUT_MS });
-    await work;
   }
 }

@@ -91,6 +91,7 @@ export class ClusterTopology implements Topology {
   }
 
   restore(): Promise<void> {
+    this.moves.onReset();
     return this.members.restore();
   }
 

@@ -5,6 +5,7 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
 import { checkCalls } from '../../../protocol/check-calls.js';
 import type { AtomicMovePoint } from '../../../protocol/types/topology.js';
+import { inValkey } from '../../../releases/since.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { runOn } from '../../operator.js';
 import type { SlotMoveOwner } from './slot-move.js';
@@ -31,6 +32,8 @@ export interface AtomicMoveTime {
   ): Promise<number>;
 }
 
+type Progress = ReturnType<SlotMigrations['latestOf']>;
+
 /** Virtual time in which a migration comes to its end, or to where it is held. */
 const LIMIT_MS = 60_000;
 
@@ -53,6 +56,9 @@ export class AtomicMove implements AsyncDisposable {
   readonly target: TestNode;
   readonly #owner: SlotMoveOwner;
   readonly #time: AtomicMoveTime;
+  readonly #resetCount: number;
+  /** Kept once the slot has moved: the nodes forget it when they restart. */
+  #outcome: Progress | null = null;
 
   constructor(
     owner: SlotMoveOwner,
@@ -64,6 +70,7 @@ export class AtomicMove implements AsyncDisposable {
     this.target = target;
     this.#owner = owner;
     this.#time = time;
+    this.#resetCount = owner.resetCount();
   }
 
   /** Where it is held; otherwise as the node tells it that leads the migration: the source with Valkey, the target with Redis. */
@@ -117,8 +124,7 @@ export class AtomicMove implements AsyncDisposable {
     this.#owner.assertRunning();
     const { pump } = this.#owner;
     if (!this.isFinished) {
-      if (this.#migrations.family === 'valkey')
-        await runOn(this.source, pump, 'CLUSTER', 'CANCELSLOTMIGRATIONS');
+      if (this.#leader === this.source) await runOn(this.source, pump, 'CLUSTER', 'CANCELSLOTMIGRATIONS');
       else await runOn(this.target, pump, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
     }
     pump.input(() => this.#release());
@@ -141,6 +147,8 @@ export class AtomicMove implements AsyncDisposable {
     await this.#wait(() => this.isFinished, `slot ${this.slot} to move to ${this.target.name}`);
     const { hasMoved, reason, state } = this.#latest;
     if (hasMoved) {
+      if (this.#outcome !== null) return;
+      this.#outcome = this.#latest;
       await this.#wait(() => this.#isKnown, `${this.source.name} to know who has slot ${this.slot}`);
       return;
     }
@@ -153,6 +161,7 @@ export class AtomicMove implements AsyncDisposable {
   /** Both ends agree: clients are sent on. */
   get #isKnown(): boolean {
     return [this.source, this.target].every(({ instance }) => {
+      if (!instance.isRunning) return true;
       const { cluster } = instance.node;
       return cluster?.state.slots.ownerOf(this.slot)?.id === this.target.id;
     });
@@ -162,9 +171,21 @@ export class AtomicMove implements AsyncDisposable {
     return this.#time.waitFor(condition, { what, timeout: LIMIT_MS });
   }
 
-  get #latest(): ReturnType<SlotMigrations['latestOf']> {
-    const leader = this.#migrations.family === 'valkey' ? this.source : this.target;
-    return (leader.instance.node.slotMigrations as Migrations).latestOf(this.slot);
+  get #leader(): TestNode {
+    return inValkey(this.source.version) ? this.source : this.target;
+  }
+
+  get #wasReset(): boolean {
+    return this.#owner.resetCount() !== this.#resetCount;
+  }
+
+  get #latest(): Progress {
+    if (this.#outcome !== null) return this.#outcome;
+    const { instance, name } = this.#leader;
+    if (instance.isRunning && !this.#wasReset)
+      return (instance.node.slotMigrations as Migrations).latestOf(this.slot);
+    const reason = this.#wasReset ? 'the cluster was reset' : `${name} is stopped`;
+    return { state: 'failed', isFinished: true, hasMoved: false, reason };
   }
 
   get #migrations(): Migrations {
@@ -178,8 +199,9 @@ export class AtomicMove implements AsyncDisposable {
   }
 
   get #holds(): SlotMigrations['holds'][] {
-    return [this.source, this.target].flatMap(
-      ({ instance }) => instance.builtIn?.node.slotMigrations?.holds ?? [],
-    );
+    if (this.#wasReset) return [];
+    return [this.source, this.target]
+      .filter(({ isRunning }) => isRunning)
+      .flatMap(({ instance }) => instance.builtIn?.node.slotMigrations?.holds ?? []);
   }
 }

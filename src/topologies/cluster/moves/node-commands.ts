@@ -9,7 +9,7 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { pipelineOn } from '../../operator.js';
 
 /** That of redis-cli, ms. */
-export const MIGRATE_TIMEOUT_MS = 60_000;
+const MIGRATE_TIMEOUT_MS = 60_000;
 
 /** MIGRATE of some keys, in every database that has one of them. @param options such as REPLACE. */
 export async function migrateKeys(

@@ -56,12 +56,12 @@ async function moveGroup(
   to: TestNode,
   slots: readonly number[],
 ): Promise<void> {
-  const { pump, whileTimePasses } = owner;
+  const { pump } = owner;
   await setSlots(owner, to, slots, 'IMPORTING', from);
   await setSlots(owner, from, slots, 'MIGRATING', to);
   for (const slot of slots) {
     for (let keys = keysOfSlot(from, slot, BATCH); keys.length > 0; keys = keysOfSlot(from, slot, BATCH))
-      await whileTimePasses(migrateKeys(pump, from, to, keys));
+      await migrateKeys(pump, from, to, keys);
   }
   await setSlots(owner, to, slots, 'NODE', to);
   await tellOthers(owner, from, to, slots);

@@ -16,8 +16,7 @@ export interface SlotMoveOwner {
   assertRunning(): void;
   /** Lets what was sent at this moment arrive. */
   deliverDue(): Promise<void>;
-  /** Waits for what goes from node to node; virtual time passes meanwhile where it does not flow. */
-  whileTimePasses(work: Promise<void>): Promise<void>;
+  resetCount(): number;
 }
 
 /**
@@ -40,6 +39,7 @@ export class SlotMove implements AsyncDisposable {
   readonly target: TestNode;
   readonly #owner: SlotMoveOwner;
   readonly #batch: number;
+  readonly #resetCount: number;
   #state: SlotMoveState = 'importing';
   #moved: ByteString[] = [];
   /** Steps are taken one after the other, whoever asks for them. */
@@ -52,15 +52,17 @@ export class SlotMove implements AsyncDisposable {
     this.source = source;
     this.target = target;
     this.#batch = batch;
+    this.#resetCount = owner.resetCount();
   }
 
   get state(): SlotMoveState {
-    return this.#state;
+    const wasReset = this.#owner.resetCount() !== this.#resetCount;
+    return wasReset && this.#state !== 'done' ? 'aborted' : this.#state;
   }
 
   /** True when it is done or aborted. */
   get isFinished(): boolean {
-    return this.#state === 'done' || this.#state === 'aborted';
+    return this.state === 'done' || this.state === 'aborted';
   }
 
   /** The number of keys migrated so far. */
@@ -98,7 +100,8 @@ export class SlotMove implements AsyncDisposable {
   /** Continues to that point, or to the end if it has been passed. */
   async continueTo(point: SlotMovePoint): Promise<void> {
     await this.#inTurn(async () => {
-      if (typeof point === 'object') await this.#moveKeys(point.keys);
+      const isBeforeHandover = ['importing', 'migrating', 'keys'].includes(this.#state);
+      if (typeof point === 'object' && isBeforeHandover) await this.#moveKeys(point.keys);
       else while (this.#state !== point && !this.isFinished) await this.#step(this.#batch);
     });
   }
@@ -197,7 +200,7 @@ export class SlotMove implements AsyncDisposable {
 
   async #migrate(keys: readonly ByteString[]): Promise<void> {
     try {
-      await this.#owner.whileTimePasses(migrateKeys(this.#owner.pump, this.source, this.target, keys));
+      await migrateKeys(this.#owner.pump, this.source, this.target, keys);
       this.#moved.push(...keys);
     } catch (error) {
       // Some may have gone before one was refused.
@@ -226,9 +229,7 @@ export class SlotMove implements AsyncDisposable {
     for (;;) {
       const keys = this.#keysOf(this.target, this.#batch);
       if (keys.length === 0) break;
-      await this.#owner.whileTimePasses(
-        migrateKeys(this.#owner.pump, this.target, this.source, keys, 'REPLACE'),
-      );
+      await migrateKeys(this.#owner.pump, this.target, this.source, keys, 'REPLACE');
     }
     this.#moved = [];
   }
@@ -265,6 +266,7 @@ export class SlotMove implements AsyncDisposable {
   #inTurn(work: () => Promise<void>): Promise<void> {
     const done = this.#work.then(() => {
       this.#owner.assertRunning();
+      this.#state = this.state;
       return work();
     });
     this.#work = done.catch(() => undefined);
