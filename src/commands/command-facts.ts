@@ -38,6 +38,7 @@ export type AclCategory =
   | 'list'
   | 'hash'
   | 'string'
+  | 'array'
   | 'bitmap'
   | 'hyperloglog'
   | 'geo'
@@ -70,6 +71,7 @@ export type CommandGroup =
   | 'sentinel'
   | 'geo'
   | 'stream'
+  | 'array'
   | 'bitmap'
   | 'module';
 

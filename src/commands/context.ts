@@ -27,6 +27,7 @@ import type { QueuedCommand, Session } from './session.js';
 
 /** Classes of keyspace notifications, by their letters in notify-keyspace-events. */
 export type NotificationClass =
+  | 'a'
   | 'g'
   | '$'
   | 'l'
@@ -54,7 +55,7 @@ export interface CommandContext {
   /** The same in microseconds. */
   readonly nowUs: number;
   /** Publishes a keyspace event when notify-keyspace-events asks for its class. */
-  notify(eventClass: NotificationClass, event: string, key: ByteString): void;
+  notify(eventClass: NotificationClass, event: string, key: ByteString, fields?: readonly ByteString[]): void;
   /** Replicates this instead of the command as it was given (EXPIRE as PEXPIREAT, SPOP as SREM...). */
   propagateAs(argv: readonly ByteString[]): void;
   /** Replicates this command too, after what the command itself replicates. */
@@ -156,6 +157,8 @@ export interface CommandStats {
   microseconds: number;
   /** Null while latency-tracking is off. */
   histogram: LatencyHistogram | null;
+  /** The calls that went into the slow log; counted since Redis 8.8. */
+  slow?: { readonly count: number; readonly sumMs: number; readonly maxMs: number };
 }
 
 /** What happens per second of late. */

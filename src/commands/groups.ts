@@ -2,6 +2,9 @@
  * Every group of commands, with the names that it has in any release: a process declares those groups only of which somebody asks
  * for a command. Adding a group: a folder beside this file, and one entry here.
  */
+
+import type { Since } from '../releases/since.js';
+import { loadArrayCommands } from './array/index.js';
 import { loadBitmapCommands } from './bitmap/index.js';
 import { loadClusterCommands } from './cluster/index.js';
 import type { CommandGroupTable } from './command.js';
@@ -20,6 +23,8 @@ import { replicationCommands } from './server/replication.js';
 import { loadSetCommands } from './set/index.js';
 import { loadSortedSetCommands } from './sorted-set/index.js';
 import { loadStreamCommands } from './stream/index.js';
+import { loadXnack } from './stream/xnack/index.js';
+import { loadIncrex } from './string/increx/index.js';
 import { loadStringCommands } from './string/index.js';
 import { loadTransactionCommands } from './transactions/index.js';
 import { loadVectorSetCommands } from './vector-set/index.js';
@@ -28,6 +33,8 @@ import { loadVectorSetCommands } from './vector-set/index.js';
 export interface LateCommands {
   /** In lower case, separated by spaces. */
   readonly names: string;
+  /** Older releases never load the group. */
+  readonly since?: Since;
   readonly load: () => CommandGroupTable;
 }
 
@@ -119,6 +126,15 @@ export const COMMAND_GROUPS: readonly LateCommands[] = [
   },
   {
     names: 'vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim',
+    since: { redis: '8.0.0' },
     load: loadVectorSetCommands,
   },
+  {
+    names:
+      'arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset',
+    since: { redis: '8.8.0' },
+    load: loadArrayCommands,
+  },
+  { names: 'increx', since: { redis: '8.8.0' }, load: loadIncrex },
+  { names: 'xnack', since: { redis: '8.8.0' }, load: loadXnack },
 ];

@@ -66,6 +66,9 @@ export interface Session {
   readonly sharesInput?: boolean;
   /** Commands that were carried out. */
   commandCount?: number;
+  /** Chunks of input that arrived, and the requests in them. */
+  readonly reads?: number;
+  readonly requests?: number;
   /** CLIENT TRACKING; null or absent = off. Set by the node's tracking port only. */
   tracking?: ClientTracking | null;
   /** Bytes of output that the client has not taken yet, those in the socket included. */

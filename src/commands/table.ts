@@ -105,6 +105,7 @@ export class CommandTable implements KnownCommands {
     this.#resolved = original === null ? new Map() : original.#resolved;
     for (const group of groups) {
       if ('names' in group) {
+        if (group.since !== undefined && !isSince(version, group.since)) continue;
         for (const name of group.names.split(' ')) this.#declared.set(name, group);
         continue;
       }

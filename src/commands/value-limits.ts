@@ -9,6 +9,7 @@ import type { RedisVersion } from '../releases/releases.js';
 import { inValkey, perRelease, since } from '../releases/since.js';
 
 const knowsSmallThresholds = since({ redis: '7.4.0', valkey: '8.0.0' });
+const hasArrays = since({ redis: '8.8.0' });
 const GB = 2 ** 30;
 
 /** What of a node decides the encoding of its values. */
@@ -35,6 +36,7 @@ export function valueLimitsOf(node: LimitedNode): ValueLimits {
     },
     set: setLimitsOf(config, version),
     list: listLimitsOf(node),
+    arraySliceSize: hasArrays(version) ? values['array-slice-size'] : undefined,
   };
 }
 

@@ -310,6 +310,7 @@ export class Config {
   ): Accepted<unknown> | Refused {
     return directive.parse(args, {
       version: this.version,
+      others: this.#values,
       previous: this.#values[directiveName],
       repeatedInFile,
     });

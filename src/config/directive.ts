@@ -33,6 +33,8 @@ export interface DirectiveOptions {
 export interface ParseContext<T> {
   readonly version: RedisVersion;
   readonly previous: T;
+  /** The current values of all directives. */
+  readonly others: Readonly<Record<string, unknown>>;
   /** An earlier line of the same file set this directive already. */
   readonly repeatedInFile: boolean;
 }

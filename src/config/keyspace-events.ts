@@ -1,32 +1,34 @@
 // The letters of notify-keyspace-events (https://redis.io/docs/latest/develop/use/keyspace-notifications/, notify.c).
+
+import type { RedisVersion } from '../releases/releases.js';
+import { perRelease, since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
 /** Event classes in the order in which CONFIG GET prints them. `m` (key misses) and `n`, `o`, `c` (keys that are new, overwritten, of another type) are not part of `A`... */
-const CLASSES = 'g$lshzxetdnoc';
+const CLASSES = 'g$lshzxetdanoc';
 /** ...but only `m` is printed apart. */
-const ALL = 'g$lshzxetd';
+const ALL = 'g$lshzxetda';
 /** What is published where, and key misses; printed last. */
-const TARGETS = 'KEm';
+const TARGETS = 'KEmSTIV';
 
-/** The letters asked for, `A` spelled out. Null: a letter that does not exist. */
-export function parseKeyspaceEvents(letters: ByteString): ReadonlySet<string> | null {
-  const asked = new Set<string>();
-  for (const letter of letters) {
-    if (letter === 'A') {
-      for (const each of ALL) asked.add(each);
-    } else if (CLASSES.includes(letter) || TARGETS.includes(letter)) {
-      asked.add(letter);
-    } else {
-      return null;
-    }
-  }
-  return asked;
+/** `a` (arrays, part of `A`) and `S`, `T`, `I`, `V` (the channels that name hash fields). */
+export const hasSubkeyEvents = since({ redis: '8.8.0' });
+const missingLetters = perRelease('ocaSTIV', [hasSubkeyEvents, ''], [since({ redis: '8.2.0' }), 'aSTIV']);
+
+/** The letters asked for, with `A` kept and spelled out. Null: the release does not know one of them. */
+export function parseKeyspaceEvents(letters: ByteString, version: RedisVersion): string | null {
+  const isKnown = (letter: string): boolean =>
+    `A${CLASSES}${TARGETS}`.includes(letter) && !missingLetters(version).includes(letter);
+  const asked = new Set(letters);
+  if (![...asked].every(isKnown)) return null;
+  const all = [...ALL].filter(isKnown);
+  const hasAll = asked.has('A') || all.every((letter) => asked.has(letter));
+  return [...(hasAll ? new Set(['A', ...all, ...asked]) : asked)].join('');
 }
 
-/** The canonical spelling, as CONFIG GET prints it. */
-export function formatKeyspaceEvents(asked: ReadonlySet<string>): string {
-  const all = [...ALL].every((letter) => asked.has(letter));
+/** The canonical spelling of what `parseKeyspaceEvents` returned, as CONFIG GET prints it. */
+export function formatKeyspaceEvents(asked: string): string {
   // With A, n, o and c are not printed: Redis forgets them there.
-  const classes = all ? 'A' : [...CLASSES].filter((letter) => asked.has(letter)).join('');
-  return classes + [...TARGETS].filter((letter) => asked.has(letter)).join('');
+  const printed = (asked.includes('A') ? 'A' : CLASSES) + TARGETS;
+  return [...printed].filter((letter) => asked.includes(letter)).join('');
 }

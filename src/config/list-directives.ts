@@ -1,12 +1,11 @@
 // Directives with a syntax of their own: save, client-output-buffer-limit, bind, replicaof... (the "special" ones of config.c).
 
 import { wordsOf } from '../releases/releases.js';
-import { since } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { parseDouble } from '../resp/double.js';
 import { formatMemory, parseMemory, strtoll } from './c-numbers.js';
 import type { Accepted, Directive, DirectiveOptions, Refused } from './directive.js';
-import { formatKeyspaceEvents, parseKeyspaceEvents } from './keyspace-events.js';
+import { formatKeyspaceEvents, hasSubkeyEvents, parseKeyspaceEvents } from './keyspace-events.js';
 import { quoteArgument } from './quote-argument.js';
 
 const WRONG_COUNT: Refused = { refused: 'wrong number of arguments' };
@@ -141,8 +140,6 @@ export function oomScoreValues(defaultValue: readonly number[]): Directive<reado
   };
 }
 
-const tellsOfOverwriting = since({ redis: '8.2.0' });
-
 export function keyspaceEvents(): Directive<string> {
   return {
     defaultValue: '',
@@ -150,23 +147,16 @@ export function keyspaceEvents(): Directive<string> {
     volatile: true,
     parse(args, { version }): Accepted<string> | Refused {
       if (args.length !== 1) return WRONG_COUNT;
-      const letters = parseKeyspaceEvents(asCString(args[0]!));
-      const isNew = letters !== null && (letters.has('o') || letters.has('c'));
-      if (letters === null || (isNew && !tellsOfOverwriting(version)))
-        return { refused: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'." };
-      const value = [...letters].join('');
-      return { value, text: printKeyspaceEvents(value) };
+      const value = parseKeyspaceEvents(asCString(args[0]!), version);
+      const newer = hasSubkeyEvents(version) ? 'ocaSTIV' : '';
+      if (value === null) return { refused: `Invalid event class character. Use 'Ag$lshzxeKEtmdn${newer}'.` };
+      return { value, text: formatKeyspaceEvents(value) };
     },
-    print: printKeyspaceEvents,
+    print: formatKeyspaceEvents,
     rewrite: (name, value) => [
-      { line: `${name} ${quoteArgument(printKeyspaceEvents(value))}`, force: value !== '' },
+      { line: `${name} ${quoteArgument(formatKeyspaceEvents(value))}`, force: value !== '' },
     ],
   };
-}
-
-/** What is printed leaves something out, so the value is kept as the letters that were asked for. */
-function printKeyspaceEvents(value: string): string {
-  return formatKeyspaceEvents(parseKeyspaceEvents(value) ?? new Set());
 }
 
 const MAX_BIND_ADDRESSES = 16;

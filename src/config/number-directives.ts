@@ -21,6 +21,8 @@ export interface NumberOptions extends DirectiveOptions {
   readonly printedSigned?: true;
   /** A size may be below 0, as a number that means something else. */
   readonly signed?: true;
+  /** Why a value within the limits is refused; null accepts it. */
+  readonly refuses?: (value: number, others: Readonly<Record<string, unknown>>) => string | null;
   /** Puts an accepted value back into what the server can do. */
   readonly clamp?: (value: bigint) => bigint;
 }
@@ -118,7 +120,7 @@ function numberDirective(
   return {
     ...options,
     defaultValue,
-    parse(args, { version }): Accepted<number> | Refused {
+    parse(args, { version, others }): Accepted<number> | Refused {
       const given = args[0] ?? '';
       const parsed =
         format.parse(given, version) ?? (options.signed === true ? parseBigInteger(given) : null);
@@ -131,6 +133,8 @@ function numberDirective(
           refused: `argument must be between ${format.printLimit(min)} and ${format.printLimit(max)} inclusive`,
         };
       }
+      const refused = options.refuses?.(Number(number), others) ?? null;
+      if (refused !== null) return { refused };
       const kept = options.clamp?.(number) ?? number;
       return {
         value: Number(kept),

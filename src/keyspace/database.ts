@@ -131,15 +131,9 @@ export class Database implements WatchedData {
       owner.misses++;
       return undefined;
     }
-    const value = this.#fieldExpiry.size === 0 ? entry.value : this.#withoutExpiredFields(key, entry);
-    if (value === undefined) {
-      if (mode !== 'inspect-quietly') owner.host.notify('m', 'keymiss', key, this.index);
-      owner.misses++;
-      return undefined;
-    }
     owner.hits++;
     if (mode === 'access' && !owner.noTouch) this.#use(entry);
-    return value;
+    return entry.value;
   }
 
   /** The value for a command that may change it. */
@@ -147,8 +141,6 @@ export class Database implements WatchedData {
     const entry = this.#keys.get(key);
     if (entry === undefined) return undefined;
     if (this.#expiry.size !== 0 && this.#expireIfNeeded(key, true)) return undefined;
-    if (this.#fieldExpiry.size !== 0 && this.#expireFieldsIfNeeded(key, entry, true) === 'gone')
-      return undefined;
     if (!this.#owner.noTouch) this.#use(entry);
     return entry.value;
   }
@@ -157,7 +149,7 @@ export class Database implements WatchedData {
   peek(key: ByteString): StoredValue | undefined {
     const entry = this.#keys.get(key);
     if (entry === undefined) return undefined;
-    return this.#expiry.size !== 0 && this.isExpired(key) && !this.#obeysMaster() ? undefined : entry.value;
+    return this.#expiry.size !== 0 && this.isExpired(key) && !this.obeysMaster() ? undefined : entry.value;
   }
 
   /** The value whatever the expiry says (dumping, replication of the whole dataset). */
@@ -335,9 +327,7 @@ export class Database implements WatchedData {
 
   /** True when the key has expired for a command that reads; deletes it where that is allowed. Counts no hit or miss. */
   expireIfNeeded(key: ByteString): boolean {
-    if (this.#expiry.size !== 0 && this.#expireIfNeeded(key, false)) return true;
-    const entry = this.#fieldExpiry.size === 0 ? undefined : this.#keys.get(key);
-    return entry !== undefined && this.#withoutExpiredFields(key, entry) === undefined;
+    return this.#expiry.size !== 0 && this.#expireIfNeeded(key, false);
   }
 
   /** Deletes a key that has expired, and tells everybody (deleteExpiredKeyAndPropagate). */
@@ -454,27 +444,6 @@ export class Database implements WatchedData {
     }
   }
 
-  /** What a command that reads may see of the value; undefined: nothing is left of the hash. */
-  #withoutExpiredFields(key: ByteString, entry: KeyEntry): StoredValue | undefined {
-    const state = this.#expireFieldsIfNeeded(key, entry, false);
-    if (state === 'gone') return undefined;
-    const { value } = entry;
-    if (state === 'deleted' || !isHash(value) || this.#obeysMaster()) return value;
-    const left = value.withoutExpired(this.#owner.host.nowMs());
-    return left.size === 0 ? undefined : left;
-  }
-
-  /** As `#expireIfNeeded`, for the fields of a hash. @returns 'kept': they may still be there. */
-  #expireFieldsIfNeeded(key: ByteString, entry: KeyEntry, forWrite: boolean): 'deleted' | 'kept' | 'gone' {
-    const { host } = this.#owner;
-    const dueAtMs = this.#fieldExpiry.get(key);
-    if (dueAtMs === undefined || dueAtMs > host.nowMs()) return 'deleted';
-    if (host.isReplica() && (host.isMasterLink() || !forWrite || !host.isWritableReplica())) return 'kept';
-    if (host.expiryPaused()) return 'kept';
-    this.deleteExpiredFields(key, host.nowMs());
-    return isHash(entry.value) && entry.value.size === 0 ? 'gone' : 'deleted';
-  }
-
   #use(entry: KeyEntry, isChange = false): void {
     const { accessPolicy, host } = this.#owner;
     if (accessPolicy.onlyChanges && !isChange) return;
@@ -489,7 +458,8 @@ export class Database implements WatchedData {
     for (const [, entry] of this.#keys.all()) entry.access = access;
   }
 
-  #obeysMaster(): boolean {
+  /** The running command comes from a master, or from what stands for one: nothing has expired for it. */
+  obeysMaster(): boolean {
     const { host } = this.#owner;
     return host.isReplica() && host.isMasterLink();
   }

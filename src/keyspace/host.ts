@@ -3,7 +3,22 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 
 /** Classes of keyspace notifications, by their letters in notify-keyspace-events. */
-export type EventClass = 'g' | '$' | 'l' | 's' | 'h' | 'z' | 'x' | 'e' | 'n' | 't' | 'd' | 'm' | 'o' | 'c';
+export type EventClass =
+  | 'a'
+  | 'g'
+  | '$'
+  | 'l'
+  | 's'
+  | 'h'
+  | 'z'
+  | 'x'
+  | 'e'
+  | 'n'
+  | 't'
+  | 'd'
+  | 'm'
+  | 'o'
+  | 'c';
 
 /** Why the node itself deletes a key: decides between DEL and UNLINK (lazyfree-lazy-expire, -eviction, -server-del). */
 export type DeletionReason = 'expire' | 'eviction' | 'slot';
@@ -22,6 +37,8 @@ export interface KeyspaceHost {
   expiryPaused(): boolean;
   /** Replicates the deletion, as DEL or UNLINK, before whatever the running command replicates. */
   propagateDeletion(dbIndex: number, key: ByteString, reason: DeletionReason): void;
+  /** Replicates an HDEL, before whatever the running command replicates. */
+  propagateFieldDeletion(dbIndex: number, key: ByteString, fields: readonly ByteString[]): void;
   /**
    * Fields of a hash expired: replicates that, and publishes the event, and that of the key when it went with them.
    * @param isEmptied no field is left, and the key is gone.

@@ -101,6 +101,18 @@ export class Keyspace implements DatabaseOwner {
     return removed;
   }
 
+  /** Deletes the keys of these slots without keyspace events. The caller replicates it. */
+  trimSlots(slots: Iterable<number>): void {
+    for (const slot of slots) {
+      for (const database of this.databases) {
+        for (const key of database.keysInSlot(slot, Number.POSITIVE_INFINITY)) {
+          database.delete(key);
+          database.signalModified(key, 1, true);
+        }
+      }
+    }
+  }
+
   /** SWAPDB: sessions stay in the database they selected and see the other contents. */
   swap(firstIndex: number, secondIndex: number): void {
     if (firstIndex === secondIndex) return;

@@ -5,6 +5,7 @@
 import type { ByteString } from '../resp/byte-string.js';
 import { allocated, dictTableBytes, textBytes } from '../structures/allocation-size.js';
 import { LISTPACK_FRAME_BYTES } from '../structures/listpack-size.js';
+import type { ArrayValue } from './values/array-value.js';
 import type { StoredValue } from './values/stored-value.js';
 import type { StreamValue } from './values/stream-value.js';
 import { naturalEncodingOf } from './values/string-value.js';
@@ -113,6 +114,8 @@ function valueBytes(value: StoredValue): number {
       );
     case 'stream':
       return OBJECT_BYTES + streamBytes(value);
+    case 'array':
+      return arrayBytes(value);
     case 'vectorset':
       return vectorSetBytes(value);
   }
@@ -148,4 +151,9 @@ function streamBytes({ entries, groups }: StreamValue): number {
     bytes += STREAM_GROUP_BYTES + PENDING_BYTES * pending.size + STREAM_CONSUMER_BYTES * consumers.size;
   }
   return bytes;
+}
+
+/** A header, a directory, and a slot for each element. */
+export function arrayBytes({ size, textLength }: ArrayValue): number {
+  return 144 + 10 * size + textLength;
 }

@@ -394,10 +394,16 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
 
   // Execution and dispatch host
 
-  notify(eventClass: NotificationClass, event: string, key: ByteString, dbIndex: number): void {
+  notify(
+    eventClass: NotificationClass,
+    event: string,
+    key: ByteString,
+    dbIndex: number,
+    fields?: readonly ByteString[],
+  ): void {
     if (!this.keyspaceEvents.asksFor(eventClass)) return;
     this.executor.event = event;
-    this.keyspaceEvents.publish(event, key, dbIndex);
+    this.keyspaceEvents.publish(event, key, dbIndex, fields);
     this.executor.event = null;
   }
 

@@ -39,10 +39,13 @@ export interface RdbToWrite {
 export interface ExpiredKey {
   readonly dbIndex: number;
   readonly key: ByteString;
+  /** Only this field of the hash had expired. */
+  readonly field?: ByteString;
 }
 
 /** What an RDB file held, and what of it was taken. */
 export interface LoadedRdb extends RdbInfo {
+  readonly expiredFields?: readonly ExpiredKey[];
   /** Keys that had expired, which a master leaves out, and its replicas delete. */
   readonly expired: readonly ExpiredKey[];
 }

@@ -1,24 +1,27 @@
 /** The shortest list of commands that makes a dataset: the base of an AOF with aof-use-rdb-preamble no (rewriteAppendOnlyFileRio of aof.c). */
 
+import { storedBytes } from '../keyspace/memory-size.js';
+import type { ArrayValue } from '../keyspace/values/array-value.js';
 import { HashValue } from '../keyspace/values/hash-value.js';
 import { ListValue } from '../keyspace/values/list-value.js';
 import { SetValue } from '../keyspace/values/set-value.js';
 import { SortedSetValue } from '../keyspace/values/sorted-set-value.js';
-import type { StoredValue } from '../keyspace/values/stored-value.js';
+import { isStringValue, type StoredValue } from '../keyspace/values/stored-value.js';
 import { StreamProducers } from '../keyspace/values/stream-producers.js';
 import { StreamValue } from '../keyspace/values/stream-value.js';
-import { bulkOfValue, type StringValue } from '../keyspace/values/string-value.js';
-import { VectorSetValue } from '../keyspace/values/vector-set-value.js';
+import { bulkOfValue } from '../keyspace/values/string-value.js';
 import { createDumpPayload } from '../rdb/dump-payload.js';
 import type { WritableDatabase } from '../rdb/write-rdb.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
+import { LONGEST_STRING } from '../resp/longest-string.js';
 import { formatDouble } from '../resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../structures/stream-id.js';
 
 /** Elements that one command adds at most. */
 const ELEMENTS_PER_COMMAND = 64;
+const MAX_RESTORED_ELEMENTS = 512;
 
 export function* rewriteCommands(
   databases: Iterable<WritableDatabase>,
@@ -26,12 +29,39 @@ export function* rewriteCommands(
   functions: Iterable<ByteString> = [],
 ): Generator<readonly ByteString[]> {
   for (const code of functions) yield ['FUNCTION', 'LOAD', code];
+  yield* keyCommands(databases, doubles, () => false);
+}
+
+/** What an atomic slot migration of Redis sends: one RESTORE for a small collection, commands for the rest. */
+export function migrationCommands(
+  databases: Iterable<WritableDatabase>,
+  version: RedisVersion,
+): Generator<readonly ByteString[]> {
+  return keyCommands(databases, version, (value) => {
+    if (isStringValue(value)) return false;
+    const size = value.type === 'stream' ? value.length : value.size;
+    return (
+      value.type === 'vectorset' ||
+      (size <= MAX_RESTORED_ELEMENTS && storedBytes('', value) < LONGEST_STRING / 2)
+    );
+  });
+}
+
+function* keyCommands(
+  databases: Iterable<WritableDatabase>,
+  doubles: RedisVersion,
+  isRestored: (value: StoredValue) => boolean,
+): Generator<readonly ByteString[]> {
   for (const database of databases) {
     if (database.size === 0) continue;
     yield ['SELECT', String(database.index)];
     for (const [key, value] of database.entries()) {
-      yield* commandsOf(key, value, doubles);
       const expiresAtMs = database.exactExpiry(key);
+      if (isRestored(value)) {
+        yield argvOf(['RESTORE', key, String(expiresAtMs ?? 0), payloadOf(value, doubles), 'ABSTTL']);
+        continue;
+      }
+      yield* commandsOf(key, value, doubles);
       if (expiresAtMs !== null) yield ['PEXPIREAT', key, String(expiresAtMs)];
     }
   }
@@ -47,12 +77,18 @@ function commandsOf(
   if (value instanceof SortedSetValue) return inBatches(['ZADD', key], scoresOf(value, doubles), 2);
   if (value instanceof HashValue) return hashCommands(key, value);
   if (value instanceof StreamValue) return streamCommands(key, value);
-  if (value instanceof VectorSetValue) return [argvOf(['RESTORE', key, '0', payloadOf(value, doubles)])];
-  return [argvOf(['SET', key, bulkOfValue(value as StringValue)])];
+  if (isStringValue(value)) return [argvOf(['SET', key, bulkOfValue(value)])];
+  if (value.type === 'array') return arrayCommands(key, value);
+  // VADD cannot express vectors that are already reduced or rounded.
+  return [argvOf(['RESTORE', key, '0', payloadOf(value, doubles)])];
 }
 
-/** VADD could not tell vectors that are reduced or rounded already. */
-function payloadOf(value: VectorSetValue, version: RedisVersion): Bulk {
+function* arrayCommands(key: ByteString, array: ArrayValue): Generator<readonly ByteString[]> {
+  yield* inBatches(['ARMSET', key], flattened(array.entries()), 2);
+  if (array.cursor !== 0n) yield ['ARSEEK', key, String(array.cursor)];
+}
+
+function payloadOf(value: StoredValue, version: RedisVersion): Bulk {
   return bytesToBulk(createDumpPayload(value, releaseOf(version).rdbVersion));
 }
 
@@ -83,9 +119,9 @@ function* scoresOf(set: SortedSetValue, doubles: RedisVersion): Generator<ByteSt
   }
 }
 
-function* flattened(pairs: Iterable<readonly [ByteString, ByteString]>): Generator<ByteString> {
+function* flattened(pairs: Iterable<readonly [ByteString | bigint, ByteString]>): Generator<ByteString> {
   for (const [field, value] of pairs) {
-    yield field;
+    yield String(field);
     yield value;
   }
 }
@@ -127,6 +163,11 @@ function* streamCommands(key: ByteString, stream: StreamValue): Generator<readon
       }
       if (!hasPending) yield ['XGROUP', 'CREATECONSUMER', key, group.name, consumer.name];
     }
+    for (const [id, { deliveries }] of group.released)
+      yield [
+        ...['XNACK', key, group.name, 'FAIL', 'IDS', '1', formatStreamId(id)],
+        ...['RETRYCOUNT', String(deliveries), 'FORCE'],
+      ];
   }
 }
 

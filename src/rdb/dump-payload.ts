@@ -2,7 +2,7 @@
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { asBuffer } from '../resp/byte-string.js';
 import { crc64 } from './crc64.js';
-import { isReadable } from './rdb-file.js';
+import { isReadable, RDB_VERSION_86, RDB_VERSION_VALKEY } from './rdb-file.js';
 import { RdbFormatError } from './rdb-format-error.js';
 import { RdbReader } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
@@ -35,6 +35,9 @@ export function verifyDumpPayload(
   const footer = payload.length - FOOTER_LENGTH;
   if (!isReadable(versionOfPayload(payload), rdbVersion, isRelaxed)) return false;
   if (skipChecksum) return true;
+  // Atomic slot migration sends its payloads without a checksum.
+  const acceptsZero = rdbVersion >= RDB_VERSION_86 && rdbVersion < RDB_VERSION_VALKEY;
+  if (acceptsZero && buffer.readBigUInt64LE(footer + 2) === 0n) return true;
   const sum = crc64(payload, 0, footer + 2);
   return buffer.readUInt32LE(footer + 2) === sum.low && buffer.readUInt32LE(footer + 6) === sum.high;
 }

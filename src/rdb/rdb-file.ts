@@ -7,6 +7,8 @@ export const RDB_VERSION_72 = 11;
 export const RDB_VERSION_74 = 12;
 /** Redis 8.6: streams know which entries producers sent twice. */
 export const RDB_VERSION_86 = 13;
+/** Redis 8.8: arrays, and stream entries released by XNACK. */
+export const RDB_VERSION_88 = 14;
 /** Valkey 9. Versions between that of 7.2 and this one belong to Redis alone. */
 export const RDB_VERSION_VALKEY = 80;
 

@@ -37,6 +37,9 @@ export const RDB_TYPE = {
   hashListpackEx: 25,
   /** Redis 8.6 */
   streamListpacks5: 26,
+  /** Redis 8.8: a stream with released entries, and an array. */
+  streamReleased: 27,
+  array: 28,
 } as const;
 
 /** The directives that decide which encoding a value gets when it is loaded. */
@@ -45,6 +48,8 @@ export interface ValueLimits {
   readonly zset: SortedSetLimits;
   readonly list: ListLimits;
   readonly set: SetLimits;
+  /** Undefined in a release without arrays. */
+  readonly arraySliceSize?: number | undefined;
 }
 
 export interface RdbValueCodec {

@@ -1,16 +1,20 @@
 /** Finds the codec of a value, or of an RDB type. */
-import type { StoredValue } from '../keyspace/values/stored-value.js';
+
+import type { ArrayValue } from '../keyspace/values/array-value.js';
+import { type StoredValue, typeOfValue } from '../keyspace/values/stored-value.js';
+import type { VectorSetValue } from '../keyspace/values/vector-set-value.js';
+import { readArray, writeArray } from './codecs/array-codec.js';
 import { hashCodec } from './codecs/hash-codec.js';
 import { listCodec } from './codecs/list-codec.js';
 import { setCodec } from './codecs/set-codec.js';
 import { sortedSetCodec } from './codecs/sorted-set-codec.js';
 import { streamCodec } from './codecs/stream-codec.js';
 import { stringCodec } from './codecs/string-codec.js';
-import { vectorSetCodec } from './codecs/vector-set-codec.js';
+import { readVectorSet, writeVectorSet } from './codecs/vector-set-codec.js';
 import { RdbFormatError } from './rdb-format-error.js';
 import type { RdbReader } from './rdb-reader.js';
 import type { RdbWriter } from './rdb-writer.js';
-import type { RdbValueCodec, ValueLimits } from './value-codec.js';
+import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from './value-codec.js';
 
 const CODECS: readonly RdbValueCodec[] = [
   stringCodec,
@@ -19,7 +23,24 @@ const CODECS: readonly RdbValueCodec[] = [
   hashCodec,
   sortedSetCodec,
   streamCodec,
-  vectorSetCodec,
+  // The code of these two loads with the first value of their type.
+  {
+    types: [RDB_TYPE.module2],
+    handles: (value) => typeOfValue(value) === 'vectorset',
+    typeOf: () => RDB_TYPE.module2,
+    read: (_type, reader) => readVectorSet(reader),
+    write: (value, writer) => writeVectorSet(value as VectorSetValue, writer),
+  },
+  {
+    types: [RDB_TYPE.array],
+    handles: (value) => typeOfValue(value) === 'array',
+    typeOf: () => RDB_TYPE.array,
+    read(type, reader, { arraySliceSize }) {
+      if (arraySliceSize === undefined) throw new RdbFormatError(`Unknown RDB encoding type ${type}`);
+      return readArray(reader, arraySliceSize);
+    },
+    write: (value, writer) => writeArray(value as ArrayValue, writer),
+  },
 ];
 
 const BY_TYPE: ReadonlyMap<number, RdbValueCodec> = new Map(

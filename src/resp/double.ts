@@ -1,13 +1,13 @@
 /** Floating point numbers in arguments, as Redis reads them: strtod with the checks of string2d (util.c). */
 
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
-import { since, until } from '../releases/since.js';
+import { allOf, since, until } from '../releases/since.js';
 import { asCString, type ByteString } from './byte-string.js';
 import { bitLength, shiftRightRounded } from './rounding.js';
 
 const readsHexadecimal = until({ valkey: '9.1.0' });
 /** Even where strtod was asked before: no space in front, no hexadecimal. */
-const readsPlainNumbers = since({ redis: '8.0.0', valkey: '9.1.0' });
+const readsPlainNumbers = allOf(since({ redis: '8.0.0', valkey: '9.1.0' }), until({ redis: '8.8.0' }));
 const NOT_PLAIN = /^(?:[ \t-\r]|[+-]?0x)/i;
 
 const DECIMAL = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:e[+-]?[0-9]+)?$/i;

@@ -41,6 +41,11 @@ export function formatGeneral(value: number, precision: number): ByteString {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
   const sign = value < 0 ? '-' : '';
   const { digits, exponent } = roundToDigits(Math.abs(value), precision);
+  return layOutGeneral(sign, digits, exponent, precision);
+}
+
+/** The notation of `%g` for digits that are already rounded. @param exponent of the first digit. */
+export function layOutGeneral(sign: string, digits: string, exponent: number, precision: number): ByteString {
   const significant = trimZeros(digits);
   if (exponent < -4 || exponent >= precision) {
     const magnitude = Math.abs(exponent);

@@ -62,6 +62,7 @@ export class FakeNode {
       expiryPaused: () => this.isPaused,
       propagateDeletion: (_dbIndex, key) => void this.propagated.push(['DEL', key]),
       onFieldsExpired: (_dbIndex, key, fields) => void this.propagated.push(['HDEL', key, ...fields]),
+      propagateFieldDeletion: (_dbIndex, key, fields) => void this.propagated.push(['HDEL', key, ...fields]),
       notify: (eventClass, event, key, dbIndex) =>
         void this.events.push(`${eventClass} ${event} ${key}@${dbIndex}`),
     };

@@ -84,6 +84,7 @@ export class FakeServer {
         expiryPaused: () => false,
         propagateDeletion: () => undefined,
         onFieldsExpired: () => undefined,
+        propagateFieldDeletion: () => undefined,
         notify: () => undefined,
       },
       this.config.values.databases,

@@ -36,6 +36,8 @@ export class FakeHost implements KeyspaceHost {
     this.told.push(`del ${key}@${dbIndex} ${reason}`);
   }
 
+  propagateFieldDeletion(): void {}
+
   onFieldsExpired(dbIndex: number, key: string, fields: readonly string[], isEmptied: boolean): void {
     this.told.push(`fields ${key}@${dbIndex} ${fields.join(' ')}${isEmptied ? ' emptied' : ''}`);
   }

@@ -7,8 +7,8 @@ export function withoutTimes(reply: TypedReply): unknown {
   if (!Array.isArray(reply.value)) return reply;
   const items = reply.value as readonly TypedReply[];
   const kinds = items.map((item) => item.type).join('');
-  // [id, consumer, time or idle time, deliveries] and [id, time, deliveries]
-  const timeAt = kinds === '$$::' ? 2 : kinds === '$::' ? 1 : -1;
+  // [id, consumer or fields, time or idle time, deliveries] and [id, time, deliveries]
+  const timeAt = kinds === '$$::' || kinds === '$*::' ? 2 : kinds === '$::' ? 1 : -1;
   return {
     ...reply,
     value: items.map((item, index) => {

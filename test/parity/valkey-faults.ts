@@ -1,8 +1,11 @@
-/** Faults of Valkey 9.1.2 that ours does not share: what brings them about cannot be compared. */
-import { since } from '../../src/releases/since.js';
+/** Bugs of Valkey that our nodes do not share: what triggers them cannot be compared. */
+import { allOf, inValkey, since, until } from '../../src/releases/since.js';
 
 /** It ends with a segmentation fault when a library that it loads writes to the log, or registers an empty table. */
 export const diesOfLibraries = since({ valkey: '9.1.0' });
 
 /** When a script has called a command with keys of two slots, the server refuses the keys of every later script. */
 export const remembersTwoSlots = since({ valkey: '9.1.0' });
+
+/** Valkey 9.0.3 answers HPERSIST on a key of another type with an array that it never completes. */
+export const truncatesHpersist = allOf(inValkey, until({ valkey: '9.1.0' }));

@@ -22,7 +22,6 @@ const ANSWERS: readonly (readonly [
     ['ZADD z 16 m', 'ZCOUNT z 0x10 +inf'],
     {
       '8.6': '-ERR min or max is not a float\r\n',
-      '8.8': '-ERR min or max is not a float\r\n',
       'valkey-9.1': '-ERR min or max is not a float\r\n',
       others: ':1\r\n',
     },

@@ -17,7 +17,7 @@ const knowsHostnameOnly = until('7.2');
 export const sendsOnRequest = since({ redis: '8.0.0', valkey: '8.0.0' });
 /** What the other end takes is known of the link, before anybody knows who is there. */
 const remembersLinks = since({ valkey: '9.0.0' });
-const sendsClientPorts = since({ valkey: '9.1.0' });
+const sendsClientPorts = since({ valkey: '9.0.0' });
 /** Redis 8 attaches a type of its own for its own connections. */
 const hasUntoldTypes = since({ redis: '8.0.0' });
 

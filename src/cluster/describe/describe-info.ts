@@ -6,7 +6,7 @@ import { MESSAGE_TYPES, type MessageType } from '../bus/message.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 
-const countsFailingNodes = since({ valkey: '9.1.0' });
+const countsFailingNodes = since({ valkey: '9.0.0' });
 
 export function describeInfo(state: ClusterState): VerbatimReply {
   const { host, myself } = state;

@@ -17,14 +17,16 @@ import type { ClusterHost } from '../ports.js';
 import { addReplica } from '../shards/replica-list.js';
 import { addSlot, addSlotRange, isSlot } from '../slots/slot-assignment.js';
 
+const quotesLine = since('7.2');
+
 /** The file is not one that Redis could have written; Redis logs this text and exits. */
 export class CorruptNodesConfError extends Error {
   override readonly name = 'CorruptNodesConfError';
   /** The first line that is wrong, with its line end; the last line when it is `myself` that is missing. */
   readonly line: string;
 
-  constructor(line: string) {
-    super(`Unrecoverable error: corrupted cluster config file "${line}".`);
+  constructor(line: string, version: RedisVersion = DEFAULT_VERSION) {
+    super(`Unrecoverable error: corrupted cluster config file${quotesLine(version) ? ` "${line}"` : ''}.`);
     this.line = line;
   }
 }
@@ -37,10 +39,10 @@ export function readNodesConf(text: string, host: ClusterHost): ClusterState {
   for (const [found] of text.matchAll(/[^\n]*\n|[^\n]+$/g)) {
     line = found;
     if (line[0] === '\n' || line[0] === '\0') continue;
-    if (!reader.readLine(line)) throw new CorruptNodesConfError(line);
+    if (!reader.readLine(line)) throw new CorruptNodesConfError(line, host.version);
   }
   const state = reader.finish();
-  if (state === null) throw new CorruptNodesConfError(line);
+  if (state === null) throw new CorruptNodesConfError(line, host.version);
   return state;
 }
 

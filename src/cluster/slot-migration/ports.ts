@@ -69,6 +69,8 @@ export interface MigrationHost {
   /** Commands that make the keys of the slots as they are now, with SELECT before those of each database. */
   snapshot(ranges: readonly SlotRange[]): Iterable<Argv>;
   countKeys(ranges: readonly SlotRange[]): number;
+  /** Deletes the keys of slots that have moved away, here and on the replicas. */
+  trim(ranges: readonly SlotRange[]): void;
   /** For the commands of one source. @param keepsMaxmemory false: they run however full the node is. */
   createImporter(keepsMaxmemory: boolean): Importer;
   /** Clients see no keys of these slots, and all others. */

@@ -102,6 +102,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     if (owners.size === 1 && owner === this.#destination) {
       this.log(`completed for slots: ${printRanges(this.what.ranges)}`);
       this.#end();
+      if (myself.isMaster) this.host.trim(this.what.ranges);
       this.enter('completed');
       return;
     }

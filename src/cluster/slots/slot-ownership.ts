@@ -68,8 +68,11 @@ export function updateSlotOwnership(
     setMyMaster(state, grandmaster);
     state.doBeforeSleep(SAVE_AND_UPDATE);
   } else {
+    // An atomic migration that ends here removes its own keys.
+    if (moved.size > 0) host.slotMigrations?.onOwnershipChanged();
     // Still a master: what it no longer owns it must not keep. A node that turned replica gets a new dataset anyway.
     for (const slot of dirty) host.keys.deleteKeysInSlot(slot);
+    return;
   }
   if (moved.size > 0) host.slotMigrations?.onOwnershipChanged();
 }

@@ -1,4 +1,7 @@
 /** The categories of commands, and which commands of a release belong to each. https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/ */
+
+import type { RedisVersion } from '../../releases/releases.js';
+import { perRelease, since } from '../../releases/since.js';
 import type { AclCategory } from '../command-facts.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
 
@@ -12,6 +15,7 @@ export const ACL_CATEGORIES: readonly AclCategory[] = [
   'list',
   'hash',
   'string',
+  'array',
   'bitmap',
   'hyperloglog',
   'geo',
@@ -27,9 +31,15 @@ export const ACL_CATEGORIES: readonly AclCategory[] = [
   'scripting',
 ];
 
+/** The categories that a release has. */
+export const aclCategoriesOf = perRelease<readonly AclCategory[]>(
+  ACL_CATEGORIES.filter((name) => name !== 'array'),
+  [since({ redis: '8.8.0' }), ACL_CATEGORIES],
+);
+
 /** @param name in lower case, without the `@`. */
-export function isAclCategory(name: string): name is AclCategory {
-  return (ACL_CATEGORIES as readonly string[]).includes(name);
+export function isAclCategory(name: string, version: RedisVersion): name is AclCategory {
+  return (aclCategoriesOf(version) as readonly string[]).includes(name);
 }
 
 const commandsOfTables = new WeakMap<KnownCommands, readonly KnownCommand[]>();

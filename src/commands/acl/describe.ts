@@ -4,7 +4,7 @@ import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { AclCategory } from '../command-facts.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
-import { ACL_CATEGORIES, everyCommand } from './categories.js';
+import { aclCategoriesOf, everyCommand } from './categories.js';
 import { type KeyPattern, Selector } from './selector.js';
 import type { User } from './user.js';
 
@@ -76,7 +76,7 @@ function shortestCommandRules(commands: KnownCommands, selector: Selector): Byte
   const made = new Selector(false);
   made.setAllCommands(selector.allowsOthers);
   const rest = selector.copy();
-  const left = new Set(ACL_CATEGORIES);
+  const left = new Set(aclCategoriesOf(commands.version));
   for (;;) {
     const best = bestCategory(every, rest, left, adds);
     if (best === null) break;

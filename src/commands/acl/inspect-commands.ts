@@ -15,7 +15,7 @@ import { DoubleReply, MapReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import type { AclLogEntry } from './acl-log.js';
-import { ACL_CATEGORIES, everyCommand, isAclCategory } from './categories.js';
+import { aclCategoriesOf, everyCommand, isAclCategory } from './categories.js';
 import { dryRunText } from './denial-texts.js';
 import { denialOf } from './permission.js';
 
@@ -73,9 +73,9 @@ export const inspectCommands = [
 
 function listCategories({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length > 3) return unknownSubcommandOrArity(argv[0]!, argv[1]!);
-  if (argv.length === 2) return [...ACL_CATEGORIES];
+  if (argv.length === 2) return [...aclCategoriesOf(node.version)];
   const category = toLowerAscii(asCString(argv[2]!));
-  if (!isAclCategory(category)) return unknownCategory(argv[2]!);
+  if (!isAclCategory(category, node.version)) return unknownCategory(argv[2]!);
   return everyCommand(node.commands)
     .filter((command) => command.aclCategories.has(category))
     .map(({ fullName }) => fullName);

@@ -30,12 +30,12 @@ export const clusterArguments: Readonly<Record<string, string>> = {
     'migration-group(slotsrange-token=SLOTSRANGE range(start-slot:int end-slot:int)* node-token=NODE node-id)*',
   'cluster|migration':
     'subcommand(IMPORT>import(start-slot:int end-slot:int)* | CANCEL>cancel(ID>task-id | !ALL) | STATUS>status(ID>task-id? | !ALL?))',
-  'cluster|replicate valkey-9.1': 'args(node-id | no-one(!NO !ONE)@valkey-9.0.0)',
+  'cluster|replicate valkey-9.0': 'args(node-id | no-one(!NO !ONE)@valkey-9.0.0)',
   'cluster|setslot valkey-8.1':
     'slot:int subcommand(IMPORTING>importing/node-id | MIGRATING>migrating/node-id | NODE>node/node-id | !STABLE) TIMEOUT>timeout:int?@valkey-8.0.0',
   'cluster|slot-stats':
     'filter(SLOTSRANGE>slotsrange(start-slot:int end-slot:int) | ORDERBY>orderby(metric LIMIT>limit:int? order(!ASC | !DESC)?))',
   'cluster|syncslots':
     'subcommand(SYNC>sync(task-id slot-range(start-slot:int end-slot:int)*) | RDBCHANNEL>task-id | !SNAPSHOT-EOF | !STREAM-EOF | ACK>ack(state offset:int) | FAIL>error | CONF>conf(option* value*))',
-  'cluster|syncslots valkey-9.1': '',
+  'cluster|syncslots valkey-9.0': '',
 };

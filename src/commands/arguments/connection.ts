@@ -27,7 +27,7 @@ export const connectionArguments: Readonly<Record<string, string>> = {
   select: 'index:int',
   'client|capa': 'capability*',
   'client|import-source': 'enabled(!ON | !OFF)',
-  'client|kill 8.6':
+  'client|kill 7.4':
     'filter(old-format/"ip:port"~2.8.12 | new-format(ID>client-id:int?@2.8.12 | TYPE>client-type(!NORMAL | !MASTER@3.2.0 | !SLAVE | !REPLICA@5.0.0 | !PUBSUB)?@2.8.12 | USER>username? | ADDR>addr/"ip:port"? | LADDR>laddr/"ip:port"?@6.2.0 | SKIPME>skipme(!YES | !NO)? | MAXAGE>maxage:int?@redis-7.4.0)*)',
   'client|kill valkey-8.1':
     'filter(old-format/"ip:port"~2.8.12 | new-format(ID>client-id:int?*@2.8.12 | TYPE>client-type(!NORMAL | !MASTER@3.2.0 | !PRIMARY@valkey-8.0.0 | !SLAVE | !REPLICA@5.0.0 | !PUBSUB)?@2.8.12 | USER>username? | ADDR>addr/"ip:port"? | LADDR>laddr/"ip:port"?@6.2.0 | SKIPME>skipme(!YES | !NO)? | MAXAGE>maxage:int?@valkey-8.0.0 | NAME>name?@valkey-9.0.0 | IDLE>idle:int?@valkey-9.0.0 | FLAGS>flags?@valkey-9.0.0 | LIB-NAME>lib-name?@valkey-9.0.0 | LIB-VER>lib-ver?@valkey-9.0.0 | DB>db:int?@valkey-9.0.0 | CAPA>capa?@valkey-9.0.0 | IP>ip?@valkey-9.0.0 | NOT-TYPE>not-client-type(!NORMAL | !MASTER | !PRIMARY | !SLAVE | !REPLICA | !PUBSUB)?@valkey-9.0.0 | NOT-ID>not-client-id:int?*@valkey-9.0.0 | NOT-USER>not-username?@valkey-9.0.0 | NOT-ADDR>not-addr/"ip:port"?@valkey-9.0.0 | NOT-LADDR>not-laddr/"ip:port"?@valkey-9.0.0 | NOT-NAME>not-name?@valkey-9.0.0 | NOT-FLAGS>not-flags?@valkey-9.0.0 | NOT-LIB-NAME>not-lib-name?@valkey-9.0.0 | NOT-LIB-VER>not-lib-ver?@valkey-9.0.0 | NOT-DB>not-db:int?@valkey-9.0.0 | NOT-CAPA>not-capa?@valkey-9.0.0 | NOT-IP>not-ip?@valkey-9.0.0)*)',

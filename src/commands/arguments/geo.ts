@@ -33,8 +33,8 @@ export const geoArguments: Readonly<Record<string, string>> = {
     'destination:key#0 source:key#1 from(FROMMEMBER>member | FROMLONLAT>fromlonlat(longitude:double latitude:double)) by(circle(BYRADIUS>radius:double unit(!M | !KM | !FT | !MI)) | box(BYBOX>width:double height:double unit(!M | !KM | !FT | !MI))) order(!ASC | !DESC)? count-block(COUNT>count:int !ANY?)? !STOREDIST?',
   'geosearchstore 7.0':
     'destination:key#0 source:key#1 from(FROMMEMBER>member | FROMLONLAT>longitude_latitude(longitude:double latitude:double)) by(circle(BYRADIUS>radius:double unit(!M | !KM | !FT | !MI)) | box(BYBOX>width:double height:double unit(!M | !KM | !FT | !MI))) order(!ASC | !DESC)? count(COUNT>count:int !ANY?)? !STOREDIST?',
-  'geosearch valkey-9.1':
+  'geosearch valkey-9.0':
     'key:key#0 from(FROMMEMBER>member | FROMLONLAT>fromlonlat(longitude:double latitude:double))? by(circle(BYRADIUS>radius:double unit(!M | !KM | !FT | !MI)) | box(BYBOX>width:double height:double unit(!M | !KM | !FT | !MI)) | polygon(BYPOLYGON>num-vertices:int vertices(longitude:double latitude:double)*)@valkey-9.0.0) order(!ASC | !DESC)? count-block(COUNT>count:int !ANY?)? !WITHCOORD? !WITHDIST? !WITHHASH?',
-  'geosearchstore valkey-9.1':
+  'geosearchstore valkey-9.0':
     'destination:key#0 source:key#1 from(FROMMEMBER>member | FROMLONLAT>fromlonlat(longitude:double latitude:double))? by(circle(BYRADIUS>radius:double unit(!M | !KM | !FT | !MI)) | box(BYBOX>width:double height:double unit(!M | !KM | !FT | !MI)) | polygon(BYPOLYGON>num-vertices:int vertices(longitude:double latitude:double)*)@valkey-9.0.0) order(!ASC | !DESC)? count-block(COUNT>count:int !ANY?)? !STOREDIST?',
 };

@@ -1,6 +1,7 @@
 /** The arguments of every command, for COMMAND DOCS. */
 import { REDIS_VERSIONS, type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { isSince } from '../../releases/since.js';
+import { arrayArguments } from './array.js';
 import { bitmapArguments } from './bitmap.js';
 import { clusterArguments } from './cluster.js';
 import { connectionArguments } from './connection.js';
@@ -21,6 +22,7 @@ import { transactionsArguments } from './transactions.js';
 import { vectorSetArguments } from './vector-set.js';
 
 const GROUPS = [
+  arrayArguments,
   bitmapArguments,
   clusterArguments,
   connectionArguments,

@@ -46,9 +46,9 @@ export const serverArguments: Readonly<Record<string, string>> = {
   'slowlog|get': 'count:int?',
   swapdb: 'index1:int index2:int',
   'bgsave valkey-8.1': 'operation(!SCHEDULE@3.2.2 | !CANCEL@valkey-8.1.0)?',
-  'commandlog|get valkey-9.1': 'count:int type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
-  'commandlog|len valkey-9.1': 'type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
-  'commandlog|reset valkey-9.1': 'type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
+  'commandlog|get valkey-9.0': 'count:int type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
+  'commandlog|len valkey-9.0': 'type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
+  'commandlog|reset valkey-9.0': 'type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
   'hotkeys|start':
     'METRICS>metrics(count:int !CPU? !NET?) COUNT>k:int? DURATION>seconds:int? SAMPLE>ratio:int? SLOTS>slots(count:int slot:int*)?',
   'shutdown valkey-8.1':

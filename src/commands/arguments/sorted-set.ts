@@ -11,10 +11,11 @@ export const sortedSetArguments: Readonly<Record<string, string>> = {
   zdiff: 'numkeys:int key:key#0* !WITHSCORES?',
   zdiffstore: 'destination:key#0 numkeys:int key:key#1*',
   zincrby: 'key:key#0 increment:int member',
-  zinter: 'numkeys:int key:key#0* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX)? !WITHSCORES?',
+  zinter:
+    'numkeys:int key:key#0* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)? !WITHSCORES?',
   zintercard: 'numkeys:int key:key#0* LIMIT>limit:int?',
   zinterstore:
-    'destination:key#0 numkeys:int key:key#1* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX)?',
+    'destination:key#0 numkeys:int key:key#1* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)?',
   zlexcount: 'key:key#0 min max',
   zmpop: 'numkeys:int key:key#0* where(!MIN | !MAX) COUNT>count:int?',
   zmscore: 'key:key#0 member*',
@@ -50,8 +51,9 @@ export const sortedSetArguments: Readonly<Record<string, string>> = {
   'zrevrank 7.0': 'key:key#0 member',
   zscan: 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int?',
   zscore: 'key:key#0 member',
-  zunion: 'numkeys:int key:key#0* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX)? !WITHSCORES?',
+  zunion:
+    'numkeys:int key:key#0* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)? !WITHSCORES?',
   zunionstore:
-    'destination:key#0 numkeys:int key:key#1* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX)?',
+    'destination:key#0 numkeys:int key:key#1* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)?',
   'zscan valkey-8.1': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOSCORES?',
 };

@@ -45,7 +45,7 @@ export const streamArguments: Readonly<Record<string, string>> = {
   xcfgset:
     'key:key#0 idmp-duration-block(idmp-duration-token=IDMP-DURATION duration:int)? idmp-maxsize-block(idmp-maxsize-token=IDMP-MAXSIZE maxsize:int)?',
   xdelex: 'key:key#0 condition(!KEEPREF | !DELREF | !ACKED)? IDS>ids(numids:int id*)',
-  'xgroup|create 8.6':
+  'xgroup|create 7.4':
     'key:key#0 group id-selector(id | new-id="$") !MKSTREAM? ENTRIESREAD>entriesread:int/entries-read?',
   'xgroup|create valkey-8.1':
     'key:key#0 group id-selector(id | new-id="$") !MKSTREAM? ENTRIESREAD>entriesread:int/entries-read?',
@@ -54,4 +54,9 @@ export const streamArguments: Readonly<Record<string, string>> = {
     'GROUP>group-block(group consumer) COUNT>count:int? BLOCK>milliseconds:int? CLAIM>min-idle-time:int? !NOACK? STREAMS>streams(key:key#0* id*)',
   'xtrim 8.6':
     'key:key#0 trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)?)',
+  'xadd 8.8':
+    'key:key#0 !NOMKSTREAM?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)? idmp(IDMPAUTO>pid | IDMP>idmp(pid iid))?@redis-8.6.0 trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0)? id-selector(auto-id="*" | id) data(field value)*',
+  'xcfgset 8.8': 'key:key#0 IDMP-DURATION>idmp-duration:int? IDMP-MAXSIZE>idmp-maxsize:int?',
+  xnack:
+    'key:key#0 group mode(!SILENT | !FAIL | !FATAL) IDS>ids(numids:int id*) RETRYCOUNT>count:int? !FORCE?',
 };

@@ -36,4 +36,6 @@ export const stringArguments: Readonly<Record<string, string>> = {
     'key:key#0 value condition(!NX | !XX | IFEQ>ifeq-value@redis-8.4.0 | IFNE>ifne-value@redis-8.4.0 | IFDEQ>ifdeq-digest:int@redis-8.4.0 | IFDNE>ifdne-digest:int@redis-8.4.0)?@2.6.12 !GET?@6.2.0 expiration(EX>seconds:int@2.6.12 | PX>milliseconds:int@2.6.12 | EXAT>unix-time-seconds:time@6.2.0 | PXAT>unix-time-milliseconds:time@6.2.0 | !KEEPTTL@6.0.0)?',
   'set valkey-8.1':
     'key:key#0 value condition(!NX@2.6.12 | !XX@2.6.12 | IFEQ>comparison-value@valkey-8.1.0)? !GET?@6.2.0 expiration(EX>seconds:int@2.6.12 | PX>milliseconds:int@2.6.12 | EXAT>unix-time-seconds:time@6.2.0 | PXAT>unix-time-milliseconds:time@6.2.0 | !KEEPTTL@6.0.0)?',
+  increx:
+    'key:key#0 increment(BYFLOAT>float:double | BYINT>integer:int)? !SATURATE? LBOUND>lowerbound? UBOUND>upperbound? expiration(EX>seconds:int | PX>milliseconds:int | EXAT>unix-time-seconds:time | PXAT>unix-time-milliseconds:time | !PERSIST)? !ENX?',
 };

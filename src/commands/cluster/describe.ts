@@ -5,7 +5,7 @@ import { describeLinks } from '../../cluster/describe/describe-links.js';
 import { describeNodes } from '../../cluster/describe/describe-nodes.js';
 import { describeShards } from '../../cluster/describe/describe-shards.js';
 import { describeSlots } from '../../cluster/describe/describe-slots.js';
-import { inValkey, until } from '../../releases/since.js';
+import { inValkey, since, until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { audienceOf, inClusterMode } from './subcommand.js';
 
@@ -18,7 +18,7 @@ export const describeCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['stale'],
-    variants: [[inValkey, { flags: ['loading', 'stale'] }]],
+    variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
     run: inClusterMode((cluster) => describeInfo(cluster.state)),
   },
@@ -30,6 +30,7 @@ export const describeCommands = [
     complexity: 'O(N) where N is the total number of Cluster nodes',
     arity: 2,
     flags: ['stale'],
+    variants: [[since({ redis: '8.8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
     run: inClusterMode((cluster, _argv, context) => describeLinks(cluster.state, audienceOf(context))),
   },
@@ -41,7 +42,7 @@ export const describeCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['stale'],
-    variants: [[inValkey, { flags: ['loading', 'stale'] }]],
+    variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     run: inClusterMode((cluster) => cluster.state.myself.id),
   },
   {
@@ -52,7 +53,7 @@ export const describeCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['stale'],
-    variants: [[inValkey, { flags: ['loading', 'stale'] }]],
+    variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
     run: inClusterMode((cluster) => cluster.state.myself.shardId),
   },
@@ -64,7 +65,7 @@ export const describeCommands = [
     complexity: 'O(N) where N is the total number of Cluster nodes',
     arity: 2,
     flags: ['stale'],
-    variants: [[inValkey, { flags: ['loading', 'stale'] }]],
+    variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
     run: inClusterMode((cluster, _argv, context) => describeNodes(cluster.state, audienceOf(context))),
   },

@@ -101,6 +101,7 @@ export const nodeCommands = [
     complexity: 'O(N) where N is the number of failure reports',
     arity: 3,
     flags: ['admin', 'stale'],
+    variants: [[since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }]],
     history: [[{ valkey: '9.0.0' }, 'Reports of a node that is marked as failed no longer count.']],
     tips: ['nondeterministic_output'],
     run: inClusterMode((cluster, argv) => {
@@ -138,7 +139,10 @@ export const nodeCommands = [
     arity: 3,
     flags: ['admin', 'stale'],
     tips: ['nondeterministic_output'],
-    variants: [[until('7.2'), { complexity: 'O(1)' }]],
+    variants: [
+      [since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }],
+      [until('7.2'), { complexity: 'O(1)' }],
+    ],
     run: inClusterMode(listReplicas),
   },
   {
@@ -170,7 +174,10 @@ export const nodeCommands = [
     flags: ['admin', 'stale'],
     tips: ['nondeterministic_output'],
     deprecated: { since: '5.0.0', replacedBy: '`CLUSTER REPLICAS`' },
-    variants: [[until('7.2'), { complexity: 'O(1)' }]],
+    variants: [
+      [since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }],
+      [until('7.2'), { complexity: 'O(1)' }],
+    ],
     run: inClusterMode(listReplicas),
   },
 ] as const satisfies readonly Command[];

@@ -33,7 +33,7 @@ function flushSlot(_cluster: ClusterBrain, argv: readonly ByteString[], context:
 }
 
 /** In all databases. */
-export function deleteKeysInSlot({ node }: CommandContext, slot: number): void {
+function deleteKeysInSlot({ node }: CommandContext, slot: number): void {
   for (const database of node.keyspace.databases) {
     for (const key of database.keysInSlot(slot, Number.POSITIVE_INFINITY)) {
       database.delete(key);
@@ -97,6 +97,7 @@ export const slotKeyCommands = [
     complexity: 'O(N) where N is the number of bytes in the key',
     arity: 3,
     flags: ['stale'],
+    variants: [[since({ redis: '8.8.0' }), { flags: ['loading', 'stale'] }]],
     run: (context, argv) =>
       context.node.cluster === null && !hashesAnywhere(context.node.version)
         ? CLUSTER_DISABLED

@@ -6,7 +6,6 @@ import { parseInteger, parseIntegerInRange } from '../../resp/integer.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { deleteKeysInSlot } from './slot-keys.js';
 
 const MISSING_RANGES = new ErrorReply('ERR missing ranges argument');
 const WRONG_COUNT = new ErrorReply('ERR invalid number of ranges');
@@ -18,8 +17,10 @@ function runTrimslots(context: CommandContext, argv: readonly ByteString[]): Rep
   if (slots instanceof ErrorReply) return slots;
   const mine = (cluster.state.myMaster ?? cluster.state.myself).slots;
   const served = slots.find((slot) => mine.has(slot));
-  if (served !== undefined) return new ErrorReply(`ERR the slot ${served} is served by this node`);
-  for (const slot of slots) deleteKeysInSlot(context, slot);
+  // A replica may get the command before it hears of the new owner.
+  if (served !== undefined && !context.db.obeysMaster())
+    return new ErrorReply(`ERR the slot ${served} is served by this node`);
+  context.node.keyspace.trimSlots(slots);
   return OK;
 }
 

@@ -22,7 +22,7 @@ export const clientListCommands = [
     flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
     variants: [
       [
-        since({ redis: '7.4' }),
+        since({ redis: '8.0' }),
         {
           history: [
             ['2.8.12', 'Clients have an `id`.'],

@@ -1,5 +1,5 @@
 /** CLIENT REPLY, NO-EVICT and NO-TOUCH: how this connection is treated. https://redis.io/docs/latest/commands/client-reply/ https://redis.io/docs/latest/commands/client-no-touch/ */
-import { since } from '../../releases/since.js';
+import { allOf, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { NOT_IN_IMPORT_MODE, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { NO_REPLY, OK, type Reply } from '../../resp/reply.js';
@@ -16,6 +16,10 @@ export const clientModeCommands = [
     arity: 3,
     flags: ['noscript', 'loading', 'stale', 'sentinel'],
     variants: [
+      [
+        allOf(since({ valkey: '9.0' }), until({ valkey: '9.1' })),
+        { flags: ['noscript', 'loading', 'stale', 'sentinel', 'no_multi'] },
+      ],
       [
         since({ valkey: '9.1' }),
         { flags: ['noscript', 'loading', 'stale', 'sentinel', 'allow_busy', 'no_multi'] },

@@ -26,6 +26,7 @@ const tellsThread = since({ redis: '8.0' });
 const keepsState = since({ valkey: '8.1' });
 /** Of queued commands without what points to them; EXEC has them for its own arguments. */
 const countsLengths = since({ redis: '8.6' });
+const reportsPipelines = since({ redis: '8.8.0' });
 const tellsTraffic = since({ redis: '8.2', valkey: '8.0' });
 
 const only = (isTold: boolean, field: Field): Field[] => (isTold ? [field] : []);
@@ -74,6 +75,8 @@ export function describeClient(
     ['obl', session.isReplica ? 0 : Math.min(pendingBytes, replyRoom)],
     ['oll', output.pieces],
     ['omem', output.bytes],
+    ...only(reportsPipelines(version), ['omem-shared', 0]),
+    ...only(reportsPipelines(version), ['omem-unshared', 0]),
     ['tot-mem', clientMemoryOf(session, version) + argvBytes],
     ['events', pendingBytes > 0 ? 'rw' : 'r'],
     ['cmd', session.lastCommand],
@@ -89,6 +92,14 @@ export function describeClient(
       ['tot-net-in', session.bytesIn],
       ['tot-net-out', session.bytesOut],
       ['tot-cmds', session.commandCount ?? 0],
+    );
+  }
+  if (reportsPipelines(version)) {
+    const { reads = 0, requests = 0 } = session;
+    fields.push(
+      ['read-events', reads],
+      ['avg-pipeline-len-sum', requests],
+      ['avg-pipeline-len-cnt', Math.min(reads, requests)],
     );
   }
   return fields.map(([name, value]) => `${name}=${value}`).join(' ');

@@ -1,8 +1,8 @@
 /** COPY and MOVE. https://redis.io/docs/latest/commands/copy/ https://redis.io/docs/latest/commands/move/ */
 
 import type { Database } from '../../keyspace/database.js';
-import { copyOfValue } from '../../keyspace/values/stored-value.js';
-import { VectorSetValue } from '../../keyspace/values/vector-set-value.js';
+import { copyOfValue, type StoredValue, typeOfValue } from '../../keyspace/values/stored-value.js';
+import { inValkey } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   COPY_IN_CLUSTER_MODE,
@@ -19,6 +19,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { hasDatabasesInCluster } from '../cluster-limits.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { liveFields } from '../hash/expired-fields.js';
 import { oneKey } from '../key-specs.js';
 
 const INT_MIN = -0x80000000;
@@ -74,9 +75,9 @@ function runCopy(context: CommandContext, argv: readonly ByteString[]): Reply {
   const expiresAtMs = source.exactExpiry(from);
   const isTaken = target.lookupWrite(to) !== undefined;
   if (isTaken && !replaces) return 0;
-  if (value instanceof VectorSetValue) return NOT_FOR_MODULE_KEY;
+  if (typeOfValue(value) === 'vectorset') return NOT_FOR_MODULE_KEY;
   if (isTaken) target.delete(to);
-  target.set(to, copyOfValue(value));
+  target.set(to, copyOfValue(copiedPart(context, value)));
   if (expiresAtMs !== null) target.setExpiry(to, expiresAtMs);
   target.signalModified(to);
   notifyIn(context, target, 'copy_to', to);
@@ -123,3 +124,10 @@ export const copy = {
   keySpecs: [oneKey(1, 'RO', 'access'), oneKey(2, 'OW', 'update')],
   run: runCopy,
 } as const satisfies Command;
+
+/** Valkey leaves out expired hash fields. If that is all of them they stay, as an empty hash would never expire. */
+function copiedPart(context: CommandContext, value: StoredValue): StoredValue {
+  if (typeof value === 'string' || value.type !== 'hash' || !inValkey(context.node.version)) return value;
+  const live = liveFields(context, value);
+  return live.size === 0 ? value : live;
+}

@@ -17,7 +17,11 @@ function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
   const found: ByteString[] = [];
   for (const key of context.db.keys()) {
     if (context.node.keyspace.hidden.hides(key)) continue;
-    if ((pattern === '*' || globMatches(pattern, key)) && !context.db.isExpired(key)) found.push(key);
+    if (
+      (pattern === '*' || globMatches(pattern, key)) &&
+      (context.db.obeysMaster() || !context.db.isExpired(key))
+    )
+      found.push(key);
   }
   return found;
 }

@@ -3,10 +3,11 @@ import { HashValue } from '../../keyspace/values/hash-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
+import { liveValue } from '../hash/expired-fields.js';
 
 /** What the pattern leads to; null when that is nothing. `#` is the element itself. */
 export function lookUpByPattern(
-  { db }: CommandContext,
+  context: CommandContext,
   pattern: ByteString,
   element: ByteString,
 ): ByteString | null {
@@ -16,8 +17,9 @@ export function lookUpByPattern(
   const arrow = pattern.indexOf('->', asterisk + 1);
   const hasField = arrow >= 0 && arrow + 2 < pattern.length;
   const tail = pattern.slice(asterisk + 1, hasField ? arrow : undefined);
-  const value = db.lookupRead(`${pattern.slice(0, asterisk)}${element}${tail}`);
+  const value = context.db.lookupRead(`${pattern.slice(0, asterisk)}${element}${tail}`);
   if (value === undefined) return null;
-  if (hasField) return value instanceof HashValue ? (value.get(pattern.slice(arrow + 2)) ?? null) : null;
+  if (hasField)
+    return value instanceof HashValue ? liveValue(context, value, pattern.slice(arrow + 2)) : null;
   return isStringValue(value) ? value.toString() : null;
 }

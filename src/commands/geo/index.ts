@@ -76,7 +76,7 @@ const georadius = {
   },
   history: GEORADIUS_HISTORY,
   variants: [
-    [since({ valkey: '9.1.0' }), { deprecated: undefined, keySpecs: radiusKeySpecs(6, 'variable_flags') }],
+    [since({ valkey: '9.1.0' }), { keySpecs: radiusKeySpecs(6, 'variable_flags') }],
     [since({ redis: '8.6.0' }), { keyPositions: positionsOfSpecs(radiusKeySpecs(6)) }],
   ],
   run: (context, argv) => search(context, argv, { center: 'position', stores: 'option' }),
@@ -94,10 +94,7 @@ const georadiusRo = {
   keySpecs: [oneKey(1, 'RO', 'access')],
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` argument' },
   history: [['6.2.0', '`ANY` came.']],
-  variants: [
-    [since({ valkey: '9.1.0' }), { deprecated: undefined }],
-    [since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }],
-  ],
+  variants: [[since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }]],
   run: (context, argv) => search(context, argv, { center: 'position', stores: 'never' }),
 } as const satisfies Command;
 
@@ -114,7 +111,7 @@ const georadiusbymember = {
   },
   history: [['7.0.0', 'Units may be in upper case.']],
   variants: [
-    [since({ valkey: '9.1.0' }), { deprecated: undefined, keySpecs: radiusKeySpecs(5, 'variable_flags') }],
+    [since({ valkey: '9.1.0' }), { keySpecs: radiusKeySpecs(5, 'variable_flags') }],
     [since({ redis: '8.6.0' }), { keyPositions: positionsOfSpecs(radiusKeySpecs(5)) }],
     [since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }],
   ],
@@ -132,10 +129,7 @@ const georadiusbymemberRo = {
   aclCategories: ['geo'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments' },
-  variants: [
-    [since({ valkey: '9.1.0' }), { deprecated: undefined }],
-    [since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }],
-  ],
+  variants: [[since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }]],
   run: (context, argv) => search(context, argv, { center: 'member', stores: 'never' }),
 } as const satisfies Command;
 

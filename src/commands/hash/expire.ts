@@ -1,6 +1,6 @@
 /** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: times to live of single fields. https://redis.io/docs/latest/commands/hexpire/ */
 import type { HashValue } from '../../keyspace/values/hash-value.js';
-import { inValkey } from '../../releases/since.js';
+import { allOf, inRedis, inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { FIELD_COUNT_MISMATCH } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -10,16 +10,20 @@ import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, isConditionMet } from '../generic/expiry-conditions.js';
 import { hasPassed } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
+import { isChangeable, liveValue } from './expired-fields.js';
 import {
   type ExpireArguments,
   fieldExpiryTime,
   parseExpireArguments,
+  parseExpireArgumentsInOrder,
   parseExpireArgumentsOfValkey,
   parseOnlyFields,
   parseOnlyFieldsOfValkey,
 } from './field-arguments.js';
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForWrite, hashLimits } from './hash-lookup.js';
+
+const takesAnyOrder = since({ redis: '8.4.0' });
 
 /** What becomes of a field. */
 const NOT_THERE = -2;
@@ -53,13 +57,13 @@ function expireFields(
   if (deleted.length > 0) {
     propagateFieldDeletions(context, argv[1]!, deleted);
     context.node.keyspace.expiredFields += deleted.length;
-    afterFieldChange(context, argv[1]!, hash, deleted.length, isValkey ? 'hexpired' : 'hdel');
+    afterFieldChange(context, argv[1]!, hash, deleted, isValkey ? 'hexpired' : 'hdel');
   } else if (set.length > 0) {
     const head = ['HPEXPIREAT', argv[1]!, String(atMs), ...argv.slice(3, start - 1)];
     // Redis names only the fields that there are.
     const named = isValkey ? fields : fields.filter((_, index) => results[index] === SET);
     context.propagateAs([...head, String(named.length), ...named, ...argv.slice(end)]);
-    afterFieldChange(context, argv[1]!, hash, set.length, 'hexpire');
+    afterFieldChange(context, argv[1]!, hash, set, 'hexpire');
   }
   return results;
 }
@@ -75,7 +79,9 @@ function readInRedis(
   if (hash instanceof ErrorReply) return hash;
   const atMs = fieldExpiryTime(context, argv[2]!, baseMs, unitMs, false);
   if (atMs instanceof ErrorReply) return atMs;
-  const given = parseExpireArguments(argv);
+  const given = (takesAnyOrder(context.node.version) ? parseExpireArguments : parseExpireArgumentsInOrder)(
+    argv,
+  );
   return given instanceof ErrorReply ? given : { ...given, hash, atMs };
 }
 
@@ -100,7 +106,7 @@ function expireField(
   atMs: Int64,
   conditions: ReadonlySet<ExpiryCondition>,
 ): number {
-  if (!hash.has(field)) return NOT_THERE;
+  if (!isChangeable(context, hash, field)) return NOT_THERE;
   if (!isConditionMet(conditions, atMs, hash.expiryOf(field))) return CONDITION_NOT_MET;
   if (hasPassed(context, atMs)) {
     hash.delete(field);
@@ -112,17 +118,20 @@ function expireField(
 
 function runHpersist(context: CommandContext, argv: readonly ByteString[]): Reply {
   const isValkey = inValkey(context.node.version);
-  const given = isValkey ? parseOnlyFieldsOfValkey(argv, FIELD_COUNT_MISMATCH) : parseOnlyFields(argv);
+  const given = isValkey
+    ? parseOnlyFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
+    : parseOnlyFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForWrite(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;
   if (given instanceof ErrorReply) return given;
-  const results = argv.slice(given.start, given.end).map((field) => {
-    if (hash === null || !hash.has(field)) return NOT_THERE;
+  const fields = argv.slice(given.start, given.end);
+  const results = fields.map((field) => {
+    if (hash === null || liveValue(context, hash, field) === null) return NOT_THERE;
     return hash.removeExpiry(field) ? 1 : -1;
   });
-  const changes = results.filter((result) => result === 1).length;
-  if (hash !== null && changes > 0) afterFieldChange(context, argv[1]!, hash, changes, 'hpersist');
+  const changed = fields.filter((_, index) => results[index] === 1);
+  if (hash !== null) afterFieldChange(context, argv[1]!, hash, changed, 'hpersist');
   return results;
 }
 
@@ -134,6 +143,7 @@ export const hexpire = {
   complexity: 'O(N), N being the number of fields given.',
   arity: -6,
   flags: ['write', 'fast'],
+  variants: [[allOf(inRedis, until({ redis: '8.0.0' })), { flags: ['write', 'denyoom', 'fast'] }]],
   aclCategories: ['hash'],
   keySpecs: [oneKey(1, 'RW', 'update')],
   run: (context, argv) => expireFields(context, argv, context.nowMs, 1000),
@@ -165,5 +175,6 @@ export const hpersist = {
   name: 'hpersist',
   summary: 'Takes the time to live from fields of a hash.',
   arity: -5,
+  variants: [],
   run: runHpersist,
 } as const satisfies Command;

@@ -5,13 +5,13 @@ import { ErrorReply } from '../../resp/reply.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 import { NO_OPTIONS, parseStringOptions, type StringOptions } from '../string/string-options.js';
+import { wordAt } from '../word-at.js';
 import {
   type FieldRange,
   fieldExpiryTime,
   fieldsAfterCount,
   findFields,
   parseCount,
-  wordAt,
 } from './field-arguments.js';
 
 export type ExpiringCommand = 'hget' | 'hset';

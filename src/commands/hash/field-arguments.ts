@@ -2,13 +2,18 @@
  * The arguments of commands on single fields: `FIELDS numfields field ...` with options around it. Redis and Valkey came to
  * these commands on their own, and differ in what they refuse, in which order and with which words.
  */
-import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
+
+import { since } from '../../releases/since.js';
+import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { addInt64, type Int64, multiplyInt64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, parseExpiryConditions } from '../generic/expiry-conditions.js';
+import { wordAt } from '../word-at.js';
+
+const checksKeyword = since({ valkey: '9.1.0' });
 
 export const INT_MAX = 0x7fffffff;
 /** Redis keeps the time of a field in 46 bits; Valkey has all 64. */
@@ -31,10 +36,11 @@ export function parseOnlyFields(argv: readonly ByteString[]): FieldRange | Error
 
 /** As `parseOnlyFields`, in Valkey. @param mismatch for a number that is not that of the fields. */
 export function parseOnlyFieldsOfValkey(
+  { node }: CommandContext,
   argv: readonly ByteString[],
   mismatch: ErrorReply,
 ): FieldRange | ErrorReply {
-  if (wordAt(argv, 2) !== 'fields') return errors.SYNTAX_ERROR;
+  if (wordAt(argv, 2) !== 'fields' && checksKeyword(node.version)) return errors.SYNTAX_ERROR;
   return fieldsAfterCount(argv, 3, 1, mismatch);
 }
 
@@ -79,6 +85,16 @@ export function parseExpireArguments(argv: readonly ByteString[]): ExpireArgumen
   return conditions.size > 1 ? errors.SEVERAL_CONDITIONS : { ...fields, conditions };
 }
 
+/** The same with at most one condition, which comes first. */
+export function parseExpireArgumentsInOrder(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
+  const conditions = new Set((['nx', 'xx', 'gt', 'lt'] as const).filter((word) => word === wordAt(argv, 3)));
+  const start = 5 + conditions.size;
+  if (wordAt(argv, start - 2) !== 'fields') return errors.FIELDS_MISPLACED;
+  const count = parseInteger(argv[start - 1]!);
+  if (count === null || count <= 0) return errors.FIELD_COUNT_TOO_SMALL;
+  return count === argv.length - start ? { start, end: argv.length, conditions } : errors.FIELD_COUNT_DIFFERS;
+}
+
 export function parseExpireArgumentsOfValkey(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
   const at = findFields(argv, 3);
   if (at === null) return errors.FIELD_COUNT_MISMATCH;
@@ -120,6 +136,9 @@ export function parseCount(text: ByteString): number | null {
   return count === null || count <= 0 || count > INT_MAX ? null : Number(count);
 }
 
-export function wordAt(argv: readonly ByteString[], position: number): ByteString {
-  return toLowerAscii(asCString(argv[position] ?? ''));
+/** The fields among the field-value pairs at argv[start..end). */
+export function fieldsOfPairs(argv: readonly ByteString[], start: number, end: number): ByteString[] {
+  const fields: ByteString[] = [];
+  for (let position = start; position < end; position += 2) fields.push(argv[position]!);
+  return fields;
 }

@@ -9,13 +9,15 @@ export function afterFieldChange(
   context: CommandContext,
   key: ByteString,
   hash: HashValue,
-  changes: number,
+  changed: readonly ByteString[],
   ...events: readonly string[]
 ): void {
   const isEmptied = hash.size === 0;
   if (isEmptied) context.db.delete(key);
-  if (changes > 0) context.db.signalModified(key, changes);
-  for (const event of events) context.notify('h', event, key);
+  if (changed.length > 0) {
+    context.db.signalModified(key, changed.length);
+    for (const event of events) context.notify('h', event, key, changed);
+  }
   if (isEmptied) context.notify('g', 'del', key);
 }
 

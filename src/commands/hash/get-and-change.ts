@@ -1,6 +1,6 @@
 /** Reads that also change the fields: HGETDEL and HGETEX. https://redis.io/docs/latest/commands/hgetex/ */
 import type { HashValue } from '../../keyspace/values/hash-value.js';
-import { inValkey } from '../../releases/since.js';
+import { allOf, inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { FIELD_COUNT_MISMATCH } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -8,6 +8,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { hasPassed } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
+import { liveValue, reclaim } from './expired-fields.js';
 import {
   expiryOf,
   type FieldOptions,
@@ -21,23 +22,24 @@ import { hashForRead, hashForWrite, hashLimits } from './hash-lookup.js';
 function runHgetdel(context: CommandContext, argv: readonly ByteString[]): Reply {
   const isValkey = inValkey(context.node.version);
   const key = argv[1]!;
-  const given = isValkey ? parseOnlyFieldsOfValkey(argv, FIELD_COUNT_MISMATCH) : parseOnlyFields(argv);
+  const given = isValkey
+    ? parseOnlyFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
+    : parseOnlyFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForWrite(context, key);
   if (hash instanceof ErrorReply) return hash;
   if (given instanceof ErrorReply) return given;
   const fields = argv.slice(given.start, given.end);
   if (hash === null) return fields.map(() => null);
-  let deleted = 0;
+  reclaim(context, key, hash, fields);
+  const deleted: ByteString[] = [];
   const values = fields.map((field) => {
-    const value = hash.get(field) ?? null;
-    if (hash.delete(field)) deleted++;
+    const value = liveValue(context, hash, field);
+    if (value !== null && hash.delete(field)) deleted.push(field);
     return value;
   });
-  if (deleted > 0) {
-    if (!isValkey) context.propagateAs(['HDEL', key, ...fields]);
-    afterFieldChange(context, key, hash, deleted, 'hdel');
-  }
+  if (deleted.length > 0 && !isValkey) context.propagateAs(['HDEL', key, ...fields]);
+  afterFieldChange(context, key, hash, deleted, 'hdel');
   return values;
 }
 
@@ -55,32 +57,30 @@ function runHgetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   const key = argv[1]!;
   const fields = argv.slice(request.start, request.end);
   if (hash === null) return fields.map(() => null);
+  reclaim(context, key, hash, fields);
   const limits = hashLimits(context);
   if (!isValkey && (atMs !== null || persist)) hash.prepareExpiry(limits);
   const isDeleting = atMs !== null && hasPassed(context, atMs);
   const changed: ByteString[] = [];
   const values = fields.map((field) => {
-    const value = hash.get(field) ?? null;
+    const value = liveValue(context, hash, field);
     if (value === null) return null;
     if (isDeleting) hash.delete(field);
     else if (atMs !== null) hash.setExpiry(field, atMs, limits);
     if (atMs !== null || (persist && hash.removeExpiry(field))) changed.push(field);
     return value;
   });
-  if (changed.length === 0) return values;
+  if (changed.length === 0) {
+    afterFieldChange(context, key, hash, changed);
+    return values;
+  }
   const named = isValkey ? changed : fields;
   if (isDeleting) propagateFieldDeletions(context, key, changed);
   else if (persist) context.propagateAs(['HPERSIST', key, 'FIELDS', String(named.length), ...named]);
   else context.propagateAs(['HPEXPIREAT', key, String(atMs), 'FIELDS', String(named.length), ...named]);
   if (isDeleting) context.node.keyspace.expiredFields += changed.length;
   const deletion = isValkey ? 'hexpired' : 'hdel';
-  afterFieldChange(
-    context,
-    key,
-    hash,
-    changed.length,
-    isDeleting ? deletion : persist ? 'hpersist' : 'hexpire',
-  );
+  afterFieldChange(context, key, hash, changed, isDeleting ? deletion : persist ? 'hpersist' : 'hexpire');
   return values;
 }
 
@@ -121,6 +121,9 @@ export const hgetex = {
   flags: ['write', 'fast'],
   aclCategories: ['hash'],
   keySpecs: [{ ...oneKey(1, 'RW', 'access', 'update'), notes: 'RW and update are for the time to live' }],
-  variants: [[inValkey, { keySpecs: [oneKey(1, 'RW', 'access', 'update')] }]],
+  variants: [
+    [since({ valkey: '9.1.0' }), { keySpecs: [oneKey(1, 'RW', 'access', 'update')] }],
+    [allOf(inValkey, until({ valkey: '9.1.0' })), { keySpecs: [oneKey(1, 'RW', 'access')] }],
+  ],
   run: runHgetex,
 } as const satisfies Command;

@@ -3,9 +3,10 @@ import { type HashLimits, HashValue } from '../../keyspace/values/hash-value.js'
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { WRONG_TYPE } from '../../resp/errors/index.js';
-import type { ErrorReply } from '../../resp/reply.js';
+import { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
 import { hashLimitsOf } from '../value-limits.js';
+import { reclaimOnRead } from './expired-fields.js';
 
 /** The hash, null where there is no key, or the error for a key of another type. */
 export function hashForRead(context: CommandContext, key: ByteString): HashValue | null | ErrorReply {
@@ -16,10 +17,15 @@ export function hashForWrite(context: CommandContext, key: ByteString): HashValu
   return asHash(context.db.lookupWrite(key));
 }
 
-/** The hash, an empty one that is stored just now, or the error for a key of another type. */
-export function hashForInsert(context: CommandContext, key: ByteString): HashValue | ErrorReply {
+/** The hash, an empty one that is stored just now, or the error for a key of another type. @param readField is read before it is set. */
+export function hashForInsert(
+  context: CommandContext,
+  key: ByteString,
+  readField?: ByteString,
+): HashValue | ErrorReply {
   const found = hashForWrite(context, key);
-  if (found !== null) return found;
+  if (found instanceof HashValue && readField !== undefined) reclaimOnRead(context, key, found, [readField]);
+  if (found instanceof ErrorReply || (found !== null && found.size > 0)) return found;
   const created = new HashValue();
   context.db.set(key, created);
   return created;

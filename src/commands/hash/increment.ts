@@ -18,6 +18,7 @@ import { addInt64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { dropBeforeSet, liveValue } from './expired-fields.js';
 import { hashForInsert, hashLimits } from './hash-lookup.js';
 
 function runHincrby(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -25,19 +26,20 @@ function runHincrby(context: CommandContext, argv: readonly ByteString[]): Reply
   const field = argv[2]!;
   const increment = parseInteger(argv[3]!);
   if (increment === null) return NOT_AN_INTEGER;
-  const hash = hashForInsert(context, key);
+  const hash = hashForInsert(context, key, field);
   if (hash instanceof ErrorReply) return hash;
-  const previous = parseInteger(hash.get(field) ?? '0');
+  const previous = parseInteger(liveValue(context, hash, field) ?? '0');
   if (previous === null) return HASH_VALUE_NOT_AN_INTEGER;
   const sum = addInt64(previous, increment);
   if (sum === null) return INCREMENT_OVERFLOW;
   const hadExpiringFields = hash.expiringCount > 0;
+  dropBeforeSet(context, key, hash, [field]);
   hash.set(field, String(sum), hashLimits(context), true);
   context.db.signalModified(key);
-  context.notify('h', 'hincrby', key);
+  context.notify('h', 'hincrby', key, [field]);
   // What a replica of Valkey would add to may have expired there.
   if (hadExpiringFields && inValkey(context.node.version)) {
-    context.propagateAs(settingField(context, key, hash, field));
+    propagateField(context, key, hash, field);
   }
   return sum;
 }
@@ -48,35 +50,37 @@ function runHincrbyfloat(context: CommandContext, argv: readonly ByteString[]): 
   const increment = LongDouble.parse(argv[3]!);
   if (increment === null) return NOT_A_FLOAT;
   if (!increment.isFinite) return INCREMENT_NAN_OR_INFINITY;
-  const hash = hashForInsert(context, key);
+  const hash = hashForInsert(context, key, field);
   if (hash instanceof ErrorReply) return hash;
-  const previous = LongDouble.parse(hash.get(field) ?? '0');
+  const previous = LongDouble.parse(liveValue(context, hash, field) ?? '0');
   if (previous === null) return HASH_VALUE_NOT_A_FLOAT;
   const sum = previous.plus(increment);
   if (sum === null) return NAN_OR_INFINITY;
   const text = sum.toHumanString();
+  dropBeforeSet(context, key, hash, [field]);
   hash.set(field, text, hashLimits(context), true);
   context.db.signalModified(key);
-  context.notify('h', 'hincrbyfloat', key);
+  context.notify('h', 'hincrbyfloat', key, [field]);
   // The result, so that no replica comes to another one by its own arithmetic.
-  context.propagateAs(settingField(context, key, hash, field));
+  propagateField(context, key, hash, field);
   return text;
 }
 
 const keepsFieldExpiry = since({ redis: '8.0.0' });
 
-/** Sets the field as it is, with its time to live. */
-function settingField(
-  { node: { version } }: CommandContext,
-  key: ByteString,
-  hash: HashValue,
-  field: ByteString,
-): ByteString[] {
+/** Replicates the field as it is now, with its TTL. */
+function propagateField(context: CommandContext, key: ByteString, hash: HashValue, field: ByteString): void {
+  const { version } = context.node;
   const pair = [field, hash.get(field)!];
-  if (keepsFieldExpiry(version)) return ['HSETEX', key, 'KEEPTTL', 'FIELDS', '1', ...pair];
   const atMs = hash.expiryOf(field);
-  if (atMs === null) return ['HSET', key, ...pair];
-  return ['HSETEX', key, 'PXAT', String(atMs), 'FIELDS', '1', ...pair];
+  if (keepsFieldExpiry(version)) {
+    context.propagateAs(['HSETEX', key, 'KEEPTTL', 'FIELDS', '1', ...pair]);
+  } else if (atMs !== null && inValkey(version)) {
+    context.propagateAs(['HSETEX', key, 'PXAT', String(atMs), 'FIELDS', '1', ...pair]);
+  } else {
+    context.propagateAs(['HSET', key, ...pair]);
+    if (atMs !== null) context.alsoPropagate(['HPEXPIREAT', key, String(atMs), 'FIELDS', '1', field]);
+  }
 }
 
 export const hincrby = {

@@ -9,18 +9,19 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes, parseRandomOptions } from '../random-choice.js';
+import { liveFields, mayReclaim } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
 function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { random } = context.node;
   if (argv.length === 2) {
-    const hash = hashForRead(context, argv[1]!);
+    const hash = hashToDrawFrom(context, argv[1]!);
     if (hash === null || hash instanceof ErrorReply) return hash;
     return anyOf(hash.fieldList(), random);
   }
   const options = parseRandomOptions(argv, 'withvalues');
   if (options instanceof ErrorReply) return options;
-  const hash = hashForRead(context, argv[1]!);
+  const hash = hashToDrawFrom(context, argv[1]!);
   if (hash === null) return [];
   if (hash instanceof ErrorReply) return hash;
   if (options.count < 0 && context.overflowsOutput(-Number(options.count) * SHORTEST_BULK)) return NO_REPLY;
@@ -29,6 +30,14 @@ function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Re
   if (!options.withValues) return fields;
   const pairs = fields.map((field): Reply[] => [field, hash.get(field)!]);
   return context.session.protocol === 2 ? pairs.flat(1) : pairs;
+}
+
+function hashToDrawFrom(context: CommandContext, key: ByteString): HashValue | null | ErrorReply {
+  const hash = hashForRead(context, key);
+  if (hash === null || hash instanceof ErrorReply) return hash;
+  if (mayReclaim(context, hash)) context.db.deleteExpiredFields(key, context.nowMs);
+  const live = liveFields(context, hash);
+  return live.size === 0 ? null : live;
 }
 
 /** So many fields, any of them any number of times. */

@@ -5,6 +5,7 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { liveFields, liveValue, reclaimOnRead } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
 /** Answers from the hash under the key. @param missing the answer where there is no key. */
@@ -19,20 +20,27 @@ function readHash(
   return hash instanceof ErrorReply ? hash : answer(hash);
 }
 
+function readField(context: CommandContext, argv: readonly ByteString[], hash: HashValue): ByteString | null {
+  if (hash.expiringCount > 0) reclaimOnRead(context, argv[1]!, hash, [argv[2]!]);
+  return liveValue(context, hash, argv[2]!);
+}
+
 function runHget(context: CommandContext, argv: readonly ByteString[]): Reply {
-  return readHash(context, argv, null, (hash) => hash.get(argv[2]!) ?? null);
+  return readHash(context, argv, null, (hash) => readField(context, argv, hash));
 }
 
 function runHmget(context: CommandContext, argv: readonly ByteString[]): Reply {
   const hash = hashForRead(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;
-  return argv.slice(2).map((field) => hash?.get(field) ?? null);
+  const fields = argv.slice(2);
+  if (hash !== null) reclaimOnRead(context, argv[1]!, hash, fields);
+  return fields.map((field) => liveValue(context, hash, field));
 }
 
 function runHgetall(context: CommandContext, argv: readonly ByteString[]): Reply {
   return readHash(context, argv, new MapReply([]), (hash) => {
     const flat: Reply[] = [];
-    for (const [field, value] of hash.entries()) flat.push(field, value);
+    for (const [field, value] of liveFields(context, hash).entries()) flat.push(field, value);
     return new MapReply(flat);
   });
 }
@@ -81,14 +89,14 @@ export const hkeys = {
   ...hgetall,
   name: 'hkeys',
   summary: 'Lists the names of the fields of a hash.',
-  run: (context, argv) => readHash(context, argv, [], (hash) => [...hash.fields()]),
+  run: (context, argv) => readHash(context, argv, [], (hash) => [...liveFields(context, hash).fields()]),
 } as const satisfies Command;
 
 export const hvals = {
   ...hgetall,
   name: 'hvals',
   summary: 'Lists the values of the fields of a hash.',
-  run: (context, argv) => readHash(context, argv, [], (hash) => [...hash.values()]),
+  run: (context, argv) => readHash(context, argv, [], (hash) => [...liveFields(context, hash).values()]),
 } as const satisfies Command;
 
 export const hlen = {
@@ -109,7 +117,8 @@ export const hexists = {
   name: 'hexists',
   summary: 'Tells whether a hash has a field.',
   arity: 3,
-  run: (context, argv) => readHash(context, argv, 0, (hash) => (hash.has(argv[2]!) ? 1 : 0)),
+  run: (context, argv) =>
+    readHash(context, argv, 0, (hash) => (readField(context, argv, hash) === null ? 0 : 1)),
 } as const satisfies Command;
 
 export const hstrlen = {
@@ -118,5 +127,5 @@ export const hstrlen = {
   summary: 'Tells how many bytes the value of a field of a hash has.',
   since: '3.2.0',
   arity: 3,
-  run: (context, argv) => readHash(context, argv, 0, (hash) => hash.get(argv[2]!)?.length ?? 0),
+  run: (context, argv) => readHash(context, argv, 0, (hash) => readField(context, argv, hash)?.length ?? 0),
 } as const satisfies Command;

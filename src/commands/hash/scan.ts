@@ -5,6 +5,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
 import { oneKey } from '../key-specs.js';
+import { isExpired } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
 /** The options of a missing key are not even looked at. */
@@ -19,7 +20,7 @@ function runHscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   const step = hash.scan(cursor, options.count);
   const found: ByteString[] = [];
   for (const field of step.fields) {
-    if (!matchesPattern(options, field)) continue;
+    if (!matchesPattern(options, field) || isExpired(context, hash, field)) continue;
     found.push(field);
     if (!options.namesOnly) found.push(hash.get(field)!);
   }

@@ -8,13 +8,15 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { hasPassed } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
+import { wordAt } from '../word-at.js';
+import { dropBeforeSet, liveValue, reclaim } from './expired-fields.js';
 import {
   expiryOf,
   type FieldOptions,
   parseFieldOptions,
   parseFieldOptionsOfValkey,
 } from './expiry-options.js';
-import { wordAt } from './field-arguments.js';
+import { fieldsOfPairs } from './field-arguments.js';
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForWrite, hashLimits } from './hash-lookup.js';
 
@@ -28,7 +30,10 @@ function runHsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (options.condition !== null && (options.condition === 'nx') === (found !== null)) return 0;
   const atMs = options.expiry === null ? null : expiryOf(context, options.expiry, isValkey);
   if (atMs instanceof ErrorReply) return atMs;
-  if (!meetsFieldCondition(found, argv, options)) return 0;
+  if (!meetsFieldCondition(context, found, argv, options)) {
+    if (found !== null) afterFieldChange(context, key, found, []);
+    return 0;
+  }
   const hash = found ?? new HashValue();
   if (found === null) context.db.set(key, hash);
   if (atMs !== null && hasPassed(context, atMs)) deleteFields(context, argv, hash, options);
@@ -38,16 +43,18 @@ function runHsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
 
 /** All of the fields have to be there, or none. */
 function meetsFieldCondition(
+  context: CommandContext,
   hash: HashValue | null,
   argv: readonly ByteString[],
   { fieldCondition, start, end }: FieldOptions,
 ): boolean {
   if (fieldCondition === null) return true;
-  for (let position = start; position < end; position += 2) {
-    const isThere = hash?.has(argv[position]!) === true;
-    if (isThere !== (fieldCondition === 'fxx')) return false;
-  }
-  return true;
+  const fields = fieldsOfPairs(argv, start, end);
+  const failing = fields.findIndex(
+    (field) => (liveValue(context, hash, field) !== null) !== (fieldCondition === 'fxx'),
+  );
+  if (hash !== null) reclaim(context, argv[1]!, hash, failing < 0 ? fields : fields.slice(0, failing + 1));
+  return failing < 0;
 }
 
 function setFields(
@@ -59,6 +66,11 @@ function setFields(
 ): void {
   const limits = hashLimits(context);
   const { start, end, expiry, keepTtl } = options;
+  const fields = fieldsOfPairs(argv, start, end);
+  const expired = dropBeforeSet(context, argv[1]!, hash, fields);
+  // A replica would keep the TTL that has passed.
+  if (keepTtl && expired.length > 0)
+    context.node.keyspace.host.propagateFieldDeletion(context.db.index, argv[1]!, expired);
   for (let position = start; position < end; position += 2) {
     const field = argv[position]!;
     hash.set(field, argv[position + 1]!, limits, keepTtl);
@@ -70,13 +82,7 @@ function setFields(
     replicated[expiry.position + 1] = String(atMs);
   }
   context.propagateAs(inValkey(context.node.version) ? withoutConditions(replicated, start) : replicated);
-  afterFieldChange(
-    context,
-    argv[1]!,
-    hash,
-    (end - start) / 2,
-    ...(atMs === null ? ['hset'] : ['hset', 'hexpire']),
-  );
+  afterFieldChange(context, argv[1]!, hash, fields, ...(atMs === null ? ['hset'] : ['hset', 'hexpire']));
 }
 
 function withoutConditions(argv: readonly ByteString[], start: number): ByteString[] {
@@ -103,7 +109,8 @@ function deleteFields(
   if (fields.length > 0) propagateFieldDeletions(context, argv[1]!, fields);
   context.node.keyspace.expiredFields += (end - start) / 2;
   const events = isValkey ? ['hset', 'hexpire', 'hexpired'] : ['hset', 'hdel'];
-  afterFieldChange(context, argv[1]!, hash, fields.length, ...events);
+  for (const event of events) context.notify('h', event, argv[1]!, fields);
+  afterFieldChange(context, argv[1]!, hash, fields);
 }
 
 export const hsetex = {

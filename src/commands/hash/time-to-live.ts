@@ -1,11 +1,12 @@
 /** HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME: when fields of a hash expire. https://redis.io/docs/latest/commands/httl/ */
-import { inRedis, inValkey } from '../../releases/since.js';
+import { inValkey, since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { liveValue } from './expired-fields.js';
 import { parseOnlyFields, parseOnlyFieldsOfValkey } from './field-arguments.js';
 import { hashForRead } from './hash-lookup.js';
 
@@ -20,7 +21,7 @@ function timesOf(
   unitMs: 1 | 1000,
 ): Reply {
   const isValkey = inValkey(context.node.version);
-  const given = isValkey ? parseOnlyFieldsOfValkey(argv, SYNTAX_ERROR) : parseOnlyFields(argv);
+  const given = isValkey ? parseOnlyFieldsOfValkey(context, argv, SYNTAX_ERROR) : parseOnlyFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForRead(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;
@@ -28,7 +29,7 @@ function timesOf(
   // Redis rounds seconds up, Valkey to the nearest.
   const roundingMs = unitMs === 1 ? 0 : isValkey ? 500 : 999;
   return argv.slice(given.start, given.end).map((field) => {
-    if (hash === null || !hash.has(field)) return NOT_THERE;
+    if (hash === null || liveValue(context, hash, field) === null) return NOT_THERE;
     const atMs = hash.expiryOf(field);
     if (atMs === null) return ENDLESS;
     if (typeof atMs === 'bigint') return (atMs - BigInt(baseMs) + BigInt(roundingMs)) / BigInt(unitMs);
@@ -46,7 +47,7 @@ export const httl = {
   flags: ['readonly', 'fast'],
   aclCategories: ['hash'],
   keySpecs: [oneKey(1, 'RO', 'access')],
-  variants: [[inRedis, { tips: ['nondeterministic_output'] }]],
+  variants: [[since({ redis: '8.0.0' }), { tips: ['nondeterministic_output'] }]],
   run: (context, argv) => timesOf(context, argv, context.nowMs, 1000),
 } as const satisfies Command;
 

@@ -6,6 +6,9 @@ import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { dropBeforeSet, isChangeable, liveValue } from './expired-fields.js';
+import { fieldsOfPairs } from './field-arguments.js';
+import { afterFieldChange } from './field-changes.js';
 import { hashForInsert, hashForWrite, hashLimits } from './hash-lookup.js';
 
 /** The number of fields given decides, even if some are given twice. */
@@ -20,12 +23,14 @@ function setFields(context: CommandContext, argv: readonly ByteString[]): number
   const limits = hashLimits(context);
   const given = (argv.length - 2) / 2;
   if (given > limits.maxListpackEntries && convertsAhead(context.node.version)) hash.convertToHashtable();
+  const fields = fieldsOfPairs(argv, 2, argv.length);
+  if (hash.expiringCount > 0) dropBeforeSet(context, key, hash, fields);
   let created = 0;
   for (let position = 2; position < argv.length; position += 2) {
     if (hash.set(argv[position]!, argv[position + 1]!, limits)) created++;
   }
   context.db.signalModified(key, given);
-  context.notify('h', 'hset', key);
+  context.notify('h', 'hset', key, fields);
   return created;
 }
 
@@ -37,15 +42,16 @@ function runHmset(context: CommandContext, argv: readonly ByteString[]): Reply {
 function runHsetnx(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   const field = argv[2]!;
-  const hash = hashForInsert(context, key);
+  const hash = hashForInsert(context, key, field);
   if (hash instanceof ErrorReply) return hash;
-  if (hash.has(field)) return 0;
+  if (liveValue(context, hash, field) !== null) return 0;
   // On a replica of Valkey the field may be there still.
   if (hash.expiringCount > 0 && inValkey(context.node.version))
     context.propagateAs(['HSET', ...argv.slice(1)]);
+  dropBeforeSet(context, key, hash, [field]);
   hash.set(field, argv[3]!, hashLimits(context));
   context.db.signalModified(key);
-  context.notify('h', 'hset', key);
+  context.notify('h', 'hset', key, [field]);
   return 1;
 }
 
@@ -55,16 +61,9 @@ function runHdel(context: CommandContext, argv: readonly ByteString[]): Reply {
   const hash = hashForWrite(context, key);
   if (hash === null) return 0;
   if (hash instanceof ErrorReply) return hash;
-  let deleted = 0;
-  for (let position = 2; position < argv.length && hash.size > 0; position++) {
-    if (hash.delete(argv[position]!)) deleted++;
-  }
-  if (deleted === 0) return 0;
-  if (hash.size === 0) context.db.delete(key);
-  context.db.signalModified(key, deleted);
-  context.notify('h', 'hdel', key);
-  if (hash.size === 0) context.notify('g', 'del', key);
-  return deleted;
+  const deleted = argv.slice(2).filter((field) => isChangeable(context, hash, field) && hash.delete(field));
+  afterFieldChange(context, key, hash, deleted, 'hdel');
+  return deleted.length;
 }
 
 export const hset = {
@@ -92,7 +91,6 @@ export const hmset = {
   aclCategories: ['hash'],
   keySpecs: [oneKey(1, 'RW', 'update')],
   deprecated: { since: '4.0.0', replacedBy: '`HSET` with multiple field-value pairs' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runHmset,
 } as const satisfies Command;
 

@@ -1,7 +1,7 @@
 /** Commands that wait for a list to have elements: BLPOP, BRPOP, BLMPOP, BLMOVE, BRPOPLPUSH. https://redis.io/docs/latest/commands/blpop/ */
 
 import type { ListEnd } from '../../keyspace/values/list-value.js';
-import { since, until } from '../../releases/since.js';
+import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -141,6 +141,5 @@ export const brpoplpush = {
   arity: 4,
   deprecated: { since: '6.2.0', replacedBy: '`BLMOVE` with the `RIGHT` and `LEFT` arguments' },
   history: [['6.0.0', '`timeout` may have a fraction.']],
-  variants: [...blmove.variants, [since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runBrpoplpush,
 } as const satisfies Command;

@@ -1,7 +1,6 @@
 /** Commands that take an element from one list and put it into another: LMOVE, RPOPLPUSH. https://redis.io/docs/latest/commands/lmove/ */
 
 import { type ListEnd, ListValue } from '../../keyspace/values/list-value.js';
-import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -63,6 +62,5 @@ export const rpoplpush = {
   since: '1.2.0',
   arity: 3,
   deprecated: { since: '6.2.0', replacedBy: '`LMOVE` with the `RIGHT` and `LEFT` arguments' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: (context, argv) => moveElement(context, [argv[1]!, argv[2]!], ['right', 'left']),
 } as const satisfies Command;

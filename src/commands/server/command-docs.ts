@@ -7,8 +7,8 @@ import type { ArgumentDoc } from '../arguments/notation.js';
 import type { KnownCommand } from '../known-command.js';
 import { statusSet } from './command-info.js';
 
-/** Valkey 9.1 took back what was said of all other commands. */
-const deprecatesOldWordsOnly = since({ valkey: '9.1' });
+/** Valkey 9.0 took back what was said of all other commands. */
+const deprecatesOldWordsOnly = since({ valkey: '9.0' });
 const hasNoDisplayText = until('7.2');
 
 export function documentCommand(command: KnownCommand, version: RedisVersion): Reply {

@@ -93,7 +93,7 @@ export const hotkeys = {
       summary: 'The keys with the most use.',
       complexity: 'O(K) where K is the number of hotkeys returned.',
       tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
-      run: ({ node, nowMs }) => (node.hotKeys ? [describe(node.hotKeys, nowMs)] : null),
+      run: ({ node, nowMs }) => (node.hotKeys ? [describe(node.hotKeys, nowMs, node)] : null),
     },
     {
       ...common,
@@ -111,14 +111,21 @@ function runningIn(node: CommandContext['node'], nowMs: number): boolean {
   return node.hotKeys != null && node.hotKeys.endedAtMs(nowMs) === null;
 }
 
-function describe(hotKeys: HotKeys, nowMs: number): Reply {
+function describe(hotKeys: HotKeys, nowMs: number, { cluster }: CommandContext['node']): Reply {
+  const shard = cluster === null ? null : (cluster.state.myMaster ?? cluster.state.myself);
   const { options, all, selected, sampled, startedAtMs } = hotKeys;
   const { countsCpu, countsNet, slots, sampleRatio } = options;
   const endedAtMs = hotKeys.endedAtMs(nowMs);
   const isSampled = slots !== null && sampleRatio > 1;
   return new MapReply([
     ...['tracking-active', endedAtMs === null ? 1 : 0, 'sample-ratio', sampleRatio],
-    ...['selected-slots', rangesOf(slots)],
+    ...[
+      'selected-slots',
+      rangesOf(
+        slots ??
+          (shard === null ? null : [...Array(SLOT_COUNT).keys()].filter((slot) => shard.slots.has(slot))),
+      ),
+    ],
     ...(isSampled ? ['sampled-commands-selected-slots-us', sampled.us] : []),
     ...(slots === null ? [] : ['all-commands-selected-slots-us', selected.us]),
     ...['all-commands-all-slots-us', all.us],

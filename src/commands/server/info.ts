@@ -76,7 +76,7 @@ const SECTIONS: readonly NamedSection[] = [
     title: 'Scripting Engines',
     lines: scriptingEnginesSection,
     onDemand: true,
-    since: { valkey: '9.0.0' },
+    since: { valkey: '9.1.0' },
   },
   { name: 'keyspace', title: 'Keyspace', lines: keyspaceSection },
   { name: 'keysizes', title: 'Keysizes', lines: keySizesSection, since: { redis: '8.0.0' } },

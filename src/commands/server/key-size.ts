@@ -1,12 +1,11 @@
 /** The bytes that a key with its value takes in a server that uses jemalloc: what MEMORY USAGE answers (objectComputeSize in object.c). */
 
-import { vectorSetBytes } from '../../keyspace/memory-size.js';
+import { arrayBytes, vectorSetBytes } from '../../keyspace/memory-size.js';
 import { ListValue } from '../../keyspace/values/list-value.js';
 import { SetValue } from '../../keyspace/values/set-value.js';
 import { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import { encodingOfValue, isStringValue, type StoredValue } from '../../keyspace/values/stored-value.js';
 import { StreamValue } from '../../keyspace/values/stream-value.js';
-import { VectorSetValue } from '../../keyspace/values/vector-set-value.js';
 import { compressedNodeOf } from '../../rdb/list-compression.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -68,7 +67,8 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
   if (value instanceof SetValue) return setBytes(value);
   if (value instanceof SortedSetValue) return sortedSetBytes(value, version);
   if (value instanceof StreamValue) return OBJECT_BYTES + streamBytes(value);
-  if (value instanceof VectorSetValue) return vectorSetBytes(value);
+  if (value.type === 'array') return arrayBytes(value);
+  if (value.type === 'vectorset') return vectorSetBytes(value);
   if (value.encoding !== 'hashtable') {
     let bytes = LISTPACK_FRAME_BYTES;
     for (const [field, fieldValue] of value.entries()) bytes += field.length + fieldValue.length + 4;

@@ -13,7 +13,7 @@ import { estimateKeySize } from './key-size.js';
 
 const tellsOfEmptyDatabase = since({ valkey: '9.0.0' });
 const keepsSlotsApart = until({ redis: '7.4.0', valkey: '8.0.0' });
-const BOTH_8 = { redis: '8.0.0', valkey: '8.0.0' };
+const AFTER_72 = { redis: '7.4.0', valkey: '8.0.0' };
 
 const subcommands = [
   {
@@ -140,9 +140,10 @@ function stats(context: CommandContext): Reply {
     ...['startup.allocated', size('used_memory_startup')],
     ...['replication.backlog', size('mem_replication_backlog')],
     ...added({ redis: '8.0.0' }, 'replica.fullsync.buffer', 0),
-    ...added({ valkey: '9.0.0' }, 'replicas.repl.buffer', 0),
+    ...added({ valkey: '9.1.0' }, 'replicas.repl.buffer', 0),
     ...['clients.slaves', size('mem_clients_slaves')],
     ...['clients.normal', size('mem_clients_normal')],
+    ...added({ redis: '8.8.0' }, 'clients.normal.shared', 0, 'clients.normal.unshared', 0),
     ...['cluster.links', size('mem_cluster_links')],
     ...added({ valkey: '9.0.0' }, 'cluster.slot_import', 0, 'cluster.slot_export', 0),
     ...['aof.buffer', 0],
@@ -161,9 +162,9 @@ function stats(context: CommandContext): Reply {
           : []),
       ]),
     ]),
-    ...added(BOTH_8, 'overhead.db.hashtable.lut', 0, 'overhead.db.hashtable.rehashing', 0),
+    ...added(AFTER_72, 'overhead.db.hashtable.lut', 0, 'overhead.db.hashtable.rehashing', 0),
     ...['overhead.total', size('used_memory_overhead')],
-    ...added(BOTH_8, 'db.dict.rehashing.count', 0),
+    ...added(AFTER_72, 'db.dict.rehashing.count', 0),
     ...['keys.count', keys],
     ...['keys.bytes-per-key', keys === 0 ? 0 : Math.floor(size('used_memory_dataset') / keys)],
     ...['dataset.bytes', size('used_memory_dataset')],
@@ -175,7 +176,7 @@ function stats(context: CommandContext): Reply {
     ...['allocator.allocated', size('allocator_allocated')],
     ...['allocator.active', size('allocator_active')],
     ...['allocator.resident', size('allocator_resident')],
-    ...added(BOTH_8, 'allocator.muzzy', 0),
+    ...added(AFTER_72, 'allocator.muzzy', 0),
     ...['allocator-fragmentation.ratio', ratio, 'allocator-fragmentation.bytes', 0],
     ...['allocator-rss.ratio', ratio, 'allocator-rss.bytes', 0],
     ...['rss-overhead.ratio', ratio, 'rss-overhead.bytes', 0],

@@ -15,9 +15,6 @@ export interface SlowLogEntry {
   readonly clientName: ByteString;
 }
 
-const MAX_ARGUMENTS = 32;
-const MAX_ARGUMENT_BYTES = 128;
-
 export class SlowLog {
   /** Newest first. */
   readonly #entries: SlowLogEntry[] = [];
@@ -28,10 +25,10 @@ export class SlowLog {
   }
 
   /** @param maxLength slowlog-max-len. */
-  add(entry: Omit<SlowLogEntry, 'id'>, maxLength: number): void {
+  add(entry: Omit<SlowLogEntry, 'id'>, maxLength: number, maxArguments = 32, maxBytes = 128): void {
     this.#entries.unshift({
       ...entry,
-      argv: shorten(entry.argv),
+      argv: shorten(entry.argv, maxArguments, maxBytes),
       clientName: clipped(entry.clientName),
       id: this.#nextId++,
     });
@@ -47,14 +44,14 @@ export class SlowLog {
   }
 }
 
-function shorten(argv: readonly ByteString[]): ByteString[] {
-  const isCut = argv.length > MAX_ARGUMENTS;
-  const kept = isCut ? argv.slice(0, MAX_ARGUMENTS - 1) : argv;
+function shorten(argv: readonly ByteString[], maxArguments: number, maxBytes: number): ByteString[] {
+  const isCut = argv.length > maxArguments;
+  const kept = isCut ? argv.slice(0, maxArguments - 1) : argv;
   const shortened = kept.map((arg, position) =>
-    arg.length > MAX_ARGUMENT_BYTES
-      ? `${detached(arg.slice(0, MAX_ARGUMENT_BYTES))}... (${bulkAt(argv, position).length - MAX_ARGUMENT_BYTES} more bytes)`
+    arg.length > maxBytes
+      ? `${detached(arg.slice(0, maxBytes))}... (${bulkAt(argv, position).length - maxBytes} more bytes)`
       : arg,
   );
-  if (isCut) shortened.push(`... (${argv.length - MAX_ARGUMENTS + 1} more arguments)`);
+  if (isCut) shortened.push(`... (${argv.length - maxArguments + 1} more arguments)`);
   return shortened;
 }

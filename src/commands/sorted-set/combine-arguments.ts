@@ -1,6 +1,7 @@
 /** The arguments of ZUNION, ZINTER, ZDIFF and their relatives: numkeys key ... and the options of each. https://redis.io/docs/latest/commands/zunion/ */
 
 import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { parseDouble } from '../../resp/double.js';
 import {
@@ -16,7 +17,9 @@ import type { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
 import { type CombineSource, combineSourceOf } from './combine-source.js';
 
-export type Aggregate = 'sum' | 'min' | 'max';
+const hasCount = since({ redis: '8.8.0' });
+
+export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
 /** How a command of the family differs from the others. */
 export interface CombineForm {
@@ -76,7 +79,8 @@ function parseOptions(
       }
     } else if (option === 'aggregate' && aggregates && remaining >= 2) {
       const aggregate = toLowerAscii(asCString(argv[++position]!));
-      if (aggregate !== 'sum' && aggregate !== 'min' && aggregate !== 'max') return SYNTAX_ERROR;
+      const isCount = aggregate === 'count' && hasCount(version);
+      if (!isCount && aggregate !== 'sum' && aggregate !== 'min' && aggregate !== 'max') return SYNTAX_ERROR;
       request.aggregate = aggregate;
     } else if (option === 'withscores' && !stores && !counts) {
       request.withScores = true;

@@ -20,7 +20,7 @@ function union({ sources, aggregate }: CombineRequest): Scores {
   const scores = new Map<ByteString, number>();
   for (const source of bySize(sources)) {
     for (const { member, score } of source.entries()) {
-      const weighted = zeroIfNaN(source.weight * score);
+      const weighted = zeroIfNaN(weigh(source, score, aggregate));
       const before = scores.get(member);
       scores.set(member, before === undefined ? weighted : aggregated(before, weighted, aggregate));
     }
@@ -33,14 +33,14 @@ function intersection({ sources, aggregate }: CombineRequest, limit = 0): Scores
   const scores = new Map<ByteString, number>();
   const [smallest, ...others] = bySize(sources) as [CombineSource, ...CombineSource[]];
   for (const { member, score } of smallest.entries()) {
-    let sum: number | null = zeroIfNaN(smallest.weight * score);
+    let sum: number | null = zeroIfNaN(weigh(smallest, score, aggregate));
     for (const other of others) {
       const found = other.score(member);
       if (found === undefined) {
         sum = null;
         break;
       }
-      sum = aggregated(sum, found * other.weight, aggregate);
+      sum = aggregated(sum, weigh(other, found, aggregate), aggregate);
     }
     if (sum === null) continue;
     scores.set(member, sum);
@@ -58,9 +58,13 @@ function difference({ sources }: CombineRequest): Scores {
   return scores;
 }
 
+function weigh({ weight }: CombineSource, score: number, aggregate: Aggregate): number {
+  return aggregate === 'count' ? weight : weight * score;
+}
+
 function aggregated(target: number, value: number, aggregate: Aggregate): number {
   // Infinities of both signs have no sum.
-  if (aggregate === 'sum') return zeroIfNaN(target + value);
+  if (aggregate === 'sum' || aggregate === 'count') return zeroIfNaN(target + value);
   // Comparisons with a NaN are false: unlike with Math.min and Math.max, it does not replace anything.
   const isBetter = aggregate === 'min' ? value < target : value > target;
   return isBetter ? value : target;
@@ -111,6 +115,7 @@ export const zunion = {
   flags: ['readonly', 'movablekeys'],
   aclCategories: ['sortedset'],
   keySpecs: [keysByCount(1, 'RO', 'access')],
+  history: [[{ redis: '8.8.0' }, 'Added `AGGREGATE COUNT`.']],
   run: reader(union, true),
 } as const satisfies Command;
 
@@ -129,6 +134,7 @@ export const zdiff = {
   summary: 'Answers the members of a sorted set that others do not have.',
   complexity:
     'O(L + (N-K)log(N)), L being the number of members of all the sorted sets together, N of the first one and K of the difference.',
+  history: [],
   run: reader(difference, false),
 } as const satisfies Command;
 
@@ -139,6 +145,7 @@ export const zintercard = {
   since: '7.0.0',
   complexity:
     'O(N*K), N being the number of members of the smallest sorted set and K the number of sorted sets.',
+  history: [],
   run: runZintercard,
 } as const satisfies Command;
 
@@ -152,6 +159,7 @@ export const zunionstore = {
   flags: ['write', 'denyoom', 'movablekeys'],
   aclCategories: ['sortedset'],
   keySpecs: [oneKey(1, 'OW', 'update'), keysByCount(2, 'RO', 'access')],
+  history: zunion.history,
   run: storer(union, true),
 } as const satisfies Command;
 
@@ -169,5 +177,6 @@ export const zdiffstore = {
   summary: 'Stores the members of a sorted set that others do not have.',
   since: '6.2.0',
   complexity: zdiff.complexity,
+  history: [],
   run: storer(difference, false),
 } as const satisfies Command;

@@ -87,7 +87,6 @@ export const zrevrange = {
   summary: 'Reads a range of a sorted set by rank, the greatest score first.',
   since: '1.2.0',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` argument' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runForm(olderForm('rank', true)),
 } as const satisfies Command;
 
@@ -98,7 +97,6 @@ export const zrangebyscore = {
   since: '1.0.5',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `BYSCORE` argument' },
   history: [['2.0.0', '`WITHSCORES` came.']],
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runForm(olderForm('score', false)),
 } as const satisfies Command;
 
@@ -109,7 +107,6 @@ export const zrevrangebyscore = {
   since: '2.2.0',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` and `BYSCORE` arguments' },
   history: [['2.1.6', 'The bounds may be excluded.']],
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runForm(olderForm('score', true)),
 } as const satisfies Command;
 
@@ -119,7 +116,6 @@ export const zrangebylex = {
   summary: 'Reads the members of a sorted set that are in a range of byte strings.',
   since: '2.8.9',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `BYLEX` argument' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runForm(olderForm('member', false)),
 } as const satisfies Command;
 
@@ -129,6 +125,5 @@ export const zrevrangebylex = {
   summary: 'Reads the members of a sorted set that are in a range of byte strings, the greatest one first.',
   since: '2.8.9',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` and `BYLEX` arguments' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   run: runForm(olderForm('member', true)),
 } as const satisfies Command;

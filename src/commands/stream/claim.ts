@@ -46,8 +46,7 @@ export function runXclaim(context: CommandContext, argv: readonly ByteString[]):
       dropDeleted(context, place, id, text, pending);
     } else {
       if (pending === undefined && options.force) pending = newPending(context);
-      if (pending === undefined || (pending.consumer !== null && isTooFresh(context, pending, minIdleMs)))
-        continue;
+      if (pending === undefined || isTooFresh(context, pending, minIdleMs)) continue;
       replies.push(claimant.claim(entry, text, pending, options));
     }
     // Each of those is replicated with the last ID.
@@ -133,7 +132,8 @@ function dropDeleted(
   text: ByteString,
   pending: PendingEntry,
 ): void {
-  propagateClaim(context, place, text, pending);
+  if (pending.consumer === null) context.alsoPropagate(['XACK', place.key, place.group.name, text]);
+  else propagateClaim(context, place, text, pending);
   countChange(context);
   place.group.acknowledge(id);
 }
@@ -143,5 +143,5 @@ function newPending({ nowMs }: CommandContext): PendingEntry {
 }
 
 function isTooFresh({ nowMs }: CommandContext, pending: PendingEntry, minIdleMs: bigint | number): boolean {
-  return minIdleMs !== 0 && nowMs - pending.deliveredAtMs < minIdleMs;
+  return pending.consumer !== null && minIdleMs !== 0 && nowMs - pending.deliveredAtMs < minIdleMs;
 }

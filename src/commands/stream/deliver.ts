@@ -43,7 +43,7 @@ export function consumerOf(
 }
 
 /** Replicas hear at the end how far the group has read... */
-const tellsLastIdAtEnd = since({ redis: '8.4.0', valkey: '8.0.0' });
+const tellsLastIdAtEnd = since({ redis: '7.4.0', valkey: '8.0.0' });
 /** ...and not with each entry. */
 const tellsLastIdOnce = since({ redis: '8.4.0' });
 
@@ -118,7 +118,9 @@ export function claimableEntries(
   count: bigint | number,
 ): readonly ClaimableEntry[] {
   const found: ClaimableEntry[] = [];
-  for (const [id, pending] of group.pending.from(0n)) {
+  // Released entries come first, in their own order: the sort is stable.
+  const owned = [...group.pending.from(0n)].filter(([, { consumer }]) => consumer !== null);
+  for (const [id, pending] of [...group.released, ...owned]) {
     if (nowMs - pending.deliveredAtMs >= minIdleMs && stream.entries.get(id) !== undefined)
       found.push([id, pending]);
   }

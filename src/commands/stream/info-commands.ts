@@ -70,6 +70,7 @@ export const xinfo = {
         ],
         ['7.2.0', '`active-time` came; `seen-time` tells of every attempt, not only of successful ones.'],
         [{ redis: '8.6.0' }, 'What is known of producers came.'],
+        [{ redis: '8.8.0' }, 'Added `nacked-count`.'],
       ],
       run: runStream,
     },

@@ -26,6 +26,7 @@ import { countingOf } from './deliver.js';
 import { entriesReply, entryReply, streamForRead } from './stream-lookup.js';
 import { knowsProducers } from './trim-arguments.js';
 
+const countsReleased = since({ redis: '8.8.0' });
 const tellsActivity = since('7.2');
 
 const ID_BYTES = 16;
@@ -140,7 +141,9 @@ function fullGroup(
   return new MapReply([
     ...['name', group.name, 'last-delivered-id', formatStreamId(group.lastId)],
     ...progressOf(stream, group, context.node.version),
-    ...['pel-count', group.pending.size, 'pending', pending],
+    ...['pel-count', group.pending.size],
+    ...(countsReleased(context.node.version) ? ['nacked-count', group.released.size] : []),
+    ...['pending', pending],
     'consumers',
     group.sortedConsumers().map((consumer) => fullConsumer(context, consumer, count)),
   ]);

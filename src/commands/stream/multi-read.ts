@@ -55,7 +55,10 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   const isServed = servedCommands.has(argv);
   const replies: Reply[] = [];
   for (const read of reads) {
+    const consumers = read.group?.consumers.size;
     const entries = readOne(context, read, options, isServed);
+    if (read.group?.consumers.size !== consumers)
+      propagateConsumer(context, read, options, entries?.length ?? 0);
     if (entries === null) continue;
     if (context.session.protocol === 2) replies.push([read.key, entries]);
     else replies.push(read.key, entries);
@@ -63,6 +66,20 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (replies.length > 0) return context.session.protocol === 2 ? replies : new MapReply(replies);
   if (options.blockUntilMs === null || !context.mayBlock) return NULL_ARRAY;
   return wait(context, argv, options, options.blockUntilMs, reads);
+}
+
+/** Before, a consumer that got no entry was replicated only with NOACK. */
+const replicatesEveryConsumer = since({ redis: '8.8.0' });
+
+/** Replicates a new consumer, unless the claims of its entries create it. */
+function propagateConsumer(
+  context: CommandContext,
+  { key }: StreamRead,
+  { group, noAck }: ReadArguments,
+  delivered: number,
+): void {
+  if (group !== null && replicatesEveryConsumer(context.node.version) && (noAck || delivered === 0))
+    context.alsoPropagate(['XGROUP', 'CREATECONSUMER', key, group.name, group.consumer]);
 }
 
 function parseReads(
@@ -132,14 +149,19 @@ function readOne(
   const claimable = minIdleMs === null ? [] : claimableEntries(context, stream, group, minIdleMs, count);
   if (!isPendingRead && !hasNew && createsConsumersLate(context.node.version)) return null;
   const place = { key, stream, group };
-  const consumer = consumerOf(context, place, options.group.consumer, noAck);
+  const consumer = consumerOf(
+    context,
+    place,
+    options.group.consumer,
+    noAck && !replicatesEveryConsumer(context.node.version),
+  );
   if (!isPendingRead && !hasNew && claimable.length === 0) return null;
   // Also where nothing is replicated: a read of a group is a change.
   countChange(context);
   if (isPendingRead) return deliverPending(context, stream, consumer, after + 1n, count);
   if (minIdleMs === null) return deliverNew(context, place, consumer, group.lastId, count, noAck);
   const claimed = deliverClaimed(context, place, consumer, claimable);
-  if (!hasNew || claimed.length === count) return claimed;
+  if (!hasNew || (count !== 0 && claimed.length === count)) return claimed;
   const left = count === 0 ? 0 : Number(count) - claimed.length;
   const fresh = deliverNew(context, place, consumer, group.lastId, left, noAck);
   return [...claimed, ...fresh.map((entry) => [...(entry as Reply[]), 0, 0])];

@@ -72,8 +72,13 @@ function listOf({ nowMs }: CommandContext, group: ConsumerGroup, range: PendingR
   for (const [id, { consumer, deliveredAtMs, deliveries }] of pending.from(start)) {
     if (id > end) break;
     const idleMs = nowMs - deliveredAtMs;
-    if (minIdleMs !== 0 && idleMs < minIdleMs) continue;
-    replies.push([formatStreamId(id), consumer?.name ?? '', Math.max(0, idleMs), deliveries]);
+    if (consumer !== null && minIdleMs !== 0 && idleMs < minIdleMs) continue;
+    replies.push([
+      formatStreamId(id),
+      consumer?.name ?? '',
+      consumer === null ? -1 : Math.max(0, idleMs),
+      deliveries,
+    ]);
     if (replies.length === count) break;
   }
   return replies;

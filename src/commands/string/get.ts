@@ -3,7 +3,6 @@
 import { RawString } from '../../keyspace/values/raw-string.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { bulkOfValue } from '../../keyspace/values/string-value.js';
-import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, WRONG_TYPE } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -113,5 +112,4 @@ export const substr = {
   summary: 'Reads a part of the string stored under a key; an old name of GETRANGE.',
   since: '1.0.0',
   deprecated: { since: '2.0.0', replacedBy: '`GETRANGE`' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
 } as const satisfies Command;

@@ -147,10 +147,7 @@ export const setnx = {
   aclCategories: ['string'],
   keySpecs: [oneKey(1, 'OW', 'insert')],
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `NX` argument' },
-  variants: [
-    [until('7.2'), { deprecated: undefined }],
-    [since({ valkey: '9.1.0' }), { deprecated: undefined }],
-  ],
+  variants: [[until('7.2'), { deprecated: undefined }]],
   takesLongAt: (position) => position === 2,
   run: runSetnx,
 } as const satisfies Command;
@@ -166,10 +163,7 @@ export const setex = {
   aclCategories: ['string'],
   keySpecs: [oneKey(1, 'OW', 'update')],
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `EX` argument' },
-  variants: [
-    [until('7.2'), { deprecated: undefined }],
-    [since({ valkey: '9.1.0' }), { deprecated: undefined }],
-  ],
+  variants: [[until('7.2'), { deprecated: undefined }]],
   takesLongAt: (position) => position === 3,
   run: (context, argv) => runSetWithTime(context, argv, 'ex'),
 } as const satisfies Command;
@@ -194,7 +188,6 @@ export const getset = {
   aclCategories: ['string'],
   keySpecs: [oneKey(1, 'RW', 'access', 'update')],
   deprecated: { since: '6.2.0', replacedBy: '`SET` with the `!GET` argument' },
-  variants: [[since({ valkey: '9.1.0' }), { deprecated: undefined }]],
   takesLongAt: (position) => position === 2,
   run: runGetset,
 } as const satisfies Command;

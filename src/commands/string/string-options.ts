@@ -12,6 +12,9 @@ import { addInt64, type Int64, multiplyInt64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 import type { Comparison } from './comparison.js';
 
+/** HSETEX takes NX and XX. */
+const hasKeyConditions = since({ valkey: '9.1.0' });
+
 /** As spelled in a command: seconds or milliseconds, from now on or as a Unix time. */
 export type ExpiryUnit = 'ex' | 'px' | 'exat' | 'pxat';
 
@@ -69,6 +72,7 @@ export function parseStringOptions(
       case 'nx':
       case 'xx': {
         const isExcluded = options.comparison !== null && inValkey(version);
+        if (command === 'hset' && !hasKeyConditions(version)) return SYNTAX_ERROR;
         if (isReading || isExcluded || isOther(options.condition, option)) return SYNTAX_ERROR;
         options.condition = option;
         break;

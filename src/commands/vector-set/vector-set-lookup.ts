@@ -20,7 +20,10 @@ export function vectorSetForWrite(
   context: CommandContext,
   key: ByteString,
 ): VectorSetValue | null | ErrorReply {
-  return asVectorSet(context.db.lookupWrite(key));
+  const value = context.db.lookupWrite(key);
+  // A key that a module opens for writing counts as modified, even if the command fails.
+  context.db.signalModified(key, 0);
+  return asVectorSet(value);
 }
 
 function asVectorSet(value: StoredValue | undefined): VectorSetValue | null | ErrorReply {

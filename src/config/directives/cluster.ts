@@ -64,8 +64,8 @@ export const CLUSTER_DIRECTIVES = directiveTable({
   'cluster-message-gossip-perc': integer(10, 1, 100, { hidden: true, since: { valkey: '9.1' } }),
   'cluster-announce-client-ipv4': text('', { since: { valkey: '8.0' }, validate: validateIpv4 }),
   'cluster-announce-client-ipv6': text('', { since: { valkey: '8.0' }, validate: validateIpv6 }),
-  'cluster-announce-client-port': integer(0, 0, PORT_MAX, { since: { valkey: '9.1' } }),
-  'cluster-announce-client-tls-port': integer(0, 0, PORT_MAX, { since: { valkey: '9.1' } }),
+  'cluster-announce-client-port': integer(0, 0, PORT_MAX, { since: { valkey: '9.0' } }),
+  'cluster-announce-client-tls-port': integer(0, 0, PORT_MAX, { since: { valkey: '9.0' } }),
   'cluster-slot-migration-log-max-len': integer(1000, 0, LONG_MAX, {
     unsigned: true,
     since: { valkey: '9.0' },

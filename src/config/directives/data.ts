@@ -67,6 +67,22 @@ export const DATA_DIRECTIVES = directiveTable({
     alias: 'zset-max-ziplist-entries',
   }),
   'zset-max-listpack-value': memory(64, 0, LONG_MAX, { unsigned: true, alias: 'zset-max-ziplist-value' }),
+  'array-slice-size': integer(4096, 256, 65_536, {
+    since: { redis: '8.8' },
+    refuses: (size) => ((size & (size - 1)) === 0 ? null : 'array-slice-size must be a power of two'),
+  }),
+  'array-sparse-kmax': integer(10, 0, 256, {
+    since: { redis: '8.8' },
+    refuses: (max, others) =>
+      max === 0 || max > Number(others['array-sparse-kmin'])
+        ? null
+        : 'array-sparse-kmax must be greater than array-sparse-kmin when non-zero',
+  }),
+  'array-sparse-kmin': integer(5, 0, 256, {
+    since: { redis: '8.8' },
+    refuses: (min, { 'array-sparse-kmax': max }) =>
+      max === 0 || min < Number(max) ? null : 'array-sparse-kmin must be less than array-sparse-kmax',
+  }),
   'hll-sparse-max-bytes': memory(3000, 0, LONG_MAX, { unsigned: true }),
   'stream-node-max-bytes': memory(4096, 0, LONG_MAX, { unsigned: true }),
   'stream-node-max-entries': integer(100, 0, LONG_MAX),

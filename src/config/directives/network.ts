@@ -13,7 +13,7 @@ import {
 } from '../number-directives.js';
 import { choice, text, yesNo } from '../scalar-directives.js';
 
-const passphrase = varying(text(''), [since({ redis: '8.0', valkey: '8.0' }), text('', { sensitive: true })]);
+const passphrase = varying(text(''), [since({ redis: '7.4', valkey: '8.0' }), text('', { sensitive: true })]);
 
 const KB = 1024;
 const MB = 1024 * KB;
@@ -83,7 +83,7 @@ export const NETWORK_DIRECTIVES = directiveTable({
   'tls-replication': yesNo(false),
   'tls-auth-clients': choice(['no', 'yes', 'optional'], 'yes'),
   'tls-auth-clients-user': choice(['CN', 'URI', 'off'], 'off', {
-    since: { redis: '8.6', valkey: '9.1' },
+    since: { redis: '8.6', valkey: '9.0' },
     wordsSince: { URI: { valkey: '9.1' } },
   }),
   'tls-auto-reload-interval': integer(0, 0, INT_MAX, { since: { valkey: '9.1' } }),

@@ -108,6 +108,8 @@ export const SERVER_DIRECTIVES = directiveTable({
   'slowlog-log-slower-than': integer(10000, -1, LONG_MAX, {
     renamed: { to: 'commandlog-execution-slower-than', since: COMMAND_LOG },
   }),
+  'slowlog-entry-max-argc': integer(32, 2, INT_MAX, { since: { redis: '8.8' } }),
+  'slowlog-entry-max-string-len': integer(128, 1, LONG_MAX, { since: { redis: '8.8' } }),
   'slowlog-max-len': integer(128, 0, LONG_MAX, {
     renamed: { to: 'commandlog-slow-execution-max-len', since: COMMAND_LOG },
   }),

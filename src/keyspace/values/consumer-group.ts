@@ -12,7 +12,7 @@ export const NEVER_ACTIVE = -1;
 
 /** An entry that was delivered and not acknowledged; its group and its consumer share the object. */
 export interface PendingEntry {
-  /** Null only between XCLAIM FORCE making it and giving it away. */
+  /** Null after XNACK, and while XCLAIM FORCE creates the entry. */
   consumer: Consumer | null;
   deliveredAtMs: number;
   deliveries: Int64;
@@ -34,6 +34,8 @@ export class ConsumerGroup {
   /** As many entries were ever added up to `lastId`; UNKNOWN_ENTRIES_READ when nobody can tell. */
   entriesRead: bigint;
   readonly pending = new StreamIdMap<PendingEntry>();
+  /** The pending entries without a consumer, in the order in which XNACK released them. */
+  readonly released = new Map<StreamId, PendingEntry>();
   readonly consumers = new Map<ByteString, Consumer>();
 
   constructor(name: ByteString, lastId: StreamId, entriesRead: bigint) {
@@ -68,8 +70,18 @@ export class ConsumerGroup {
   assign(id: StreamId, entry: PendingEntry, consumer: Consumer): void {
     if (entry.consumer !== consumer) entry.consumer?.pending.delete(id);
     entry.consumer = consumer;
+    this.released.delete(id);
     this.pending.set(id, entry);
     consumer.pending.set(id, entry);
+  }
+
+  /** Makes an entry pending without a consumer. */
+  release(id: StreamId, deliveries: Int64): void {
+    const entry = { consumer: null, deliveredAtMs: 0, deliveries };
+    this.pending.get(id)?.consumer?.pending.delete(id);
+    this.pending.set(id, entry);
+    this.released.delete(id);
+    this.released.set(id, entry);
   }
 
   /** @returns false when the ID was not pending. */
@@ -77,6 +89,7 @@ export class ConsumerGroup {
     const entry = this.pending.get(id);
     if (entry === undefined) return false;
     entry.consumer?.pending.delete(id);
+    this.released.delete(id);
     return this.pending.delete(id);
   }
 
@@ -87,6 +100,7 @@ export class ConsumerGroup {
       consumer.activeAtMs = activeAtMs;
       for (const [id, entry] of pending.from(0n)) group.assign(id, { ...entry, consumer: null }, consumer);
     }
+    for (const [id, { deliveries }] of this.released) group.release(id, deliveries);
     return group;
   }
 }

@@ -146,7 +146,7 @@ export class HashValue {
     const next = this.nextExpiryAtMs;
     if (next === null || next > nowMs) return expired;
     if (this.#encoding === 'listpackex') {
-      for (const field of this.#fields.keys()) if (this.#isExpired(field, nowMs)) expired.push(field);
+      for (const field of this.#fields.keys()) if (this.isExpired(field, nowMs)) expired.push(field);
       for (const field of expired) this.delete(field);
       return expired;
     }
@@ -212,7 +212,7 @@ export class HashValue {
     return { cursor: step.next ?? 0, fields: step.members };
   }
 
-  #isExpired(field: ByteString, nowMs: number): boolean {
+  isExpired(field: ByteString, nowMs: number): boolean {
     const atMs = this.#expiries?.get(field);
     return atMs !== undefined && atMs <= nowMs;
   }

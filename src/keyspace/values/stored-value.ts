@@ -1,4 +1,6 @@
 /** What a key may hold. A new type is a file in this folder, a member of this union and a folder in commands/. */
+
+import type { ArrayValue } from './array-value.js';
 import type { HashValue } from './hash-value.js';
 import type { ListValue } from './list-value.js';
 import type { SetValue } from './set-value.js';
@@ -14,10 +16,11 @@ export type StoredValue =
   | HashValue
   | SortedSetValue
   | StreamValue
-  | VectorSetValue;
+  | VectorSetValue
+  | ArrayValue;
 
 /** As the TYPE command names them. */
-export type ValueType = 'string' | 'list' | 'set' | 'hash' | 'zset' | 'stream' | 'vectorset';
+export type ValueType = 'string' | 'list' | 'set' | 'hash' | 'zset' | 'stream' | 'vectorset' | 'array';
 
 export function typeOfValue(value: StoredValue): ValueType {
   return typeof value === 'string' ? 'string' : value.type;

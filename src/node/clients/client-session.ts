@@ -102,6 +102,8 @@ export class ClientSession implements Session {
   hasUsedTransactions = false;
   sharesInput: boolean;
   commandCount = 0;
+  reads = 0;
+  requests = 0;
   isReplica = false;
   /** Of the replication stream, for a replica that is not ready for it. */
   heldBytes = 0;
@@ -243,6 +245,7 @@ export class ClientSession implements Session {
   receive(chunk: Uint8Array): void {
     if (this.#closed) return;
     this.lastInteractionMs = this.#owner.nowMs();
+    this.reads++;
     this.bytesIn += chunk.length;
     this.#owner.countInput(chunk.length);
     const { emptyLines } = this.decoder;
@@ -290,8 +293,9 @@ export class ClientSession implements Session {
       }
       this.decoder.authenticated = !this.#owner.authRequired(this);
       const argv = this.postponed ?? this.decoder.next();
-      this.postponed = null;
       if (argv === null) break;
+      if (this.postponed === null) this.requests++;
+      this.postponed = null;
       if (this.sharesInput && this.decoder.queryBufferBytes > 0 && !parsesAhead(this.#owner.version))
         this.sharesInput = false;
       this.#owner.dispatch(this, argv);

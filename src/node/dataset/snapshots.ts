@@ -10,8 +10,11 @@ import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RdbInfo, type RdbSink, readRdb } from '../../rdb/read-rdb.js';
 import { writeRdb } from '../../rdb/write-rdb.js';
 import { releaseOf } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
 import type { SnapshotRequest } from '../../replication/ports.js';
 import type { Functions } from '../scripts/functions.js';
+
+const dropsExpiredFields = since({ valkey: '9.1.0' });
 
 export interface SnapshotContext extends NodeContext {
   /** By its role in the cluster: replication may not have begun. */
@@ -87,12 +90,21 @@ export class Snapshots {
     const nowMs = clock.nowMs();
     // What a replica's key becomes is for its master to say.
     const dropsExpired = !isAofBase && !isReplica;
+    const dropsFields = dropsExpired && dropsExpiredFields(this.#context.version);
     const expired: ExpiredKey[] = [];
+    const expiredFields: ExpiredKey[] = [];
     const info = this.#read(rdb, {
       onKey(dbIndex, key, value, expiresAtMs, use): boolean {
         if (dropsExpired && expiresAtMs !== null && expiresAtMs < nowMs) {
           expired.push({ dbIndex, key });
           return true;
+        }
+        if (dropsFields && typeof value !== 'string' && value.type === 'hash') {
+          for (const field of value.takeExpired(nowMs)) expiredFields.push({ dbIndex, key, field });
+          if (value.size === 0) {
+            expired.push({ dbIndex, key });
+            return true;
+          }
         }
         const database = keyspace.database(dbIndex);
         if (mayReplace !== true && database.isStored(key)) return false;
@@ -103,7 +115,7 @@ export class Snapshots {
       onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
     });
     this.#migrations?.onLoaded(info.slotImports);
-    return { ...info, keys: info.keys - expired.length, expired };
+    return { ...info, keys: info.keys - expired.length, expired, expiredFields };
   }
 
   #write(what: {

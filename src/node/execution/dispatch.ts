@@ -9,10 +9,10 @@ import { slotOfFixedKeys } from '../../commands/fixed-keys.js';
 import type { CommandTraits, KnownCommand } from '../../commands/known-command.js';
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { SlowLog } from '../../commands/server/slow-log.js';
-import { isObeyed, type QueuedCommand } from '../../commands/session.js';
+import { isObeyed, type QueuedCommand, type Transaction } from '../../commands/session.js';
 import { declarationOf } from '../../commands/table.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { since, until } from '../../releases/since.js';
+import { inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -113,6 +113,7 @@ export class Dispatcher {
       return;
     }
     session.lastCommand = command.fullName;
+    if (session.transaction !== null) dropDoomedQueue(session, session.transaction, context.version);
     if (!command.acceptsArgumentCount(argv.length)) {
       this.#reject(session, command, errors.wrongArity(command.fullName), argv);
       return;
@@ -490,6 +491,13 @@ function isNotForStale(queued: QueuedCommand): boolean {
 
 function isNotForLoading({ command }: QueuedCommand): boolean {
   return !command.flags.has('loading');
+}
+
+/** Valkey forgets the commands of a transaction that cannot succeed, so EXEC is not refused or redirected because of them. */
+function dropDoomedQueue(session: ClientSession, transaction: Transaction, version: RedisVersion): void {
+  if (!(transaction.aborted || session.watchedKeyChanged) || !inValkey(version)) return;
+  transaction.queue.length = 0;
+  transaction.bytes = 0;
 }
 
 function abortTransaction(session: ClientSession): void {

@@ -43,7 +43,13 @@ export interface ExecutionHost {
   readonly slowLog: SlowLog;
   readonly latency: LatencyMonitor;
   readonly blockedOnKeys: BlockedOnKeys;
-  notify(eventClass: NotificationClass, event: string, key: ByteString, dbIndex: number): void;
+  notify(
+    eventClass: NotificationClass,
+    event: string,
+    key: ByteString,
+    dbIndex: number,
+    fields?: readonly ByteString[],
+  ): void;
   /** A reply of so many bytes is too much for the client, which is closed. */
   refusesReply(session: Session, bytes: number): boolean;
   onErrorReply(session: Session, error: ErrorReply): void;
@@ -365,8 +371,13 @@ class ExecutionContext implements CommandContext {
     return this.#executor.nowUs;
   }
 
-  notify(eventClass: NotificationClass, event: string, key: ByteString): void {
-    this.#host.notify(eventClass, event, key, this.session.dbIndex);
+  notify(
+    eventClass: NotificationClass,
+    event: string,
+    key: ByteString,
+    fields?: readonly ByteString[],
+  ): void {
+    this.#host.notify(eventClass, event, key, this.session.dbIndex, fields);
   }
 
   propagateAs(argv: readonly ByteString[]): void {

@@ -2,14 +2,13 @@
 
 import { ClusterBrain } from '../../cluster/brain.js';
 import type { BusLink } from '../../cluster/bus/bus-link.js';
-import { asLoggedBefore72 } from '../../cluster/log/log-before-72.js';
 import type { ClientsPort, ClusterHost, SlotMigrationsPort } from '../../cluster/ports.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { KeyspaceSlotKeys } from '../../keyspace/slot-keys.js';
-import { inLogWordsOf } from '../../releases/log-words.js';
+import { logAs } from '../../releases/log-words.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { since, until } from '../../releases/since.js';
+import { since } from '../../releases/since.js';
 import type { Replication } from '../../replication/replication.js';
 import type { PauseState } from '../clients/pause.js';
 import type { PubSub } from '../notifications/pub-sub.js';
@@ -37,7 +36,6 @@ interface ClusterHostParts {
 }
 
 const deletesOnReplicas = since('7.2');
-const speaksOldWay = until('7.2');
 
 function createClusterHost(parts: ClusterHostParts): ClusterHost {
   const { host, config, keyspace, replication, clients } = parts;
@@ -62,10 +60,7 @@ function createClusterHost(parts: ClusterHostParts): ClusterHost {
         storage.overwrite(file, Buffer.from(write(), 'latin1'), fsync);
       else storage.write(file, Buffer.from(write(), 'latin1'), fsync);
     },
-    log: (level, text) => {
-      const line = speaksOldWay(parts.version) ? asLoggedBefore72({ level, text }) : { level, text };
-      if (line !== null) host.log(line.level, inLogWordsOf(parts.version, line.text));
-    },
+    log: (level, text) => logAs(parts.version, host, { level, text }),
     emit: (event) => host.emit(event),
   };
 }

@@ -27,7 +27,13 @@ interface KeyspaceOwner {
   readonly tracking: Tracking;
   readonly slotMigrations: { onFlush(dbIndex: number | null): void } | null;
   readonly blockedOnKeys: BlockedOnKeys;
-  notify(eventClass: NotificationClass, event: string, key: ByteString, dbIndex: number): void;
+  notify(
+    eventClass: NotificationClass,
+    event: string,
+    key: ByteString,
+    dbIndex: number,
+    fields?: readonly ByteString[],
+  ): void;
 }
 
 const LAZY_DELETION_DIRECTIVES = {
@@ -62,6 +68,7 @@ export function createKeyspaceHost(
       const lazily = node.config.values[LAZY_DELETION_DIRECTIVES[reason]];
       node.propagation.add(dbIndex, [lazily ? 'UNLINK' : 'DEL', key]);
     },
+    propagateFieldDeletion: (dbIndex, key, fields) => node.propagation.add(dbIndex, ['HDEL', key, ...fields]),
     onFieldsExpired: (dbIndex, key, fields, isEmptied) => {
       const { propagation, version } = node;
       const isTogether = deletesFieldsTogether(version);
@@ -76,7 +83,7 @@ export function createKeyspaceHost(
       } else {
         for (const field of fields) propagation.add(dbIndex, ['HDEL', key, field]);
       }
-      node.notify(isTogether ? 'x' : 'h', 'hexpired', key, dbIndex);
+      node.notify(isTogether ? 'x' : 'h', 'hexpired', key, dbIndex, fields);
       if (isEmptied) node.notify('g', 'del', key, dbIndex);
     },
     onExpired: (pieces) => {

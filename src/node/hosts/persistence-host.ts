@@ -6,6 +6,7 @@ import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { LoadedRdb, PersistenceHost } from '../../persistence/ports.js';
 import type { ReplicationPoint } from '../../rdb/rdb-file.js';
+import { logAs } from '../../releases/log-words.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -80,10 +81,11 @@ export function createPersistenceHost(
       node.adoptReplicationPoint({ streamDbIndex, replicationId, replicationOffset });
       // Who goes on from there has them still.
       const deletion = node.config.values['lazyfree-lazy-expire'] ? 'UNLINK' : 'DEL';
-      for (const { dbIndex, key } of expired) node.replication.propagate(dbIndex, [deletion, key]);
+      for (const { dbIndex, key, field } of [...(loaded.expiredFields ?? []), ...expired])
+        node.replication.propagate(dbIndex, field === undefined ? [deletion, key] : ['HDEL', key, field]);
     },
     spawnChild: (onKilled) => host.spawnChild?.(onKilled) ?? null,
     exit: (code) => node.exit('', code),
-    log: (level, text) => host.log(level, text),
+    log: (level, text) => logAs(node.version, host, { level, text }),
   };
 }

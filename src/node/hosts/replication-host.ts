@@ -3,7 +3,7 @@
 import type { Config } from '../../config/config.js';
 import { keyDelayMs } from '../../persistence/child.js';
 import type { Persistence } from '../../persistence/persistence.js';
-import { inLogWordsOf } from '../../releases/log-words.js';
+import { logAs } from '../../releases/log-words.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ClientReading, MasterAddress, ReplicationHost } from '../../replication/ports.js';
@@ -109,7 +109,7 @@ export function createReplicationHost(parts: ReplicationHostParts): ReplicationH
     pauseWritesForFailover: (untilMs) => pause.pause('failover', 'write', untilMs),
     endFailoverPause: () => pause.unpause('failover'),
     disconnectBlockedClients: (master) => parts.disconnectBlockedClients(master),
-    log: (level, text) => host.log(level, inLogWordsOf(parts.version, text)),
+    log: (level, text) => logAs(parts.version, host, { level, text }),
     emit(event) {
       if (event.kind === 'in-sync') parts.onMasterLinkUp();
       host.emit(event);

@@ -11,9 +11,10 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { keyDelayMs } from '../../persistence/child.js';
 import type { Persistence } from '../../persistence/persistence.js';
-import { rewriteCommands } from '../../persistence/rewrite-commands.js';
+import { migrationCommands, rewriteCommands } from '../../persistence/rewrite-commands.js';
 import type { WritableDatabase } from '../../rdb/write-rdb.js';
 import type { RedisVersion } from '../../releases/releases.js';
+import { inValkey } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { TOO_LONG_HERE } from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
@@ -35,6 +36,7 @@ interface MigratingNode {
   readonly executor: Executor;
   readonly pause: PauseState;
   readonly memory: { makeRoom(): boolean };
+  readonly functions: { dump(): ByteString } | null;
   readonly isInScript: boolean;
   readonly loading: boolean;
   readonly replaying: boolean;
@@ -57,7 +59,16 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
     },
     isChildRunning: () => node.persistence.runningSnapshot !== null,
     saveTimeMs: (keys) => keys * keyDelayMs(config.values['rdb-key-save-delay']),
-    snapshot: (ranges) => rewriteCommands(slotsAlone(node, ranges), node.version),
+    *snapshot(ranges) {
+      const databases = slotsAlone(node, ranges);
+      if (inValkey(node.version)) return yield* rewriteCommands(databases, node.version);
+      if (node.functions !== null) yield ['FUNCTION', 'RESTORE', node.functions.dump(), 'REPLACE'];
+      yield* migrationCommands(databases, node.version);
+    },
+    trim(ranges) {
+      node.keyspace.trimSlots(slotsOf(ranges));
+      node.propagation.add(-1, ['TRIMSLOTS', 'RANGES', String(ranges.length), ...ranges.flat().map(String)]);
+    },
     countKeys(ranges) {
       let count = 0;
       for (const slot of slotsOf(ranges)) {

@@ -170,7 +170,7 @@ export class Shutdown implements ShutdownPort {
       const isOnline = state === 'online';
       const lagS = isOnline ? Math.floor(node.nowMs() / 1000) - Math.floor(ackAtMs / 1000) : 0;
       node.log(
-        'notice',
+        levelOfNews(this.#node.version),
         `Lagging replica ${name} reported offset ${streamOffset - ackOffset} behind master, lag=${lagS}, state=${isOnline ? 'online' : 'wait_bgsave'}.`,
       );
     }

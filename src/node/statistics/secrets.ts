@@ -1,13 +1,16 @@
 /** Takes the passwords out of a command before it is shown to anybody (redactClientCommandArgument of networking.c). */
 import type { KnownCommand } from '../../commands/known-command.js';
+import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
+
+const hidesUserNames = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 /** What stands for a secret. */
 export const REDACTED = '(redacted)';
 
 /** The arguments as MONITOR and SLOWLOG may show them. */
 export function withoutSecrets(
-  { fullName }: KnownCommand,
+  { fullName, version }: KnownCommand,
   argv: readonly ByteString[],
 ): readonly ByteString[] {
   switch (fullName) {
@@ -18,7 +21,10 @@ export function withoutSecrets(
       return withoutLogin(argv, 2, ({ option, following }) =>
         option === 'auth' && following >= 2 ? 2 : option === 'setname' && following >= 1 ? -1 : null,
       );
+    case 'acl|getuser':
+    case 'acl|deluser':
     case 'acl|setuser':
+      if (fullName !== 'acl|setuser' && !hidesUserNames(version)) return argv;
       return argv.map((argument, index) => (index < 2 ? argument : REDACTED));
     case 'migrate':
       return withoutLogin(argv, 6, ({ option, following }) => {

@@ -28,8 +28,17 @@ export function logSlowCommand(
       clientName: session.name,
     },
     node.config.values['slowlog-max-len'],
+    node.config.values['slowlog-entry-max-argc'],
+    node.config.values['slowlog-entry-max-string-len'],
   );
+  const counters = node.stats.commands.get(command.fullName);
+  if (counters === undefined || !countsSlowCalls(node.version)) return;
+  const { count = 0, sumMs = 0, maxMs = 0 } = counters.slow ?? {};
+  const ms = durationUs / 1000;
+  counters.slow = { count: count + 1, sumMs: sumMs + ms, maxMs: Math.max(maxMs, ms) };
 }
+
+const countsSlowCalls = since({ redis: '8.8.0' });
 
 /** Since Valkey 8.1 there are logs of large requests and replies. */
 const logsSizes = since({ valkey: '8.1' });

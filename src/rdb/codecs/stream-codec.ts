@@ -1,4 +1,4 @@
-/** Streams in RDB data: types 15, 19 (since 7.0: counters), 21 (since 7.2: active times) and 26 (Redis 8.6: producers), all with listpacks. */
+/** Streams in RDB data: types 15, 19 (since 7.0: counters), 21 (since 7.2: active times), 26 (Redis 8.6: producers) and 27 (8.8: released entries), all with listpacks. */
 import { type Consumer, ConsumerGroup, type PendingEntry } from '../../keyspace/values/consumer-group.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { StreamProducers } from '../../keyspace/values/stream-producers.js';
@@ -13,7 +13,7 @@ import {
 } from '../../structures/stream-id.js';
 import type { StreamIdMap } from '../../structures/stream-id-map.js';
 import type { StreamNode } from '../../structures/stream-node.js';
-import { RDB_VERSION_72, RDB_VERSION_86, RDB_VERSION_VALKEY } from '../rdb-file.js';
+import { RDB_VERSION_72, RDB_VERSION_86, RDB_VERSION_88, RDB_VERSION_VALKEY } from '../rdb-file.js';
 import { RdbFormatError } from '../rdb-format-error.js';
 import type { RdbReader } from '../rdb-reader.js';
 import type { RdbWriter } from '../rdb-writer.js';
@@ -29,6 +29,7 @@ export const streamCodec: RdbValueCodec = {
     RDB_TYPE.streamListpacks2,
     RDB_TYPE.streamListpacks3,
     RDB_TYPE.streamListpacks5,
+    RDB_TYPE.streamReleased,
   ],
 
   handles: (value: StoredValue): boolean => value instanceof StreamValue,
@@ -57,11 +58,12 @@ export const streamCodec: RdbValueCodec = {
         throw new RdbFormatError(`Duplicated consumer group name ${group.name}`);
       stream.groups.set(group.name, group);
     }
-    if (type === RDB_TYPE.streamListpacks5) readProducers(reader, stream.producers);
+    if (type >= RDB_TYPE.streamListpacks5) readProducers(reader, stream.producers);
     return stream;
   },
 
   typeOf(_value: StoredValue, rdbVersion: number): number {
+    if (hasReleased(rdbVersion)) return RDB_TYPE.streamReleased;
     if (hasProducers(rdbVersion)) return RDB_TYPE.streamListpacks5;
     return rdbVersion >= HAS_ACTIVE_TIMES ? RDB_TYPE.streamListpacks3 : RDB_TYPE.streamListpacks2;
   },
@@ -82,13 +84,22 @@ export const streamCodec: RdbValueCodec = {
     writeId(writer, stream.maxDeletedId);
     writer.length64(stream.entriesAdded);
     writer.len(stream.groups.size);
-    for (const group of stream.sortedGroups()) writeGroup(writer, group, rdbVersion >= HAS_ACTIVE_TIMES);
+    for (const group of stream.sortedGroups()) {
+      writeGroup(writer, group, rdbVersion >= HAS_ACTIVE_TIMES);
+      if (!hasReleased(rdbVersion)) continue;
+      writer.len(group.released.size);
+      for (const id of group.released.keys()) writeRawId(writer, id);
+    }
     if (hasProducers(rdbVersion)) writeProducers(writer, stream.producers);
   },
 };
 
 function hasProducers(rdbVersion: number): boolean {
   return rdbVersion >= RDB_VERSION_86 && rdbVersion < RDB_VERSION_VALKEY;
+}
+
+function hasReleased(rdbVersion: number): boolean {
+  return hasProducers(rdbVersion) && rdbVersion >= RDB_VERSION_88;
 }
 
 function writeProducers(writer: RdbWriter, producers: StreamProducers): void {
@@ -148,6 +159,12 @@ function readGroup(type: number, reader: RdbReader, stream: StreamValue): Consum
     unowned.set(id, { consumer: null, deliveredAtMs, deliveries: reader.length64() });
   }
   for (let left = reader.count(10); left > 0; left--) readConsumer(type, reader, group, unowned);
+  for (let left = type === RDB_TYPE.streamReleased ? reader.count(ID_BYTES) : 0; left > 0; left--) {
+    const id = rawId(reader.bytes(ID_BYTES));
+    const entry = unowned.get(id);
+    if (entry === undefined || group.pending.has(id)) throw new RdbFormatError('Invalid released PEL entry');
+    group.release(id, entry.deliveries);
+  }
   for (const id of unowned.keys()) {
     if (!group.pending.has(id)) throw new RdbFormatError('Stream CG PEL entry without consumer');
   }

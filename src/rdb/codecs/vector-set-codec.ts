@@ -3,7 +3,6 @@
  * the graph is made for the file, so that a server finds its way, and passed over when one is read.
  */
 
-import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { type VectorElement, VectorSetValue } from '../../keyspace/values/vector-set-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
@@ -16,7 +15,6 @@ import {
 import { RdbFormatError } from '../rdb-format-error.js';
 import type { RdbReader } from '../rdb-reader.js';
 import type { RdbWriter } from '../rdb-writer.js';
-import { RDB_TYPE, type RdbValueCodec } from '../value-codec.js';
 import { linksBetween } from '../vector-links.js';
 
 /** The name of the module type in 6 bits for each letter, and its version. */
@@ -31,66 +29,57 @@ const FACTS_OF_NODE = 6;
 /** What comes next in the data of a module. */
 const PART = { end: 0, unsigned: 2, string: 5 } as const;
 
-export const vectorSetCodec: RdbValueCodec = {
-  types: [RDB_TYPE.module2],
+export function readVectorSet(reader: RdbReader): VectorSetValue | null {
+  if (reader.length64() !== MODULE_ID)
+    throw new RdbFormatError("The RDB file contains module data I can't load: no matching module type");
+  const parts = new ModuleReader(reader);
+  const dimensions = parts.number();
+  const count = parts.count();
+  const config = parts.number();
+  const flags = parts.number();
+  const quantization = QUANTIZATIONS[config & 255];
+  if (quantization === undefined || dimensions === 0) throw new RdbFormatError('Broken vector set');
+  const inputDimensions = (flags & HAS_PROJECTION) === 0 ? 0 : parts.number();
+  if (inputDimensions !== 0) parts.string();
+  const set = new VectorSetValue({
+    dimensions,
+    quantization,
+    links: (config >> 8) & 0xffff,
+    inputDimensions,
+  });
+  const elements = Array.from({ length: count }, () =>
+    readElement(parts, set, (flags & HAS_ATTRIBUTES) !== 0),
+  );
+  parts.end();
+  elements.sort(([one], [other]) => (one < other ? -1 : 1));
+  for (const [, add] of elements) add();
+  return set.size === 0 ? null : set;
+}
 
-  handles: (value: StoredValue): boolean => value instanceof VectorSetValue,
-
-  typeOf: (): number => RDB_TYPE.module2,
-
-  read(_type: number, reader: RdbReader): StoredValue | null {
-    if (reader.length64() !== MODULE_ID)
-      throw new RdbFormatError("The RDB file contains module data I can't load: no matching module type");
-    const parts = new ModuleReader(reader);
-    const dimensions = parts.number();
-    const count = parts.count();
-    const config = parts.number();
-    const flags = parts.number();
-    const quantization = QUANTIZATIONS[config & 255];
-    if (quantization === undefined || dimensions === 0) throw new RdbFormatError('Broken vector set');
-    const inputDimensions = (flags & HAS_PROJECTION) === 0 ? 0 : parts.number();
-    if (inputDimensions !== 0) parts.string();
-    const set = new VectorSetValue({
-      dimensions,
-      quantization,
-      links: (config >> 8) & 0xffff,
-      inputDimensions,
-    });
-    const elements = Array.from({ length: count }, () =>
-      readElement(parts, set, (flags & HAS_ATTRIBUTES) !== 0),
-    );
-    parts.end();
-    elements.sort(([one], [other]) => (one < other ? -1 : 1));
-    for (const [, add] of elements) add();
-    return set.size === 0 ? null : set;
-  },
-
-  write(value: StoredValue, writer: RdbWriter): void {
-    const set = value as VectorSetValue;
-    const { dimensions, quantization, links, inputDimensions } = set.shape;
-    const parts = new ModuleWriter(writer);
-    writer.length64(MODULE_ID);
-    parts.number(dimensions);
-    parts.number(set.size);
-    parts.number((links << 8) | QUANTIZATIONS.indexOf(quantization));
-    parts.number(
-      (inputDimensions === 0 ? 0 : HAS_PROJECTION) | (set.attributeCount === 0 ? 0 : HAS_ATTRIBUTES),
-    );
-    if (inputDimensions !== 0) {
-      parts.number(inputDimensions);
-      parts.bytes(projectionMatrix(dimensions, inputDimensions));
-    }
-    const graph = linksBetween(set);
-    // The newest comes first.
-    for (const [name, element] of [...set.entries()].reverse()) {
-      parts.string(name);
-      if (set.attributeCount > 0) parts.string(element.attributes ?? '');
-      parts.bytes(bytesOfVector(element.vector.values, quantization));
-      writeNode(parts, element, graph.get(element) ?? [], links);
-    }
-    parts.end();
-  },
-};
+export function writeVectorSet(set: VectorSetValue, writer: RdbWriter): void {
+  const { dimensions, quantization, links, inputDimensions } = set.shape;
+  const parts = new ModuleWriter(writer);
+  writer.length64(MODULE_ID);
+  parts.number(dimensions);
+  parts.number(set.size);
+  parts.number((links << 8) | QUANTIZATIONS.indexOf(quantization));
+  parts.number(
+    (inputDimensions === 0 ? 0 : HAS_PROJECTION) | (set.attributeCount === 0 ? 0 : HAS_ATTRIBUTES),
+  );
+  if (inputDimensions !== 0) {
+    parts.number(inputDimensions);
+    parts.bytes(projectionMatrix(dimensions, inputDimensions));
+  }
+  const graph = linksBetween(set);
+  // The newest comes first.
+  for (const [name, element] of [...set.entries()].reverse()) {
+    parts.string(name);
+    if (set.attributeCount > 0) parts.string(element.attributes ?? '');
+    parts.bytes(bytesOfVector(element.vector.values, quantization));
+    writeNode(parts, element, graph.get(element) ?? [], links);
+  }
+  parts.end();
+}
 
 type Link = readonly [other: VectorElement, distance: number];
 

@@ -5,7 +5,7 @@ import { perRelease, since } from '../../releases/since.js';
 import { asCString, type ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 
-const idsOfXread = perRelease("an ID or '$'", [since({ redis: '7.4.0' }), "an ID, '+', or '$'"]);
+const idsOfXread = perRelease("an ID or '$'", [since({ redis: '8.0.0' }), "an ID, '+', or '$'"]);
 
 // IDs
 export const INVALID_STREAM_ID = new ErrorReply('ERR Invalid stream ID specified as stream command argument');

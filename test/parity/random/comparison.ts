@@ -16,6 +16,7 @@ export type Comparison =
   | 'near'
   | 'times'
   | 'kind'
+  | 'layout'
   | 'dump'
   | 'encoding'
   | 'anything'
@@ -24,7 +25,7 @@ export type Comparison =
 /** Seconds or milliseconds that one server may be behind the other, and the seconds that are rounded. */
 const NEAR = 20_000;
 /** Payloads whose order is that of a hash table or may come from one (sets, hashes), and streams, which hold times. */
-const UNSTABLE_PAYLOADS = new Set([2, 4, 15, 19, 20, 21, 22, 23, 24, 25, 26]);
+const UNSTABLE_PAYLOADS = new Set([2, 4, 15, 19, 20, 21, 22, 23, 24, 25, 26, 27]);
 
 export function alike(comparison: Comparison, theirs: TypedReply, ours: TypedReply): boolean {
   switch (comparison) {
@@ -43,6 +44,12 @@ export function alike(comparison: Comparison, theirs: TypedReply, ours: TypedRep
       return ours.type === theirs.type && (ours.type !== '-' || ours.value === theirs.value);
     case 'encoding':
       return isDeepStrictEqual(ours, theirs) || (isOfText(theirs) && isOfText(ours));
+    case 'layout':
+      // ARINFO FULL ends with figures that depend on how memory was allocated.
+      return (
+        ours.value?.length === theirs.value?.length &&
+        isDeepStrictEqual(ours.value?.slice(0, 14), theirs.value?.slice(0, 14))
+      );
     case 'anything':
       return true;
     case 'near':

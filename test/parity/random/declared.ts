@@ -8,8 +8,11 @@ import type { CommandGroup } from '../../../src/commands/command-facts.js';
 import { commandTableOf } from '../../../src/commands/index.js';
 import type { ResolvedCommand } from '../../../src/commands/table.js';
 import type { RedisVersion } from '../../../src/releases/releases.js';
+import { truncatesHpersist } from '../valkey-faults.js';
 import type { Comparison } from './comparison.js';
+import { type Form, hasForm } from './coverage.js';
 import type { Dice } from './dice.js';
+import { fittingValues, preparation } from './prepared.js';
 import { speak } from './vocabulary.js';
 
 /** The keys of each group, in the words of the vocabulary. */
@@ -23,6 +26,7 @@ const KEYS_OF: Partial<Record<CommandGroup, string>> = {
   'sorted-set': 'zset',
   geo: 'geo',
   stream: 'stream',
+  array: 'array',
   generic: 'any',
 };
 
@@ -31,7 +35,7 @@ const KEYS_OF: Partial<Record<CommandGroup, string>> = {
  * name among unequal scores depend on the random levels of a skiplist.
  */
 const LEFT_OUT =
-  /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[a-z]*scan|object\|.*|.*\|help|xinfo\|.*|keys|dump|zlexcount|z[a-z]*bylex)$/;
+  /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[hsz]?scan|object\|.*|.*\|help|xinfo\|.*|xidmprecord|keys|dump|zlexcount|z[a-z]*bylex)$/;
 
 const COMPARISONS: Readonly<Record<string, Comparison>> = {
   smembers: 'items',
@@ -54,6 +58,15 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
   hpttl: 'near',
   hexpiretime: 'near',
   hpexpiretime: 'near',
+  arinfo: 'layout',
+  sscan: 'scan',
+  hscan: 'scan',
+  zscan: 'scan',
+  srandmember: 'kind',
+  hrandfield: 'kind',
+  zrandmember: 'kind',
+  spop: 'kind',
+  'object|idletime': 'kind',
 };
 
 /** Names of arguments that say more than their type. */
@@ -93,12 +106,15 @@ const WORDS: Readonly<Record<string, string>> = {
   height: 'distance',
   weight: 'weight',
   bit: 'bit',
+  lowerbound: 'int',
+  upperbound: 'int',
+  integer: 'int',
 };
 const MEMBERS: Partial<Record<CommandGroup, string>> = { 'sorted-set': 'zmember', geo: 'place' };
 /** Redis 8.6.3 does not survive a field that it is given twice. */
 const CRASHES_ON_REPEATED = new Set(['hsetex']);
-/** They would block, name another database, take the time for an ID, or range by name. */
-const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*', 'BYLEX']);
+/** They would block, name another database, take the time for an ID, range by name, or order entries by the millisecond. `prepared` uses them. */
+const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*', 'BYLEX', 'CLAIM']);
 
 export interface DeclaredCommand {
   readonly call: readonly string[];
@@ -107,36 +123,53 @@ export interface DeclaredCommand {
 
 export class DeclaredCommands {
   readonly #version: RedisVersion;
+  /** Every command on keys of the built-in types. */
+  readonly all: readonly ResolvedCommand[];
   readonly #commands: readonly ResolvedCommand[];
 
   constructor(version: RedisVersion) {
     this.#version = version;
     const all = [...commandTableOf(version).commands.values()];
-    this.#commands = all
+    this.all = all
       .flatMap((command) => [command, ...command.subcommands.values()])
       .filter(
-        ({ fullName, declaration, flags, subcommands, keySpecs }) =>
-          subcommands.size === 0 &&
-          keySpecs.length > 0 &&
-          KEYS_OF[declaration.group] !== undefined &&
-          (!flags.has('blocking') || fullName.startsWith('xread')) &&
-          !LEFT_OUT.test(fullName),
+        ({ declaration, subcommands, keySpecs }) =>
+          subcommands.size === 0 && keySpecs.length > 0 && KEYS_OF[declaration.group] !== undefined,
       );
+    this.#commands = this.all.filter(
+      ({ fullName, flags }) =>
+        (!flags.has('blocking') || fullName.startsWith('xread')) &&
+        !LEFT_OUT.test(fullName) &&
+        !(fullName === 'hpersist' && truncatesHpersist(version)),
+    );
   }
 
   next(dice: Dice): DeclaredCommand {
     const command = dice.oneOf(this.#commands);
-    const { group } = command.declaration;
     let words: string[];
     do {
       words = command.fullName.toUpperCase().split('|');
-      new Speaker(dice, group).say(argumentsOf(command.fullName, this.#version), words);
+      new Speaker(dice, command).say(argumentsOf(command.fullName, this.#version), words);
     } while ((CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(words)) || racesTheClock(words));
-    return {
-      call: words,
-      comparison: COMPARISONS[command.fullName] ?? (group === 'stream' ? 'times' : 'exact'),
-    };
+    return { call: words, comparison: comparisonOf(command) };
   }
+
+  /** A call of that form with arguments that fit, the commands that prepare its keys, and those keys. */
+  prepared(dice: Dice, form: Form): DeclaredCommand & { setup: string[][]; keys: string[] } {
+    const { command } = form;
+    const { group } = command.declaration;
+    const keys = [0, 1, 2].map((index) => `{t}prepared${index}`);
+    let call: string[];
+    do {
+      call = command.fullName.toUpperCase().split('|');
+      new Speaker(dice, command, keys).say(argumentsOf(command.fullName, this.#version), call);
+    } while (!hasForm(call, form) || (CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(call)));
+    return { call, comparison: comparisonOf(command), setup: preparation(group, keys), keys };
+  }
+}
+
+function comparisonOf({ fullName, declaration }: ResolvedCommand): Comparison {
+  return COMPARISONS[fullName] ?? (declaration.group === 'stream' ? 'times' : 'exact');
 }
 
 /** With the same time to live as before, the answer turns on whether a millisecond has passed. EXPIREAT has these conditions too. */
@@ -152,12 +185,17 @@ function hasRepeated(words: readonly string[]): boolean {
 class Speaker {
   readonly #dice: Dice;
   readonly #group: CommandGroup;
+  readonly #command: string;
+  /** The prepared keys; null for random arguments. */
+  readonly #keys: readonly string[] | null;
   /** Where the number of what follows belongs, until it is known. */
   #countAt: number | null = null;
 
-  constructor(dice: Dice, group: CommandGroup) {
+  constructor(dice: Dice, command: ResolvedCommand, keys: readonly string[] | null = null) {
     this.#dice = dice;
-    this.#group = group;
+    this.#group = command.declaration.group;
+    this.#command = command.fullName;
+    this.#keys = keys;
   }
 
   say(all: readonly ArgumentDoc[], words: string[]): void {
@@ -167,7 +205,7 @@ class Speaker {
   #say(argument: ArgumentDoc, words: string[]): void {
     const dice = this.#dice;
     const { token, type, isMultiple, isOptional, repeatsToken } = argument;
-    if (token !== undefined && LEFT_OUT_TOKENS.has(token)) {
+    if (token !== undefined && LEFT_OUT_TOKENS.has(token) && (this.#keys === null || token === '*')) {
       if (!isOptional) this.#speak('newid', words);
       return;
     }
@@ -189,6 +227,14 @@ class Speaker {
     if (/^num/.test(name)) {
       this.#countAt = words.length;
       words.push('1');
+    } else if (this.#keys !== null) {
+      words.push(
+        this.#dice.oneOf(
+          type === 'key' ? this.#keys : fittingValues(this.#group, this.#command, name, type === 'string'),
+        ),
+      );
+    } else if (this.#group === 'array' && type !== 'key') {
+      this.#speak(type === 'string' && name !== 'start' && name !== 'end' ? 'value' : 'position', words);
     } else if (type === 'key') {
       this.#speak(KEYS_OF[this.#group] as string, words);
     } else if (name === 'member') {

@@ -6,12 +6,15 @@ import { Random } from '../../../src/time/random.js';
 import { Pair, show, TELLS_ALL, type Version } from '../compare.js';
 import { parseTypedReply } from '../typed-reply.js';
 import { isStablePayload } from './comparison.js';
+import { Coverage } from './coverage.js';
+import { DeclaredCommands } from './declared.js';
 import { Dice } from './dice.js';
-import { RandomSteps, type Step, wholeKeySpace } from './steps.js';
+import { preparedStep, RandomSteps, type Step, wholeKeySpace } from './steps.js';
 
 const STEPS_OF_A_ROUND = 1200;
 /** Steps between two comparisons of the whole key space. */
 const STEPS_OF_A_BATCH = 200;
+const ATTEMPTS_PER_HOLE = 200;
 const MAX_PAYLOADS = 40;
 const MAX_DIFFERENCES = TELLS_ALL ? 12 : 1;
 
@@ -47,12 +50,16 @@ export class Lockstep {
   readonly version: Version;
   readonly #pair: Pair;
   readonly #options: RunOptions;
+  readonly #declared: DeclaredCommands;
+  readonly coverage: Coverage;
   #commands = 0;
 
   private constructor(pair: Pair, options: RunOptions) {
     this.version = pair.version;
     this.#pair = pair;
     this.#options = options;
+    this.#declared = new DeclaredCommands(pair.version);
+    this.coverage = new Coverage(this.#declared.all, options.cluster);
   }
 
   static async start(options: RunOptions): Promise<Lockstep> {
@@ -72,6 +79,18 @@ export class Lockstep {
     }
     if (differences.length > 0) throw new Error(differences.join('\n\n'));
     return this.#commands;
+  }
+
+  /** Aims commands at the forms that have not had a reply with data yet. Throws when replies differ. */
+  async closeHoles(): Promise<void> {
+    const dice = new Dice(new Random(this.#options.seed));
+    await this.#begin({});
+    for (let attempt = 0; attempt < ATTEMPTS_PER_HOLE && this.coverage.holes.length > 0; attempt++) {
+      const steps = this.coverage.holes.map((form) => preparedStep(this.#declared, dice, form));
+      const { difference } = await this.#play(steps);
+      if (difference !== null)
+        throw new Error(await this.#describe(this.#options.seed, {}, steps.slice(0, difference.at + 1)));
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -125,6 +144,7 @@ export class Lockstep {
     const calls = steps.flatMap((step) => step.calls);
     const { theirs, ours } = await this.#pair.exchange(calls);
     this.#commands += calls.length;
+    for (const [index, call] of calls.entries()) this.coverage.record(call, theirs[index] as Buffer);
     let at = 0;
     for (const [index, step] of steps.entries()) {
       const end = at + step.calls.length;
@@ -150,7 +170,13 @@ export class Lockstep {
     const { cluster, protocol } = this.#options;
     const how = `PARITY_SEED=${seed} PARITY_ROUNDS=1 PARITY_MODE=${cluster ? 'cluster' : 'standalone'}${protocol}`;
     const repeat = `${how} npx vitest run test/parity/random`;
-    const shortest = (await fails(failing)) === null ? failing : await shrink(failing, fails);
+    const last = failing.slice(-1);
+    const shortest =
+      (await fails(last)) !== null
+        ? last
+        : (await fails(failing)) === null
+          ? failing
+          : await shrink(failing, fails);
     const text = (await fails(shortest)) ?? 'did not fail again from empty databases';
     const lines = shortest.flatMap((step) => step.calls).map((call) => `  ${show(call)}`);
     const shown = lines.length > MAX_SHOWN ? ['  ...', ...lines.slice(-MAX_SHOWN)] : lines;

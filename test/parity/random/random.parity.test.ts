@@ -4,6 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { describeParity } from '../../support/real-redis.js';
+import { TELLS_ALL } from '../compare.js';
+import { nameOf } from './coverage.js';
 import { Lockstep } from './lockstep.js';
 
 const ROUNDS = Number(process.env['PARITY_ROUNDS'] ?? 4);
@@ -24,6 +26,15 @@ describeParity('random commands', () => {
       await using lockstep = await Lockstep.start({ seed, rounds: ROUNDS, cluster, protocol });
       const commands = await lockstep.run();
       expect(commands).toBeGreaterThan(ROUNDS * 1000);
+      const { coverage } = lockstep;
+      const missed = coverage.holes.length;
+      await lockstep.closeHoles();
+      const holes = coverage.holes.map(nameOf);
+      if (TELLS_ALL)
+        process.stdout.write(
+          `${name}: ${coverage.total} forms of commands; without a reply with data: ${missed} after the random rounds, ${holes.length} after aiming at them\n`,
+        );
+      expect(holes, 'forms that never got a reply with data').toEqual([]);
     });
   }
 });

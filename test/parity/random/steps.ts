@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RedisVersion } from '../../../src/releases/releases.js';
 import type { TypedReply } from '../typed-reply.js';
 import { alike, type Comparison } from './comparison.js';
+import type { Form } from './coverage.js';
 import { DeclaredCommands } from './declared.js';
 import type { Dice } from './dice.js';
 import { BLOCKING, FAMILIES, type Family } from './families.js';
@@ -69,6 +70,10 @@ export class RandomSteps {
     if (kind < 9) return choiceStep(this.#dice);
     if (kind < 10) return stepOf('times', this.#dice.oneOf(this.#blocking).expand(this.#dice));
     if (kind < 13) return this.#restore();
+    if (kind < 25 && this.#declared !== null)
+      return preparedStep(this.#declared, this.#dice, {
+        command: this.#dice.oneOf(this.#declared.all.filter(({ fullName }) => fullName !== 'migrate')),
+      });
     const { call, comparison } = this.#command();
     return stepOf(comparison, call);
   }
@@ -180,6 +185,27 @@ function sameResults(
       alike(comparisons[index] ?? 'exact', result, ourResult.value[index] as TypedReply),
     )
   );
+}
+
+/** A command on prepared keys. What it did to them is compared too, and then they are deleted. */
+export function preparedStep(declared: DeclaredCommands, dice: Dice, form: Form): Step {
+  const { call, comparison, setup, keys } = declared.prepared(dice, form);
+  // A real server forgets the producer of an old entry only at its next cron.
+  const isStream = form.command.declaration.group === 'stream' && call[0] !== 'XIDMPRECORD';
+  const checks =
+    comparison === 'kind'
+      ? []
+      : [
+          ['DEBUG', 'DIGEST-VALUE', ...keys],
+          ...(isStream ? keys.map((key) => ['XINFO', 'STREAM', key, 'FULL']) : []),
+        ];
+  return {
+    calls: [...setup, call, ...checks, ['DEL', ...keys]],
+    isSame: (theirs, ours) =>
+      theirs.every((reply, index) =>
+        alike(index === setup.length ? comparison : 'times', reply, ours[index] as TypedReply),
+      ),
+  };
 }
 
 function choiceStep(dice: Dice): Step {

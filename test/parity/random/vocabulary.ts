@@ -2,7 +2,7 @@
 import type { Dice } from './dice.js';
 
 /** Keys are named after what they hold most of the time. */
-const KINDS = ['string', 'bits', 'log', 'list', 'set', 'hash', 'zset', 'geo', 'stream'] as const;
+const KINDS = ['string', 'bits', 'log', 'list', 'set', 'hash', 'zset', 'geo', 'stream', 'array'] as const;
 type Kind = (typeof KINDS)[number];
 const KEYS_OF_A_KIND = 3;
 
@@ -101,6 +101,9 @@ const WORDS: Readonly<Record<string, Word>> = {
     dice.oneIn(40) ? dice.oneOf([...ODD_NUMBERS, ...INTEGERS]) : String(dice.between(-14, 18)),
   count: (dice) => (dice.oneIn(40) ? dice.oneOf([...ODD_NUMBERS, ...INTEGERS]) : String(dice.between(0, 8))),
   offset: (dice) => (dice.oneIn(40) ? dice.oneOf(ODD_NUMBERS) : String(dice.between(-1, 70))),
+  // Never huge: DEBUG DIGEST of a real server visits every empty position of an array.
+  position: (dice) =>
+    dice.oneIn(25) ? dice.oneOf(['-1', '', 'x', '-', '+', '01', '1.5', '300']) : String(dice.below(14)),
   bit: (dice) => (dice.oneIn(30) ? dice.oneOf(['2', '-1', 'x', '']) : String(dice.below(2))),
   bitoffset: (dice) =>
     dice.oneIn(40)

@@ -8,7 +8,6 @@ import { SortedSetValue } from '../../../keyspace/values/sorted-set-value.js';
 import { type StoredValue, typeOfValue, type ValueType } from '../../../keyspace/values/stored-value.js';
 import { StreamValue } from '../../../keyspace/values/stream-value.js';
 import { bulkOfValue, type StringValue } from '../../../keyspace/values/string-value.js';
-import { VectorSetValue } from '../../../keyspace/values/vector-set-value.js';
 import type { RedisVersion } from '../../../releases/releases.js';
 import { since } from '../../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../../resp/byte-string.js';
@@ -21,6 +20,7 @@ import { bytesOfVector } from '../../../structures/vector.js';
 const marksFields = since({ redis: '7.4.0' });
 
 const DIGEST_BYTES = 20;
+const MAX_HASHED_GAPS = 100_000;
 const SCORE_DIGITS = 17;
 
 export class Digest {
@@ -105,13 +105,27 @@ const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
   vectorset: {
     typeNumber: 5,
     add(digest, value) {
-      if (!(value instanceof VectorSetValue)) return;
+      if (typeof value === 'string' || value.type !== 'vectorset') return;
       for (const [name, { vector, attributes }] of value.entries()) {
         const element = new Digest();
         element.mixText(name);
         element.mix(bytesOfVector(vector.values, value.shape.quantization));
         element.mixText(attributes ?? '');
         digest.xor(element);
+      }
+    },
+  },
+  array: {
+    typeNumber: 7,
+    add(digest, value) {
+      if (typeof value === 'string' || value.type !== 'array') return;
+      // Redis hashes every empty position, which never ends for a very sparse array.
+      const hashesGaps = Number(value.end) - value.size <= MAX_HASHED_GAPS;
+      let next = 0n;
+      for (const [index, element] of value.entries()) {
+        if (hashesGaps) while (next++ < index) digest.mixText('(null)');
+        else digest.mixText(String(index));
+        digest.mixText(element);
       }
     },
   },

@@ -4,11 +4,15 @@ import type { CommandContext } from '../../context.js';
 import type { InfoLines } from './section.js';
 
 export function commandStatsSection({ node }: CommandContext): InfoLines {
-  return [...node.stats.commands].map(([command, { calls, microseconds, rejected, failed }]) => {
+  return [...node.stats.commands].map(([command, { calls, microseconds, rejected, failed, slow }]) => {
+    const slowText =
+      slow === undefined
+        ? ''
+        : `,slowlog_count=${slow.count},slowlog_time_ms_sum=${slow.sumMs.toFixed(2)},slowlog_time_ms_max=${slow.maxMs.toFixed(2)}`;
     const perCall = calls === 0 ? 0 : microseconds / calls;
     return [
       `cmdstat_${safeName(command)}`,
-      `calls=${calls},usec=${Math.round(microseconds)},usec_per_call=${perCall.toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}`,
+      `calls=${calls},usec=${Math.round(microseconds)},usec_per_call=${perCall.toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}${slowText}`,
     ] as const;
   });
 }

@@ -2,7 +2,7 @@
 import type { RedisVersion } from '../../../releases/releases.js';
 import { isSince, type Since } from '../../../releases/since.js';
 import { allClientsOf } from '../../connection/client-type.js';
-import type { CommandContext } from '../../context.js';
+import type { CommandContext, CommandStats } from '../../context.js';
 import type { InfoLines } from './section.js';
 
 interface AddedField {
@@ -14,17 +14,38 @@ interface AddedField {
   readonly value: (context: CommandContext) => string | number;
 }
 
+const AFTER_72 = { redis: '7.4.0', valkey: '8.0.0' };
 const zero = (): number => 0;
 const noPercent = (): string => '0.00';
 const none = (): string => 'none';
 
 /** In the order of the lines. */
 const ADDED: readonly AddedField[] = [
+  ...fieldsOf88('clients_in_timeout_table', {
+    active_clients: ({ node, nowMs }) =>
+      allClientsOf(node).filter((client) => nowMs - client.lastInteractionMs < 512).length,
+  }),
+  ...fieldsOf88('mem_clients_normal', { mem_clients_normal_shared: zero, mem_clients_normal_unshared: zero }),
+  ...fieldsOf88('instantaneous_eventloop_duration_usec', {
+    eventloop_cycles_with_clients_processing: ({ node }) => node.stats.reads,
+    total_client_processing_events: ({ node }) => node.stats.reads,
+    avg_pipeline_length_sum: ({ node }) => node.stats.totalCommandsProcessed,
+    avg_pipeline_length_cnt: ({ node }) => node.stats.reads,
+    avg_pipeline_length: ({ node: { stats } }) =>
+      (stats.totalCommandsProcessed / Math.max(1, stats.reads)).toFixed(2),
+    slowlog_commands_count: (context) => slowCalls(context).reduce((sum, { count }) => sum + count, 0),
+    slowlog_commands_time_ms_max: (context) =>
+      Math.max(0, ...slowCalls(context).map(({ maxMs }) => maxMs)).toFixed(2),
+    slowlog_commands_time_ms_sum: (context) =>
+      slowCalls(context)
+        .reduce((sum, { sumMs }) => sum + sumMs, 0)
+        .toFixed(2),
+  }),
   { name: 'clients_hz', after: 'configured_hz', since: { valkey: '8.1.0' }, value: hertz },
 
-  { name: 'pubsub_clients', after: 'tracking_clients', since: both('8.0.0'), value: subscribers },
-  { name: 'watching_clients', after: 'pubsub_clients', since: both('8.0.0'), value: watchers },
-  { name: 'total_watched_keys', after: 'clients_in_timeout_table', since: both('8.0.0'), value: watchedKeys },
+  { name: 'pubsub_clients', after: 'tracking_clients', since: AFTER_72, value: subscribers },
+  { name: 'watching_clients', after: 'pubsub_clients', since: AFTER_72, value: watchers },
+  { name: 'total_watched_keys', after: 'clients_in_timeout_table', since: AFTER_72, value: watchedKeys },
   {
     name: 'paused_reason',
     after: 'total_blocking_keys_on_nokey',
@@ -50,7 +71,7 @@ const ADDED: readonly AddedField[] = [
     since: { redis: '8.0.0' },
     value: ({ node }) => Math.floor(node.stats.startedAtMs / 1000),
   },
-  { name: 'allocator_muzzy', after: 'allocator_resident', since: both('8.0.0'), value: zero },
+  { name: 'allocator_muzzy', after: 'allocator_resident', since: AFTER_72, value: zero },
   {
     name: 'mem_replica_full_sync_buffer',
     after: 'mem_total_replication_buffers',
@@ -60,7 +81,7 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'mem_replicas_repl_buffer',
     after: 'mem_total_replication_buffers',
-    since: { valkey: '9.0.0' },
+    since: { valkey: '9.1.0' },
     value: zero,
   },
   ...['output_buffer', 'input_buffer', 'input_buffer_peak'].map((name, index, all) => ({
@@ -79,7 +100,7 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'mem_overhead_db_hashtable_rehashing',
     after: 'mem_allocator',
-    since: both('8.0.0'),
+    since: AFTER_72,
     value: zero,
   },
 
@@ -125,7 +146,7 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'evicted_scripts',
     after: 'evicted_clients',
-    since: both('8.0.0'),
+    since: AFTER_72,
     value: ({ node }) => node.stats.evictedScripts,
   },
   ...['freed_objects', 'accept_processed', 'poll_processed'].map((name, index, all) => ({
@@ -149,25 +170,25 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'io_threaded_total_prefetch_entries',
     after: 'io_threaded_total_prefetch_batches',
-    since: both('8.0.0'),
+    since: { redis: '8.0.0', valkey: '8.0.0' },
     value: zero,
   },
   {
     name: 'client_query_buffer_limit_disconnections',
-    after: 'io_threaded_total_prefetch_entries',
-    since: both('8.0.0'),
+    before: 'reply_buffer_shrinks',
+    since: AFTER_72,
     value: ({ node }) => node.stats.queryLimitDisconnections,
   },
   {
     name: 'client_output_buffer_limit_disconnections',
     after: 'client_query_buffer_limit_disconnections',
-    since: both('8.0.0'),
+    since: AFTER_72,
     value: ({ node }) => node.stats.outputLimitDisconnections,
   },
   {
     name: 'acl_access_denied_tls_cert',
     after: 'acl_access_denied_channel',
-    since: { redis: '8.6.0', valkey: '9.1.0' },
+    since: { redis: '8.6.0', valkey: '9.0.0' },
     value: ({ node }) => node.stats.aclDenied['tls-cert'],
   },
 
@@ -240,8 +261,12 @@ export function scriptingEnginesSection({ node }: CommandContext): InfoLines {
   ];
 }
 
-function both(number: string): Since {
-  return { redis: number, valkey: number };
+function fieldsOf88(after: string, values: Readonly<Record<string, AddedField['value']>>): AddedField[] {
+  return Object.entries(values).map(([name, value]) => ({ name, after, since: { redis: '8.8.0' }, value }));
+}
+
+function slowCalls({ node }: CommandContext): NonNullable<CommandStats['slow']>[] {
+  return [...node.stats.commands.values()].flatMap(({ slow }) => slow ?? []);
 }
 
 function hertz({ node }: CommandContext): number {

@@ -17,6 +17,7 @@ const LATEST_TIME = 2n ** 63n - 1n;
 const everywhere: ReleaseTrait = () => true;
 const hasFieldTtls = since({ redis: '7.4.0', valkey: '9.0.0' });
 
+const hasXnack = since({ redis: '8.8.0' });
 const HAS_TYPE: Readonly<Record<ValueType, ReleaseTrait>> = {
   string: everywhere,
   list: everywhere,
@@ -24,6 +25,7 @@ const HAS_TYPE: Readonly<Record<ValueType, ReleaseTrait>> = {
   hash: everywhere,
   zset: everywhere,
   stream: everywhere,
+  array: since({ redis: '8.8.0' }),
   vectorset: since({ redis: '8.0.0' }),
 };
 
@@ -35,10 +37,11 @@ export function isIntact(payload: Uint8Array): boolean {
 /** @returns null if it is malformed, or of a type that only real servers have. */
 export function decode(payload: Uint8Array, limits: ValueLimits): StoredValue | null {
   try {
-    return readDumpPayload(
-      payload,
-      limits.set.hasListpacks ? limits : { ...limits, set: { ...limits.set, hasListpacks: true } },
-    );
+    return readDumpPayload(payload, {
+      ...limits,
+      arraySliceSize: limits.arraySliceSize ?? 4096,
+      set: { ...limits.set, hasListpacks: true },
+    });
   } catch (error) {
     if (error instanceof RdbFormatError) return null;
     throw error;
@@ -58,7 +61,9 @@ export function incompatibility(value: StoredValue, version: RedisVersion): stri
   const [what, exists] =
     value.type === 'hash' && value.expiringCount > 0
       ? ['has hash fields with a TTL', hasFieldTtls]
-      : [`is of the type ${value.type}`, HAS_TYPE[typeOfValue(value)]];
+      : value.type === 'stream' && [...value.groups.values()].some(({ released }) => released.size > 0)
+        ? ['has entries released by XNACK', hasXnack]
+        : [`is of the type ${value.type}`, HAS_TYPE[typeOfValue(value)]];
   if (exists(version)) return null;
   return `${what}, which release ${version} does not support (use ${REDIS_VERSIONS.filter(exists).join(', ')})`;
 }

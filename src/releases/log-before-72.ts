@@ -1,8 +1,7 @@
-/** What the brain logs, as 7.0 says it: nodes have no names in brackets there, and the steps of a failover are warnings (serverLog in cluster.c of both). */
-import type { ClusterHost } from '../ports.js';
+/** Log lines as Redis 7.0 writes them: nodes have no names in brackets, and many notices are warnings. */
 
 export interface LoggedLine {
-  readonly level: Parameters<ClusterHost['log']>[0];
+  readonly level: 'debug' | 'verbose' | 'notice' | 'warning';
   readonly text: string;
 }
 
@@ -11,6 +10,17 @@ const NAMED_NODE = /\b([0-9a-f]{40}) \([^()]*\)/g;
 
 /** Beginnings of lines that became notices with 7.2. */
 const WARNINGS: readonly string[] = [
+  'AOF was enabled',
+  'AOF write error looks solved',
+  'Append Only File loaded by DEBUG',
+  'Cluster state changed',
+  'Connection with master lost',
+  'Connection with replica',
+  'DB reloaded by DEBUG',
+  'Diskless rdb transfer, done reading',
+  'Failover request received',
+  'Master replication ID changed',
+  'Setting secondary replication ID',
   'Address updated for node',
   'All master replication stream processed',
   'Configuration change detected.',
@@ -44,6 +54,9 @@ export function asLoggedBefore72({ level, text }: LoggedLine): LoggedLine | null
   const begins = (beginning: string): boolean => text.startsWith(beginning);
   if (LATER.some(begins)) return null;
   const isWarning = level === 'notice' && WARNINGS.some(begins);
-  const plain = text.replace(NAMED_NODE, '$1').replace(/^(Clear FAIL state for node \w+:)(?=\w)/, '$1 ');
+  const plain = text
+    .replace(NAMED_NODE, '$1')
+    .replace(/^(Clear FAIL state for node \w+:)(?=\w)/, '$1 ')
+    .replace('ACK from replica to enable', 'ACK from slave to enable');
   return { level: isWarning ? 'warning' : level, text: plain };
 }

@@ -1,0 +1,102 @@
+/**
+ * Fields whose TTL has passed stay in their hash until the expiry cycle runs, and HLEN counts them. Reads skip them.
+ * Redis also deletes an expired field that a command reads; Valkey only replaces one that a command sets.
+ */
+import type { HashValue } from '../../keyspace/values/hash-value.js';
+import { inRedis, inValkey, since } from '../../releases/since.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import type { CommandContext } from '../context.js';
+
+/** When a read deletes the last field, `del` is the only event. */
+const publishesOnlyDel = since({ redis: '8.8.0' });
+
+/** False for commands from a master, to which nothing has expired. */
+export function hasExpiredFields({ db, nowMs }: CommandContext, hash: HashValue): boolean {
+  const atMs = hash.nextExpiryAtMs;
+  return atMs !== null && atMs <= nowMs && !db.obeysMaster();
+}
+
+export function isExpired(context: CommandContext, hash: HashValue, field: ByteString): boolean {
+  return hash.isExpired(field, context.nowMs) && !context.db.obeysMaster();
+}
+
+/** The value of a field that has not expired. */
+export function liveValue(
+  context: CommandContext,
+  hash: HashValue | null,
+  field: ByteString,
+): ByteString | null {
+  return hash === null || isExpired(context, hash, field) ? null : (hash.get(field) ?? null);
+}
+
+/** The hash without its expired fields, for reading only. */
+export function liveFields(context: CommandContext, hash: HashValue): HashValue {
+  return hasExpiredFields(context, hash) ? hash.withoutExpired(context.nowMs) : hash;
+}
+
+/** Whether HDEL and HEXPIRE find the field: in Redis they do not check its TTL. */
+export function isChangeable(context: CommandContext, hash: HashValue, field: ByteString): boolean {
+  return hash.has(field) && !(inValkey(context.node.version) && isExpired(context, hash, field));
+}
+
+/** Whether the hash has expired fields that a read may delete. */
+export function mayReclaim(context: CommandContext, hash: HashValue): boolean {
+  const { version, keyspace } = context.node;
+  return (
+    hasExpiredFields(context, hash) &&
+    inRedis(version) &&
+    !keyspace.host.isReplica() &&
+    !keyspace.host.expiryPaused()
+  );
+}
+
+/** Deletes those of the fields that have expired, where a read may. The caller deletes a hash that became empty. */
+export function reclaim(
+  context: CommandContext,
+  key: ByteString,
+  hash: HashValue,
+  fields: readonly ByteString[],
+  notifiesOfLast = true,
+): void {
+  if (!mayReclaim(context, hash)) return;
+  const expired = takeExpired(context, hash, fields);
+  if (expired.length === 0) return;
+  for (const field of expired)
+    context.node.keyspace.host.propagateFieldDeletion(context.db.index, key, [field]);
+  context.db.signalModified(key, 0, true);
+  if (hash.size > 0 || notifiesOfLast) context.notify('h', 'hexpired', key, expired);
+}
+
+/** As `reclaim`, and deletes the key with its last field. */
+export function reclaimOnRead(
+  context: CommandContext,
+  key: ByteString,
+  hash: HashValue,
+  fields: readonly ByteString[],
+): void {
+  if (!mayReclaim(context, hash)) return;
+  const onlyDel = publishesOnlyDel(context.node.version);
+  const isSilent = !onlyDel && context.command.fullName === 'hmget';
+  reclaim(context, key, hash, fields, !onlyDel && !isSilent);
+  if (hash.size > 0) return;
+  context.db.delete(key);
+  if (!isSilent) context.notify('g', 'del', key);
+}
+
+/** In Valkey, drops the expired fields that a command is about to set. @returns their names. */
+export function dropBeforeSet(
+  context: CommandContext,
+  key: ByteString,
+  hash: HashValue,
+  fields: readonly ByteString[],
+): readonly ByteString[] {
+  const expired = inValkey(context.node.version) ? takeExpired(context, hash, fields) : [];
+  if (expired.length > 0) context.notify('h', 'hexpired', key);
+  return expired;
+}
+
+function takeExpired(context: CommandContext, hash: HashValue, fields: readonly ByteString[]): ByteString[] {
+  const expired = fields.filter((field) => isExpired(context, hash, field) && hash.delete(field));
+  context.node.keyspace.expiredFields += expired.length;
+  return expired;
+}

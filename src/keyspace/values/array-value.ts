@@ -1,0 +1,94 @@
+/** A sparse array: strings at unsigned 64-bit indexes, and an insert cursor. https://redis.io/docs/latest/develop/data-types/arrays/ */
+import type { ByteString } from '../../resp/byte-string.js';
+import { RankedTree } from '../../structures/ranked-tree.js';
+
+export const MAX_ARRAY_INDEX = 2n ** 64n - 2n;
+
+export class ArrayValue {
+  readonly type = 'array';
+  readonly encoding = 'sliced-array';
+  /** array-slice-size when the array was created or loaded. Only ARINFO depends on it. */
+  readonly sliceSize: number;
+  /** The index that ARINSERT writes next. */
+  cursor = 0n;
+  readonly #values = new Map<string, ByteString>();
+  /** The indexes in order: by their nearest double, and where that is the same, by their padded digits. */
+  readonly #order = new RankedTree();
+  #textLength = 0;
+
+  constructor(sliceSize: number) {
+    this.sliceSize = sliceSize;
+  }
+
+  /** The number of elements. */
+  get size(): number {
+    return this.#values.size;
+  }
+
+  /** The highest index in use, plus one. */
+  get end(): bigint {
+    return this.size === 0 ? 0n : BigInt(this.#order.at(this.size - 1).member) + 1n;
+  }
+
+  /** The total length of all elements. */
+  get textLength(): number {
+    return this.#textLength;
+  }
+
+  get(index: bigint): ByteString | undefined {
+    return this.#values.get(digitsOf(index));
+  }
+
+  /** @returns true when the index was empty. */
+  set(index: bigint, value: ByteString): boolean {
+    const member = digitsOf(index);
+    const previous = this.#values.get(member);
+    this.#values.set(member, value);
+    this.#textLength += value.length - (previous?.length ?? 0);
+    if (previous === undefined) this.#order.insert({ score: Number(index), member });
+    return previous === undefined;
+  }
+
+  /** @returns false when the index was empty. */
+  delete(index: bigint): boolean {
+    const member = digitsOf(index);
+    this.#textLength -= this.#values.get(member)?.length ?? 0;
+    return this.#values.delete(member) && this.#order.remove(Number(index), member);
+  }
+
+  /** The elements between two indexes, inclusive; backwards when `from` is higher. The array must not change meanwhile. */
+  *entries(from = 0n, to = MAX_ARRAY_INDEX): Generator<readonly [index: bigint, value: ByteString]> {
+    const isReversed = from > to;
+    const first = this.#rankOf(isReversed ? to : from);
+    const count = this.#rankOf((isReversed ? from : to) + 1n) - first;
+    for (let step = 0; step < count; step++) {
+      const { member } = this.#order.at(first + (isReversed ? count - 1 - step : step));
+      yield [BigInt(member), this.#values.get(member) as ByteString];
+    }
+  }
+
+  /** The positions before the cursor, newest first and wrapping around as in a ring; null for an empty one. */
+  *newest(count: number): Generator<ByteString | null> {
+    const { end } = this;
+    let index = this.cursor;
+    for (let left = Math.min(count, this.size); left > 0; left--) {
+      index = (index === 0n ? end : index) - 1n;
+      yield this.get(index) ?? null;
+    }
+  }
+
+  copy(): ArrayValue {
+    const copy = new ArrayValue(this.sliceSize);
+    copy.cursor = this.cursor;
+    for (const [index, value] of this.entries()) copy.set(index, value);
+    return copy;
+  }
+
+  #rankOf(index: bigint): number {
+    return this.#order.rankOf(Number(index), digitsOf(index));
+  }
+}
+
+function digitsOf(index: bigint): string {
+  return index > Number.MAX_SAFE_INTEGER ? String(index).padStart(20, '0') : String(index);
+}

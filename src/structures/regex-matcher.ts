@@ -1,0 +1,70 @@
+/** Matches a regular expression in linear time, by following all its states at once. `RegExp` could block every node of the process. */
+import { RegexError, type RegexNode, RegexParser } from './regex-parser.js';
+
+/** Nested repetitions multiply the size of an expression. */
+const MAX_NODES = 100_000;
+
+interface State {
+  readonly test: RegExp | null;
+  readonly consumes: boolean;
+  readonly next: State[];
+  /** The step in which the state was last reached. */
+  reachedAt: number;
+}
+
+/** @returns a test for whether the expression occurs anywhere in a text. @throws RegexError, BackreferenceError */
+export function compileRegex(pattern: string, ignoresCase: boolean): (text: string) => boolean {
+  const accept = fork();
+  const start = link(new RegexParser(pattern, ignoresCase).parse(), accept, { left: MAX_NODES });
+  let step = 0;
+  return (text) => {
+    let open: State[] = [];
+    for (let at = 0; at <= text.length; at++) {
+      open.push(start);
+      open = advance(open, text, at, ++step);
+      if (accept.reachedAt === step) return true;
+    }
+    return false;
+  };
+}
+
+/** @returns the states that follow the byte at that position. */
+function advance(open: State[], text: string, at: number, step: number): State[] {
+  const following: State[] = [];
+  for (let state = open.pop(); state !== undefined; state = open.pop()) {
+    if (state.reachedAt === step) continue;
+    state.reachedAt = step;
+    if (state.test !== null) {
+      state.test.lastIndex = at;
+      if (!state.test.test(text)) continue;
+    }
+    (state.consumes ? following : open).push(...state.next);
+  }
+  return following;
+}
+
+/** Builds the states of a node, which lead to `next`. @returns the first of them. */
+function link(node: RegexNode, next: State, budget: { left: number }): State {
+  if (--budget.left < 0) throw new RegexError('Out of memory');
+  switch (node.kind) {
+    case 'byte':
+    case 'position':
+      return { test: node.test, consumes: node.kind === 'byte', next: [next], reachedAt: 0 };
+    case 'sequence':
+      return node.parts.reduceRight((rest, part) => link(part, rest, budget), next);
+    case 'choice':
+      return fork(...node.parts.map((part) => link(part, next, budget)));
+    case 'repeat': {
+      const { part, min, max } = node;
+      let first = fork(next);
+      if (max === Number.POSITIVE_INFINITY) first.next.push(link(part, first, budget));
+      else for (let count = min; count < max; count++) first = fork(link(part, first, budget), next);
+      for (let count = 0; count < min; count++) first = link(part, first, budget);
+      return first;
+    }
+  }
+}
+
+function fork(...next: State[]): State {
+  return { test: null, consumes: false, next, reachedAt: 0 };
+}

@@ -1,0 +1,91 @@
+/**
+ * Which forms of which commands got a reply with data. An error, nil or an empty array is the same on both servers
+ * whatever the option does, so it proves nothing about it. A form is a command, a command with one option, or a
+ * command with one option and without another, such as `XREADGROUP CLAIM without COUNT`.
+ */
+import { argumentsOf } from '../../../src/commands/arguments/index.js';
+import type { ArgumentDoc } from '../../../src/commands/arguments/notation.js';
+import type { ResolvedCommand } from '../../../src/commands/table.js';
+import { parseTypedReply, type TypedReply } from '../typed-reply.js';
+
+export interface Form {
+  readonly command: ResolvedCommand;
+  readonly option?: string;
+  readonly without?: string;
+}
+
+/** Forms that cannot get a reply with data in this run. */
+const UNREACHABLE = [
+  // They need a second server, or an LFU policy: see migrate.parity.test.ts and generic.parity.test.ts.
+  /^(MIGRATE|OBJECT FREQ)/,
+  // The ID would come from the clock of each server: see newer-commands.parity.test.ts and stream.parity.test.ts.
+  /^XADD (\*|IDMP)/,
+];
+
+export class Coverage {
+  readonly total: number;
+  /** By the lower-case name of the command. */
+  readonly #open = new Map<string, Form[]>();
+
+  constructor(commands: readonly ResolvedCommand[], isCluster: boolean) {
+    // In cluster mode these options are refused, at least by some releases.
+    const skipped = isCluster ? [...UNREACHABLE, /^(MOVE|SORT(_RO)? (BY|GET))/] : UNREACHABLE;
+    for (const command of commands)
+      this.#open.set(
+        command.fullName,
+        formsOf(command).filter((form) => !skipped.some((pattern) => pattern.test(nameOf(form)))),
+      );
+    this.total = this.holes.length;
+  }
+
+  get holes(): Form[] {
+    return [...this.#open.values()].flat();
+  }
+
+  /** @param reply of the real server. */
+  record(call: readonly string[], reply: Buffer): void {
+    for (const name of [`${call[0]}`.toLowerCase(), `${call[0]}|${call[1]}`.toLowerCase()]) {
+      const open = this.#open.get(name) ?? [];
+      if (open.length > 0 && hasData(parseTypedReply(reply)))
+        this.#open.set(
+          name,
+          open.filter((form) => !hasForm(call, form)),
+        );
+    }
+  }
+}
+
+export function hasForm(call: readonly string[], { option, without }: Form): boolean {
+  const words = call.slice(1).map((word) => word.toUpperCase());
+  return (
+    (option === undefined || words.includes(option)) && (without === undefined || !words.includes(without))
+  );
+}
+
+export function nameOf({ command, option, without }: Form): string {
+  return [command.fullName.replace('|', ' ').toUpperCase(), option, without && `without ${without}`]
+    .filter(Boolean)
+    .join(' ');
+}
+
+function formsOf(command: ResolvedCommand): Form[] {
+  const all = argumentsOf(command.fullName, command.version);
+  const forms: Form[] = [{ command }];
+  for (const argument of all) {
+    const others = all.filter((other) => other !== argument && other.isOptional).flatMap(tokensOf);
+    for (const option of new Set(tokensOf(argument)))
+      forms.push({ command, option }, ...others.map((without) => ({ command, option, without })));
+  }
+  return forms;
+}
+
+function tokensOf({ token, parts }: ArgumentDoc): string[] {
+  return [...(token ? [token] : []), ...parts.flatMap(tokensOf)];
+}
+
+/** Zero and negative numbers mean that nothing was found or changed, and so does a scan that has only its cursor. */
+function hasData({ type, value }: TypedReply): boolean {
+  if (Array.isArray(value)) return value.some(hasData);
+  if (type === ':') return Number(value) > 0;
+  return type !== '-' && value !== null && !['', '0', 'QUEUED'].includes(String(value));
+}
