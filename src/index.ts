@@ -81,7 +81,7 @@ export type {
   RemotePartition,
 } from './remote/remote-node.js';
 export type { ConnectOptions } from './remote/remote-nodes.js';
-export { connectServer, type RemoteServer } from './remote/remote-server.js';
+export { connectServer, RemoteServer } from './remote/remote-server.js';
 export { writeReport } from './report/reported.js';
 export { checkDeterminism } from './simulation/check-determinism.js';
 export type { Violation } from './simulation/invariants/violations.js';

@@ -1,5 +1,7 @@
 /** A failed test leaves a page of its cluster, where pages are wanted. */
-import { type Deployment, type RemoteCluster, writeReport } from '../index.js';
+
+import { type Deployment, writeReport } from '../index.js';
+import type { Remote } from './shared-turn.js';
 
 /** What is looked at of a test of vitest that has ended. */
 interface EndedTest {
@@ -13,7 +15,7 @@ interface EndedTest {
 
 /** Its error says where the page is. A wait in vain has left one already. */
 export async function reportFailedTest(
-  cluster: Deployment | RemoteCluster,
+  cluster: Deployment | Remote,
   { name, fails, result }: EndedTest,
 ): Promise<void> {
   const error = result?.errors?.[0];

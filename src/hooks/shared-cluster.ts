@@ -1,13 +1,21 @@
 /** One cluster for all test files, workers and processes of a run: started in the global setup, used by a file at a time. */
+
 import { checkOptions } from '../base/arguments.js';
 import {
   ADDRESS_VARIABLE,
+  type Cluster,
   type ClusterOptions,
+  connectCluster,
+  connectServer,
   RemoteCluster,
+  RemoteServer,
+  type Server,
+  type ServerOptions,
   shareCluster,
   startCluster,
+  startServer,
 } from '../index.js';
-import { takeTurn } from './shared-turn.js';
+import { type Connect, type Remote, takeTurn } from './shared-turn.js';
 import { standingFor } from './standing-for.js';
 import {
   areHooks,
@@ -58,6 +66,19 @@ export function sharedCluster(options: ClusterOptions): SharedClusterSetup;
 export function sharedCluster(
   ...args: [(number | ClusterOptions)?, number?, ClusterOptions?]
 ): SharedClusterSetup {
+  return globalSetup(() => startCluster(...(args as [number, number, ClusterOptions])));
+}
+
+/**
+ * Like sharedCluster(), for a standalone server. Test files reach it with useSharedServer().
+ * @example
+ * export const { setup, teardown } = sharedServer({ replicas: 1 });
+ */
+export function sharedServer(options?: ServerOptions): SharedClusterSetup {
+  return globalSetup(() => startServer(options));
+}
+
+function globalSetup(start: () => Promise<Cluster | Server>): SharedClusterSetup {
   let stop: (() => Promise<void>) | null = null;
   const teardown = async (): Promise<void> => {
     await stop?.();
@@ -67,7 +88,7 @@ export function sharedCluster(
     setup: async (project) => {
       let address = process.env[ADDRESS_VARIABLE];
       if (address === undefined || address === '') {
-        const cluster = await startCluster(...(args as [number, number, ClusterOptions]));
+        const cluster = await start();
         ({ address } = await shareCluster(cluster));
         process.env[ADDRESS_VARIABLE] = address;
         stop = async () => {
@@ -120,10 +141,25 @@ export interface UseSharedClusterOptions {
  */
 export function useSharedCluster(hooks?: TestHooks, options?: UseSharedClusterOptions): RemoteCluster;
 export function useSharedCluster(options: UseSharedClusterOptions, hooks?: TestHooks): RemoteCluster;
-export function useSharedCluster(
-  ...given: [(TestHooks | UseSharedClusterOptions)?, (TestHooks | UseSharedClusterOptions)?]
-): RemoteCluster {
-  const call = 'useSharedCluster()';
+export function useSharedCluster(...given: HooksAndOptions): RemoteCluster {
+  return useShared('useSharedCluster()', RemoteCluster.prototype, connectCluster, given);
+}
+
+/** Like useSharedCluster(), for the server that sharedServer() started. */
+export function useSharedServer(hooks?: TestHooks, options?: UseSharedClusterOptions): RemoteServer;
+export function useSharedServer(options: UseSharedClusterOptions, hooks?: TestHooks): RemoteServer;
+export function useSharedServer(...given: HooksAndOptions): RemoteServer {
+  return useShared('useSharedServer()', RemoteServer.prototype, connectServer, given);
+}
+
+type HooksAndOptions = readonly (TestHooks | UseSharedClusterOptions | undefined)[];
+
+function useShared<Handle extends Remote>(
+  call: string,
+  prototype: Handle,
+  connect: Connect<Handle>,
+  given: HooksAndOptions,
+): Handle {
   const hooks = given.find(areHooks);
   const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
   checkOptions(call, options, OPTIONS);
@@ -133,11 +169,11 @@ export function useSharedCluster(
   const limitMs = options.timeout ?? options.timeoutMs ?? TURN_TIMEOUT_MS;
   const { betweenTests = turn === 'exclusive' ? 'reset' : 'nothing' } = options;
   checkBetweenTests(call, betweenTests);
-  const { before, after, beforeEach } = hooksOf(call, 'useSharedCluster(hooks)', hooks, betweenTests);
-  let current: RemoteCluster | null = null;
+  const { before, after, beforeEach } = hooksOf(call, call.replace('()', '(hooks)'), hooks, betweenTests);
+  let current: Handle | null = null;
   let end: (() => Promise<void>) | null = null;
   before(async () => {
-    const own = await takeTurn(address, turn);
+    const own = await takeTurn(connect, address, turn);
     current = own.cluster;
     end = own.end;
   }, limitMs);
@@ -149,5 +185,5 @@ export function useSharedCluster(
     await end?.();
     end = null;
   });
-  return standingFor(call, RemoteCluster.prototype, () => current);
+  return standingFor(call, prototype, () => current);
 }

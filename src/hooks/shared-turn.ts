@@ -3,10 +3,13 @@
  * isolation) register their hooks together: all of them begin before the first test. They have one turn between them, for
  * their tests run one after the other anyway.
  */
-import { ADDRESS_VARIABLE, connectCluster, type RemoteCluster } from '../index.js';
+import { ADDRESS_VARIABLE, type RemoteCluster, type RemoteServer } from '../index.js';
+
+export type Remote = RemoteCluster | RemoteServer;
+export type Connect<Handle extends Remote> = (address: string | undefined) => Promise<Handle>;
 
 interface Turn {
-  readonly cluster: Promise<RemoteCluster>;
+  readonly cluster: Promise<Remote>;
   /** Files that have begun and not ended. */
   users: number;
 }
@@ -16,14 +19,15 @@ const PLACE = Symbol.for('redis-test-cluster.turns');
 const shared = globalThis as { [PLACE]?: Map<string, Turn> };
 
 /** @returns the cluster, when it is this process's turn, and what ends the turn of this file. */
-export async function takeTurn(
+export async function takeTurn<Handle extends Remote>(
+  connect: Connect<Handle>,
   given: string | undefined,
   kind: 'exclusive' | 'shared',
-): Promise<{ readonly cluster: RemoteCluster; end(): Promise<void> }> {
+): Promise<{ readonly cluster: Handle; end(): Promise<void> }> {
   shared[PLACE] ??= new Map();
   const turns = shared[PLACE];
   const name = `${kind} ${given ?? process.env[ADDRESS_VARIABLE] ?? ''}`;
-  const turn = turns.get(name) ?? { cluster: begin(given, kind), users: 0 };
+  const turn = turns.get(name) ?? { cluster: begin(connect(given), kind), users: 0 };
   turns.set(name, turn);
   turn.users++;
   const end = async (): Promise<void> => {
@@ -32,15 +36,15 @@ export async function takeTurn(
     await (await turn.cluster).close();
   };
   try {
-    return { cluster: await turn.cluster, end };
+    return { cluster: (await turn.cluster) as Handle, end };
   } catch (error) {
     turns.delete(name);
     throw error;
   }
 }
 
-async function begin(address: string | undefined, kind: 'exclusive' | 'shared'): Promise<RemoteCluster> {
-  const cluster = await connectCluster(address);
+async function begin(connecting: Promise<Remote>, kind: 'exclusive' | 'shared'): Promise<Remote> {
+  const cluster = await connecting;
   await (kind === 'exclusive' ? cluster.exclusive() : cluster.sharing());
   return cluster;
 }

@@ -15,6 +15,7 @@ import {
   type ClusterOptions,
   type Deployment,
   type RemoteCluster,
+  type RemoteServer,
   type Server,
   type ServerOptions,
   startCluster as start,
@@ -22,12 +23,19 @@ import {
 } from '../index.js';
 import { type ClusterMatchers, clusterMatchers } from './matchers.js';
 import { reportFailedTest } from './report-failed-test.js';
-import { PROVIDED, type UseSharedClusterOptions, useSharedCluster as useShared } from './shared-cluster.js';
+import {
+  PROVIDED,
+  type UseSharedClusterOptions,
+  useSharedCluster as useShared,
+  useSharedServer as useSharedServerWith,
+} from './shared-cluster.js';
+import type { Remote } from './shared-turn.js';
+import type { TestHooks } from './test-hooks.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
 import { type UseServerOptions, useServer as useServerWith } from './use-server.js';
 
 export * from '../index.js';
-export { type ClusterMatchers, clusterMatchers } from './matchers.js';
+export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
 export type { UseServerOptions } from './use-server.js';
@@ -86,7 +94,7 @@ function stoppedAfterwards<Handle extends Deployment>(cluster: Handle): Handle {
 }
 
 /** Of a cluster that lives longer than a test. */
-function reportAfterEach(cluster: Deployment | RemoteCluster): void {
+function reportAfterEach(cluster: Deployment | Remote): void {
   beforeEach(({ onTestFinished: whenFinished }) => {
     whenFinished(({ task }) => reportFailedTest(cluster, task));
   });
@@ -122,8 +130,20 @@ export function useServer(options: UseServerOptions = {}): Server {
 
 /** The cluster of the global setup, with the hooks of vitest: see useSharedCluster() of `redis-test-cluster/hooks`. */
 export function useSharedCluster(options: UseSharedClusterOptions = {}): RemoteCluster {
+  return useProvided((hooks, all) => useShared(hooks, all), options);
+}
+
+/** Like useSharedCluster(), for the server that sharedServer() started. */
+export function useSharedServer(options: UseSharedClusterOptions = {}): RemoteServer {
+  return useProvided((hooks, all) => useSharedServerWith(hooks, all), options);
+}
+
+function useProvided<Handle extends Remote>(
+  useRemote: (hooks: TestHooks, options: UseSharedClusterOptions) => Handle,
+  options: UseSharedClusterOptions,
+): Handle {
   const address = inject(PROVIDED);
-  const cluster = useShared(
+  const cluster = useRemote(
     { beforeAll, afterAll, beforeEach },
     { ...(address === undefined ? {} : { address }), ...options },
   );

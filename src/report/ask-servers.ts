@@ -1,9 +1,10 @@
 /** What real servers alone know: their keys, and how far they are. Nodes of this process tell it at once. */
+
 import { hashSlotOfBytes } from '../../fixtures/key-slot.js';
+import type { NodeSummary } from '../protocol/shown.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type KeysPicture, keysPicture } from './keys-picture.js';
-import type { NodePicture } from './picture.js';
 
 interface Facts {
   readonly keys: number;
@@ -16,10 +17,12 @@ interface Facts {
 const MOST_KEYS = 10_000;
 const UNKNOWN: Facts = { keys: 0, offset: 0, bySlot: new Map() };
 
-export async function askServers(
+export async function askServers<
+  Node extends Pick<NodeSummary, 'name' | 'role' | 'master'> & { readonly lag: number | null },
+>(
   cluster: Deployment,
-  nodes: readonly NodePicture[],
-): Promise<{ readonly nodes: readonly NodePicture[]; readonly keys: KeysPicture }> {
+  nodes: readonly Node[],
+): Promise<{ readonly nodes: readonly Node[]; readonly keys: KeysPicture }> {
   const asked = await Promise.all(cluster.nodes.map((node) => factsOf(node).catch(() => UNKNOWN)));
   const facts = new Map(cluster.nodes.map(({ name }, index) => [name, asked[index] as Facts]));
   const masters = nodes.filter(({ role }) => role === 'master').map(({ name }) => facts.get(name) ?? UNKNOWN);

@@ -4,16 +4,9 @@ import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ShownCluster } from '../protocol/shown.js';
 import type { Deployment } from '../topologies/deployment.js';
+import type { ReportDetails } from './write-page.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_REPORT';
-
-/** What a page has beside the cluster. */
-export interface ReportDetails {
-  /** The line that repeats the failure. */
-  readonly repeat?: string;
-  /** What repeats a run of simulate(); or why the playground cannot repeat it. */
-  readonly run?: object | string;
-}
 
 /** The same promise; when it fails, its error says where the report is. */
 export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promise<T> {

@@ -7,7 +7,6 @@ import { packageFile } from '../io/package-files.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type ApiEvent, apiEvent } from './api-event.js';
 import { type Picture, pictureOf } from './picture.js';
-import type { ReportDetails } from './reported.js';
 
 /** What the page finds in the file. */
 export interface Recorded {
@@ -74,4 +73,12 @@ function playgroundFor(
     withPlayground.add(folder);
   }
   return { playground: `${PLAYGROUND}#${new URLSearchParams({ run: JSON.stringify(run) })}` };
+}
+
+/** What a page has beside the cluster. */
+export interface ReportDetails {
+  /** The line that repeats the failure. */
+  readonly repeat?: string;
+  /** What repeats a run of simulate(); or why the playground cannot repeat it. */
+  readonly run?: object | string;
 }

@@ -1,5 +1,15 @@
-import { describe } from 'vitest';
-import { expect, Server, serverTest, startServer, test, useServer } from '../../src/hooks/vitest.js';
+import { afterAll, beforeAll, describe } from 'vitest';
+import { sharedServer } from '../../src/hooks/hooks.js';
+import {
+  expect,
+  Server,
+  serverTest,
+  startServer,
+  test,
+  useServer,
+  useSharedServer,
+} from '../../src/hooks/vitest.js';
+import { clientOf } from '../standalone/standalone.js';
 import { isListening } from '../testkit/testkit.js';
 
 describe('useServer()', () => {
@@ -26,4 +36,19 @@ test('a server started in a test stops with it', async ({ onTestFinished }) => {
   onTestFinished(async () => expect(await isListening(port)).toBe(false));
   const { port } = await startServer();
   expect(await isListening(port)).toBe(true);
+});
+
+describe('useSharedServer()', () => {
+  const { setup, teardown } = sharedServer({ replicas: 1, hazards: true });
+  beforeAll(async () => void (await setup()));
+  afterAll(teardown);
+  const server = useSharedServer();
+
+  test.each([1, 2])('controls the server of the global setup in test %i', async () => {
+    await expect(server).toBeClusterSafe();
+    await server.failover();
+    expect(server.primary).toBe(server.nodes[1]);
+    await clientOf(server).mset('a', 1, 'b', 2);
+    await expect(server).not.toBeClusterSafe();
+  });
 });

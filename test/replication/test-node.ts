@@ -1,15 +1,34 @@
 /** A node with a dataset of strings, a few commands, and the real replication. */
+
 import { readRdb } from '../../src/rdb/read-rdb.js';
 import { writeRdb } from '../../src/rdb/write-rdb.js';
 import type { ReplicationEvent } from '../../src/replication/events.js';
-import type { ReplicaSession, ReplicationConfig, ReplicationHost } from '../../src/replication/ports.js';
+import type {
+  ByteStream,
+  ByteStreamHandlers,
+  ReplicaSession,
+  ReplicationConfig,
+  ReplicationHost,
+} from '../../src/replication/ports.js';
 import { Replication } from '../../src/replication/replication.js';
 import { NO_REPLY, type Reply, SimpleString } from '../../src/resp/reply.js';
 import { encodeReply } from '../../src/resp/reply-encoder.js';
 import { RequestDecoder } from '../../src/resp/request-decoder.js';
 import type { Timer } from '../../src/time/clock.js';
+import type { Random } from '../../src/time/random.js';
+import type { VirtualClock } from '../../src/time/virtual-clock.js';
 import { databaseOf, READ_OPTIONS, type TestKey, WRITE_OPTIONS } from '../rdb/rdb-fixtures.js';
-import type { Pipe, TestWorld } from './test-world.js';
+
+interface Pipe {
+  writeBack(bytes: string | Uint8Array): void;
+  closeFromMaster(): void;
+}
+
+interface TestWorld {
+  readonly clock: VirtualClock;
+  readonly random: Random;
+  connect(port: number, handlers: ByteStreamHandlers): ByteStream;
+}
 
 export type TestConfig = { -readonly [Name in keyof ReplicationConfig]: ReplicationConfig[Name] } & {
   requirepass: string;

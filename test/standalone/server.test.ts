@@ -1,4 +1,7 @@
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { REDIS_VERSIONS, type Server, startServer } from '../../src/index.js';
 import { failure, freePorts, isListening, takePort } from '../testkit/testkit.js';
 import { behavesAsServer } from './on-every-backend.js';
@@ -46,6 +49,39 @@ describe('startServer()', () => {
     expect(await server.primary.command('GET', 'a')).toBeNull();
     hole.heal();
     expect(await reply).toBe('OK');
+  });
+
+  it('answers what was sent before stop()', async () => {
+    const server = await serverFor();
+    const flushed = clientOf(server);
+    await flushed.ping();
+    expect(await Promise.all([flushed.flushall(), server.stop()])).toEqual(['OK', undefined]);
+  });
+
+  it('synchronizes replicas at reset() without moving the clock by seconds', async () => {
+    const server = await serverFor({ replicas: 2 });
+    await server.failover();
+    const before = server.now();
+    await server.reset();
+    expect(server.now() - before).toBeLessThan(20);
+    await server.primary.command('SET', 'a', 1);
+    expect(await server.primary.command('WAIT', 2, 0)).toBe(2);
+  });
+
+  it.each([0, 2])('skips an idle year with %i replicas', async (replicas) => {
+    const server = await serverFor({ replicas });
+    await server.primary.command('SET', 'a', 1, 'EX', 366 * 86_400);
+    await server.advance('365d');
+    expect([await server.nodes.at(-1)?.command('TTL', 'a'), server.problem('ok')]).toEqual([86_400, null]);
+  });
+
+  it('writes a report when a wait times out', async () => {
+    const report = mkdtempSync(join(tmpdir(), 'server-report-'));
+    onTestFinished(() => rmSync(report, { recursive: true }));
+    const server = await serverFor({ replicas: 1, report });
+    await server.primary.kill();
+    const message = await server.waitFor('ok', { timeout: '1s' }).then(String, String);
+    expect(readFileSync(message.split('\nreport: ')[1]!, 'utf8')).toContain('no automatic failover');
   });
 
   it('holds the replication stream when a filter names no scope', async () => {

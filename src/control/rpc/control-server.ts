@@ -48,7 +48,10 @@ const HOST = '127.0.0.1';
  * const { address } = await shareCluster(await startCluster(3, 1));
  * process.env.REDIS_TEST_CLUSTER_ADDRESS = address;
  */
-export function shareCluster(server: Server, options?: ShareOptions): Promise<SharedCluster<Server>>;
+export function shareCluster<Handle extends Cluster | Server>(
+  cluster: Handle,
+  options?: ShareOptions,
+): Promise<SharedCluster<Handle>>;
 export function shareCluster(cluster: Cluster, options?: ShareOptions): Promise<SharedCluster>;
 export function shareCluster(
   cluster: Deployment,

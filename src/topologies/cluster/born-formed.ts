@@ -16,9 +16,7 @@ import { joinMembers, type Member } from '../../network/late-links.js';
 import type { NodeProcess } from '../../network/node-process.js';
 import { passIdly } from '../../node/lifecycle/idle.js';
 import { beginFormation } from '../../testkit/time/seeded-run.js';
-
-/** Virtual time that connecting to a master may take: the network opens a connection in a millisecond. */
-const CONNECT_LIMIT_MS = 10;
+import { syncReplicasNow } from '../replication.js';
 
 /** Starts them. @param startTimeMs when the cluster is handed out: until then its nodes were at rest. Null: right away. */
 export function startTogether(
@@ -40,25 +38,7 @@ export function startTogether(
     }
   });
 
-  const masters = processes.filter((process) => !process.node.isReplica);
-  const replicas = processes.filter((process) => process.node.isReplica);
-  const limitMs = pump.clock.nowMs() + CONNECT_LIMIT_MS;
-  const attached = (): number =>
-    masters.reduce((count, { node }) => count + node.replication.replicas.length, 0);
-  while (attached() < replicas.length && pump.runNextInstant(limitMs)) {
-    // The handshakes go on.
-  }
-  pump.input(() => {
-    for (const process of masters) {
-      process.deliver(() => {
-        process.node.replication.serveWaitingReplicas();
-        process.node.persistence.child.check();
-      });
-    }
-  });
-  pump.input(() => {
-    for (const process of replicas) process.deliver(() => process.node.replication.cron());
-  });
+  syncReplicasNow(pump, processes);
 
   // With the first ping in its master's stream a replica has an offset, and is listed.
   if (startTimeMs === null) pump.input(() => pingReplicas(processes));

@@ -68,6 +68,14 @@ export class Server extends Deployment {
     return failOver(this.parts, options);
   }
 
+  /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
+  override async stop(): Promise<void> {
+    // Suites written for a separate server process often leave their last FLUSHALL or QUIT unawaited.
+    if (this.nodes.some(({ connectionCount }) => connectionCount > 0))
+      await Promise.allSettled([this.parts.time.settle()]);
+    await super.stop();
+  }
+
   /** Its URL and seed, and one line per node. */
   override toString(): string {
     return [`Server ${this.url} (seed ${this.seed})`, ...this.nodes].join('\n  ');

@@ -9,7 +9,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { HealthCondition, Topology } from '../../testkit/topology.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 import { runOn } from '../operator.js';
-import { syncProblem } from '../replication.js';
+import { syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
 export class StandaloneTopology implements Topology {
@@ -113,7 +113,12 @@ export class StandaloneTopology implements Topology {
   }
 
   async start(): Promise<void> {
+    const { pump, members } = this.#kit;
     this.#kit.startNodes();
+    syncReplicasNow(
+      pump,
+      members.flatMap(({ instance }) => instance.builtIn ?? []),
+    );
     await this.untilReady();
   }
 
