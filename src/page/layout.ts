@@ -58,10 +58,11 @@ export function placeNodes(nodes: readonly NodePicture[]): readonly PlacedNode[]
       const [inRow, of] = isRow
         ? [place, group.length]
         : [Math.max(0, place - 1), Math.max(1, group.length - 1)];
-      const isNear = isRow || place === 0;
+      // In two rows the masters are outside, where their names have room.
+      const isOutside = !isRow && place === 0;
       const step = Math.min(width / of, 0.42);
-      const angle = isNear && !isRow ? middle : middle + (inRow - (of - 1) / 2) * step;
-      return { node, angle, size, ...at(angle, isNear ? NEAR : FAR) };
+      const angle = isOutside ? middle : middle + (inRow - (of - 1) / 2) * step;
+      return { node, angle, size, ...at(angle, isOutside ? FAR : NEAR) };
     });
   });
 }

@@ -2,7 +2,8 @@
 import { render } from 'preact';
 import { httpSource } from './http-source.js';
 import { App } from './parts/app.js';
-import { Failure, recordedIn, recordedSource } from './recorded-source.js';
+import { Failure } from './parts/failure.js';
+import { recordedIn, recordedSource } from './recorded-source.js';
 import { begin } from './store.js';
 
 const recorded = recordedIn(document);
@@ -11,5 +12,6 @@ if (recorded === null) {
   render(<App />, document.body);
 } else {
   begin(recordedSource(recorded));
-  render(<App side={<Failure {...recorded} />} />, document.body);
+  document.title = `Failed: ${recorded.failure.split('\n', 1)[0]}`;
+  render(<App failure={<Failure {...recorded} />} />, document.body);
 }

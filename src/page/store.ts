@@ -38,6 +38,7 @@ export const isBusy = signal(false);
 export const move = signal<SlotMove | null>(null);
 
 export const isAlive = computed(() => source.value?.isAlive === true);
+export const isStandalone = computed(() => picture.value?.topology === 'standalone');
 export const selectedNode = computed<NodePicture | null>(
   () => picture.value?.nodes.find(({ name }) => name === selected.value) ?? null,
 );
@@ -55,7 +56,7 @@ export const shortNames = computed<ReadonlyMap<string, string>>(() => {
 });
 
 export function shortName(name: string | null): string {
-  return name === null ? 'nobody' : (shortNames.value.get(name) ?? name);
+  return name === null ? 'none' : (shortNames.value.get(name) ?? name);
 }
 
 let isLooking = false;

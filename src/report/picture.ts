@@ -1,13 +1,16 @@
 /** All that can be seen of a cluster at one moment, as plain values: what the page draws, and what a report keeps. Looking changes nothing. */
 
+import { escaped } from '../base/arguments.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
 import { SLOT_COUNT } from '../cluster/constants.js';
 import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../cluster/slots/slot-bitmap.js';
 import type { Session } from '../commands/session.js';
 import type { ClientSession } from '../node/clients/client-session.js';
+import type { TopologyKind } from '../protocol/capabilities.js';
 import { commandName, shownArguments } from '../testkit/faults/command-call.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
+import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { stateOf } from '../topologies/cluster/cluster-state-of.js';
 import type { Deployment } from '../topologies/deployment.js';
@@ -15,6 +18,7 @@ import { askServers } from './ask-servers.js';
 import { type KeysPicture, keysOf } from './keys-picture.js';
 
 export interface Picture {
+  readonly topology: TopologyKind;
   readonly seed: number;
   /** The release that the first node behaves as. */
   readonly version: string;
@@ -84,12 +88,17 @@ export interface CommandPicture {
   readonly client: string;
   /** Its words, long ones cut, without passwords. */
   readonly text: string;
+  /** A summary; null if the node has not replied. */
+  readonly reply: string | null;
+  /** The code of an error reply. */
+  readonly error: string | null;
 }
 
 export interface FaultPicture {
   readonly handle: number;
   readonly description: string;
   readonly hits: number;
+  readonly partition: PartitionSides | null;
 }
 
 export interface MessagePicture {
@@ -131,6 +140,7 @@ function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: nu
   const clients = nodes.flatMap((node) => clientsOf(node));
   const messages = cluster.inFlight();
   return {
+    topology: cluster.parts.topology.kind,
     seed: cluster.seed,
     version: nodes.find(({ isRunning }) => isRunning)?.version ?? '',
     nowMs: cluster.now(),
@@ -145,6 +155,7 @@ function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: nu
       handle: handles.show(fault),
       description: fault.description,
       hits: fault.hits,
+      partition: fault instanceof Partition ? fault.sides : null,
     })),
     messages: messages.slice(0, MOST_MESSAGES).map((message) => {
       const { deliver: _, drop: _drop, from, to, ...fields } = message;
@@ -305,6 +316,8 @@ function commandsOf({ nodes, parts }: Deployment, most: number): CommandPicture[
       node: node.name,
       client: nameOf(command.session) || command.session.address,
       text: textOf(node, command),
+      reply: command.reply === null ? null : escaped(Buffer.from(command.reply, 'latin1').toString()),
+      error: command.error,
     }));
 }
 

@@ -202,7 +202,7 @@ describe('waitFor()', () => {
     await expect(failed).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: 127\.0\.0\.1:\d+ says cluster_state:fail\nlast events \(seed 4\):\n/,
+        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced; 127\.0\.0\.1:\d+ says cluster_state:fail\nlast events \(seed 4\):\n/,
       ),
     );
     const lines = await failed.then(
@@ -219,12 +219,15 @@ describe('waitFor()', () => {
     const alone = await startStill({ masters: 3, replicas: 0, config });
     await alone.masters[0]!.kill();
     await expect(alone.waitFor('ok', { timeout: 0 })).rejects.toMatchObject(
-      failure('TIMEOUT', 'the cluster to be ok: 5461 slots have no running master'),
+      failure(
+        'TIMEOUT',
+        `master ${alone.nodes[0]!.name} is stopped and has not been replaced; 5461 slots have no running master`,
+      ),
     );
     const covered = await startStill({ masters: 3, replicas: 0 });
     await covered.masters[0]!.kill();
     await expect(covered.waitFor('ok', { timeout: '1m' })).rejects.toMatchObject(
-      failure('TIMEOUT', `the cluster to be ok: ${covered.nodes[1]!.name} says cluster_state:fail`),
+      failure('TIMEOUT', `has not been replaced; ${covered.nodes[1]!.name} says cluster_state:fail`),
     );
     const replicated = await startStill();
     const [master] = replicated.masters;

@@ -146,6 +146,7 @@ export class RelayedConnection {
 
   #answer(argv: readonly ByteString[], reply: Reply): void {
     const session = this.#session;
+    this.#context.host.gate?.onReply(argv, reply);
     if (this.#isStream || !(reply instanceof ErrorReply)) this.#sendOwn([], () => session.reply(reply));
     else if (argv[0]?.toLowerCase() === 'exec') {
       const error = ROUTING_ERRORS.has(reply.code) ? reply : execAborted(reply);

@@ -3,7 +3,7 @@
 import type { ReplyFate } from '../../node/clients/client-gate.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { ErrorReply } from '../../resp/reply.js';
+import { ErrorReply, RawReply } from '../../resp/reply.js';
 import { type ReplyFrame, startOf } from '../../resp/reply-decoder.js';
 import type { ClientAddresses } from './client-addresses.js';
 import { withoutOwnTraces } from './own-traces.js';
@@ -31,6 +31,8 @@ export interface RelayContext {
 
 type Part = ReplyPart<RelayedCommand>;
 
+/** Enough of a reply for the summary in a report. */
+const OBSERVED_BYTES = 512;
 const REPORTS_ADDRESSES = new Set(['acl', 'client', 'cluster', 'commandlog', 'slowlog']);
 
 export class RelayedOutput {
@@ -124,6 +126,9 @@ export class RelayedOutput {
     const session = this.#session;
     if (command?.instead === undefined) {
       if (source !== null) this.#observe(source, frame);
+      const answered = source ?? command;
+      if (answered !== null && frame.length > 0 && session.isGated)
+        this.#context.host.gate?.onReply(answered.argv, new RawReply(startOf(frame, OBSERVED_BYTES)));
       const shown = isPush || session.replyMode === 'on' ? frame : [];
       if (command?.fate === undefined) for (const piece of shown) session.sendRaw(piece);
       else this.#collect(shown, isLast ? command.fate : null);

@@ -38,6 +38,8 @@ export interface ClientGate {
   readonly onScriptCall?: ((call: ScriptCommand) => void) | undefined;
   /** A client sent this; nothing was done with it yet. @returns null = it goes its way. */
   onCommand(session: Session, argv: readonly ByteString[]): CommandFate | null;
+  /** The reply to a command that onCommand() saw. A RawReply may be only its start. */
+  onReply(argv: readonly ByteString[], reply: Reply): void;
   /** A client is answered with an error, whatever the reason. */
   onErrorReply(session: Session, error: ErrorReply): void;
   /** A client's connection ended. */

@@ -57,6 +57,8 @@ export interface SessionOwner {
   onErrorReply(session: ClientSession, error: ErrorReply): void;
   /** Takes over reporting the error and closing, for an owner that still has earlier replies to send. */
   onProtocolError?(session: ClientSession, error: ErrorReply): void;
+  /** The reply to a command that passed the gate. */
+  onReply?(argv: readonly ByteString[], reply: Reply): void;
   countInput(bytes: number): void;
   /** More output waits than the buffer for small replies takes. */
   onOutputGrew(session: ClientSession): void;
@@ -321,6 +323,7 @@ export class ClientSession implements Session {
   /** The answer to the command in hand; CLIENT REPLY decides whether the client sees it. */
   reply(reply: Reply): void {
     if (reply instanceof ErrorReply) this.#owner.onErrorReply(this, reply);
+    if (this.admitted !== null) this.#owner.onReply?.(this.admitted, reply);
     const isSilenced = this.replyMode === 'off' || this.replyMode === 'skip';
     if (isSilenced && !(reply instanceof PushSequence)) return;
     this.send(reply);

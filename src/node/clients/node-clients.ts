@@ -214,6 +214,10 @@ export class NodeClients implements SessionOwner {
     if (session.isReplica) this.#node.stats.replicationOutputBytes += bytes;
   }
 
+  onReply(argv: readonly ByteString[], reply: Reply): void {
+    this.#host.gate?.onReply(argv, reply);
+  }
+
   onErrorReply(session: Session, error: ErrorReply): void {
     if (error.isCounted) return;
     if (session.isGated === true) this.#host.gate?.onErrorReply(session, error);

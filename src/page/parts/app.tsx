@@ -1,6 +1,6 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
-import { isAlive, notice, picture } from '../store.js';
+import { isAlive, isStandalone, notice, picture } from '../store.js';
 import { Clients } from './clients.js';
 import { Header } from './header.js';
 import { Keys, PausedMove } from './keys.js';
@@ -13,29 +13,32 @@ import { Tabs } from './tabs.js';
 import { Timeline } from './timeline.js';
 import { ViewsTable } from './views-table.js';
 
-/** @param top beside the time, `side`: above the tabs. */
+/** @param top beside the time, `side`: above the tabs, `failure`: above everything else. */
 export function App({
   top,
   side,
+  failure,
 }: {
   readonly top?: ComponentChildren;
   readonly side?: ComponentChildren;
+  readonly failure?: ComponentChildren;
 }): JSX.Element {
   const now = picture.value;
   const tabs = [
     { name: 'Timeline', Content: Timeline },
     { name: 'Nodes', Content: NodesTable },
-    { name: 'Views', Content: ViewsTable },
+    ...(isStandalone.value ? [] : [{ name: 'Views', Content: ViewsTable }]),
     { name: 'Messages', Content: Messages, count: now?.messageCount ?? 0 },
     { name: 'Clients', Content: Clients, count: now?.clientCount ?? 0 },
-    { name: 'Keys', Content: Keys },
+    ...(isStandalone.value ? [] : [{ name: 'Keys', Content: Keys }]),
     ...(isAlive.value ? [{ name: 'Shell', Content: Shell }] : []),
   ];
   return (
     <>
-      <Header>{top}</Header>
+      <Header hasFailed={failure !== undefined}>{top}</Header>
       <Notice />
       <main>
+        {failure}
         <div class="left">
           <Ring />
           <Faults />

@@ -1,7 +1,10 @@
 /** Who is connected, and what clients sent last. */
+
 import type { JSX } from 'preact';
+import type { CommandPicture } from '../../report/picture.js';
 import { picture, shortName } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
+import { Scroll } from './scroll.js';
 
 export function Clients(): JSX.Element {
   const now = picture.value;
@@ -18,7 +21,7 @@ export function Clients(): JSX.Element {
               <small>
                 {client.name !== '' && ` ${client.address}`}
                 {` at ${shortName(client.node)}, `}
-                {client.isBlocked ? 'waits' : 'idle'} {(client.idleMs / 1000).toFixed(1)} s
+                {client.isBlocked ? 'blocked' : 'idle'} {(client.idleMs / 1000).toFixed(1)} s
               </small>
               {client.lastCommand !== '' && <code>{client.lastCommand}</code>}
             </li>
@@ -39,18 +42,31 @@ function Commands(): JSX.Element | null {
   if (now === null || now.commands.length === 0) return null;
   return (
     <section>
-      <h3>Last commands, the newest first</h3>
-      <ol class="timeline">
-        {now.commands.map((command, index) => (
-          <li key={index}>
-            <time title={clockTime(command.atMs)}>{sinceStart(command.atMs, now.startMs)}</time>
-            <b>{shortName(command.node)}</b>
-            <span>
-              <code>{command.text}</code> <small>{`by ${command.client}`}</small>
-            </span>
-          </li>
-        ))}
-      </ol>
+      <h3>Last commands, newest first</h3>
+      <Scroll label="Last commands">
+        <ol class="timeline">
+          {now.commands.map((command, index) => (
+            <li key={index}>
+              <time title={clockTime(command.atMs)}>{sinceStart(command.atMs, now.startMs)}</time>
+              <b>{shortName(command.node)}</b>
+              <span>
+                <Exchange {...command} /> <small>{`from ${command.client}`}</small>
+              </span>
+            </li>
+          ))}
+        </ol>
+      </Scroll>
     </section>
+  );
+}
+
+/** A command and its reply. */
+export function Exchange({ text, reply, error }: CommandPicture): JSX.Element {
+  return (
+    <>
+      <code>{text}</code>
+      {' → '}
+      <samp class={error === null ? '' : 'broken'}>{reply ?? '(no reply)'}</samp>
+    </>
   );
 }

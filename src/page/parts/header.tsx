@@ -5,8 +5,15 @@ import { act, isAlive, isBusy, picture } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
-export function Header({ children }: { readonly children?: preact.ComponentChildren }): JSX.Element {
+export function Header({
+  children,
+  hasFailed,
+}: {
+  readonly hasFailed: boolean;
+  readonly children?: preact.ComponentChildren;
+}): JSX.Element {
   const now = picture.value;
+  const problem = hasFailed ? 'Failed' : now?.problem;
   return (
     <header>
       <div class="title">
@@ -24,8 +31,8 @@ export function Header({ children }: { readonly children?: preact.ComponentChild
       </div>
       {now !== null && (
         <div class="state">
-          <output class={now.problem === null ? 'badge good' : 'badge bad'}>
-            {now.problem === null ? '✓ ok' : `✕ ${now.problem}`}
+          <output class={problem === null ? 'badge good' : 'badge bad'}>
+            {problem === null ? '✓ ok' : `✕ ${problem}`}
           </output>
           <span class="clock" title={clockTime(now.nowMs)}>
             {sinceStart(now.nowMs, now.startMs)}
@@ -51,7 +58,7 @@ function TimeControls(): JSX.Element {
       }}
     >
       <button type="button" onClick={() => void act(isFlowing ? 'pause' : 'resume')}>
-        {isFlowing ? '❚❚ Pause time' : '▶ Let time flow'}
+        {isFlowing ? '❚❚ Pause time' : '▶ Resume time'}
       </button>
       <button type="button" disabled={isBusy.value} onClick={() => void act('next')}>
         Next event

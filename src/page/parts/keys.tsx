@@ -48,7 +48,7 @@ export function Keys(): JSX.Element {
             asked.value = event.currentTarget.value;
           }}
         />
-        <button type="submit">Where is it?</button>
+        <button type="submit">Find</button>
       </form>
       {found.value !== null && <Slot found={found.value} />}
       <Fullest open={(slot) => void open(slot)} />
@@ -68,7 +68,7 @@ function Fullest({ open }: { readonly open: (slot: number) => void }): JSX.Eleme
   const most = fullest[0]?.[1] ?? 1;
   return (
     <table>
-      <caption>The slots with most keys</caption>
+      <caption>The slots with the most keys</caption>
       <thead>
         <tr>
           <th>Slot</th>
@@ -110,12 +110,12 @@ function Slot({ found }: { readonly found: Found }): JSX.Element {
       to: target.value === '' ? others[0]?.name : target.value,
       ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
     };
-    const made = await act<SlotMove>('migrateSlot', params, `Slot ${found.slot} is on its way.`);
+    const made = await act<SlotMove>('migrateSlot', params, `Started the migration of slot ${found.slot}.`);
     move.value = made === undefined || pauseAt.value === '' ? null : made;
   };
   return (
     <section class="card">
-      <h2>{`Slot ${found.slot}: ${owner === undefined ? 'nobody serves it' : shortName(owner.name)}`}</h2>
+      <h2>{`Slot ${found.slot}: ${owner === undefined ? 'not served' : shortName(owner.name)}`}</h2>
       <p class="keys-found">
         {found.keys.length === 0 ? 'No keys.' : found.keys.map((key) => <code key={key}>{key}</code>)}
       </p>
@@ -128,13 +128,13 @@ function Slot({ found }: { readonly found: Found }): JSX.Element {
             options={others.slice(1).map(({ name }) => name)}
           />
           <Choice
-            label="Where to stop"
+            label="Pause at"
             all="without a pause"
             value={pauseAt}
             options={['importing', 'migrating', 'node-dst', 'node-src']}
           />
           <button type="button" onClick={() => void begin()}>
-            Move the slot
+            Migrate slot
           </button>
         </div>
       )}
@@ -152,11 +152,11 @@ export function PausedMove(): JSX.Element | null {
     move.value = isOver ? null : { ...paused, ...progress };
   };
   return (
-    <section class="faults" aria-label="A slot on its way">
+    <section class="faults" aria-label="Paused slot migration">
       <ul>
         <li>
           <span>
-            {`Slot ${paused.slot} moves from ${shortName(paused.source)} to ${shortName(paused.target)}: ${paused.state}, ${paused.left} keys left`}
+            {`Slot ${paused.slot} is migrating from ${shortName(paused.source)} to ${shortName(paused.target)}: ${paused.state}, ${paused.left} keys left`}
           </span>
           <span class="actions">
             <button type="button" onClick={() => void go('step')}>
@@ -166,7 +166,7 @@ export function PausedMove(): JSX.Element | null {
               Finish
             </button>
             <button type="button" onClick={() => void go('abort')}>
-              Take back
+              Abort
             </button>
           </span>
         </li>

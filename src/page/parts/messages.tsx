@@ -1,8 +1,10 @@
 /** Messages between nodes: those on their way, and the faults that keep them there. */
+
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { act, isAlive, picture, shortName } from '../store.js';
 import { sinceStart } from '../time.js';
+import { Scroll } from './scroll.js';
 import { Choice } from './timeline.js';
 
 const TYPES = [
@@ -24,10 +26,10 @@ export function Messages(): JSX.Element {
       {isAlive.value && <HoldForm />}
       {messages.length === 0 ? (
         <p class="empty">
-          No message is on its way: between nodes they arrive at once, unless a fault holds or delays them.
+          No messages are in flight. They arrive immediately unless a fault holds or delays them.
         </p>
       ) : (
-        <div class="scroll">
+        <Scroll label="Messages in flight">
           <table>
             <thead>
               <tr>
@@ -35,7 +37,7 @@ export function Messages(): JSX.Element {
                 <th>From</th>
                 <th>To</th>
                 <th>Arrives</th>
-                {isAlive.value && <th>Do</th>}
+                {isAlive.value && <th>Actions</th>}
               </tr>
             </thead>
             <tbody>
@@ -61,10 +63,10 @@ export function Messages(): JSX.Element {
               ))}
             </tbody>
           </table>
-        </div>
+        </Scroll>
       )}
       {now !== null && now.messageCount > messages.length && (
-        <p class="hint">{now.messageCount - messages.length} more are on their way.</p>
+        <p class="hint">{now.messageCount - messages.length} more are in flight.</p>
       )}
     </div>
   );
@@ -83,9 +85,9 @@ function HoldForm(): JSX.Element {
   });
   return (
     <div class="controls filters">
-      <Choice label="Type of message" all="All messages" value={type} options={TYPES} />
-      <Choice label="From" all="from anybody" value={from} options={names} />
-      <Choice label="To" all="to anybody" value={to} options={names} />
+      <Choice label="Message type" all="All messages" value={type} options={TYPES} />
+      <Choice label="From" all="from any node" value={from} options={names} />
+      <Choice label="To" all="to any node" value={to} options={names} />
       <button type="button" onClick={() => void act('holdMessages', filter())}>
         Hold
       </button>
@@ -111,13 +113,13 @@ export function Faults(): JSX.Element | null {
   const faults = picture.value?.faults ?? [];
   if (faults.length === 0) return null;
   return (
-    <section class="faults" aria-label="Faults in force">
+    <section class="faults" aria-label="Active faults">
       <ul>
         {faults.map((fault) => (
           <li key={fault.handle}>
             <span>
               {fault.description}
-              <small> hit {fault.hits} times</small>
+              <small> triggered {fault.hits} times</small>
             </span>
             {isAlive.value && (
               <button type="button" onClick={() => void act('dispose', { handle: fault.handle })}>

@@ -1,10 +1,22 @@
 /** One node, closely: what it is, how it sees the others, and what can be done to it. */
+
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { NodePicture, SeenNode } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
-import { act, isAlive, nodeNames, picture, selected, selectedNode, shortName, source } from '../store.js';
+import {
+  act,
+  isAlive,
+  isStandalone,
+  nodeNames,
+  picture,
+  selected,
+  selectedNode,
+  shortName,
+  source,
+} from '../store.js';
+import { Scroll } from './scroll.js';
 import { Choice } from './timeline.js';
 
 export function NodeCard(): JSX.Element | null {
@@ -30,16 +42,20 @@ export function NodeCard(): JSX.Element | null {
       <dl class="facts">
         <Fact name="Role">{node.role === 'master' ? 'master' : `replica of ${shortName(node.master)}`}</Fact>
         <Fact name="State">
-          {node.state === 'running' && !node.isOk ? 'running, cluster down' : node.state}
+          {node.state === 'running' && !node.isOk && !isStandalone.value
+            ? 'running, cluster down'
+            : node.state}
         </Fact>
         <Fact name="Slots">{slotsText(node)}</Fact>
         <Fact name="Epoch">{`${node.configEpoch} (current ${node.currentEpoch})`}</Fact>
         <Fact name="Offset">{`${node.offset}${node.lag === null ? '' : `, ${node.lag} bytes behind`}`}</Fact>
         <Fact name="Keys">{node.keys}</Fact>
-        {node.moving.length > 0 && <Fact name="On the way">{node.moving.join(', ')}</Fact>}
+        {node.moving.length > 0 && <Fact name="Migrating slots">{node.moving.join(', ')}</Fact>}
       </dl>
       {isAlive.value && <Hands node={node} />}
-      {isAlive.value && node.state !== 'stopped' && <View key={node.name} node={node} />}
+      {isAlive.value && node.state !== 'stopped' && !isStandalone.value && (
+        <View key={node.name} node={node} />
+      )}
     </section>
   );
 }
@@ -96,10 +112,10 @@ function Hands({ node }: { readonly node: NodePicture }): JSX.Element {
                 })
               }
             >
-              Cut off
+              Partition
             </button>
             <Choice
-              label="From whom"
+              label="Partition from"
               all="from all"
               value={from}
               options={nodeNames.value.filter((name) => name !== node.name)}
@@ -109,13 +125,13 @@ function Hands({ node }: { readonly node: NodePicture }): JSX.Element {
       )}
       <span class="joined">
         <select
-          aria-label="How to fail over"
+          aria-label="Failover mode"
           value={mode.value}
           onChange={(event) => {
             mode.value = event.currentTarget.value;
           }}
         >
-          {['graceful', 'force', 'takeover', 'crash'].map((name) => (
+          {['graceful', ...(isStandalone.value ? [] : ['force', 'takeover']), 'crash'].map((name) => (
             <option key={name}>{name}</option>
           ))}
         </select>
@@ -151,8 +167,8 @@ function View({ node }: { readonly node: NodePicture }): JSX.Element {
         isOpen.value = event.currentTarget.open;
       }}
     >
-      <summary>How it sees the others</summary>
-      <div class="scroll">
+      <summary>Its view of the other nodes</summary>
+      <Scroll label="View of this node">
         <table>
           <thead>
             <tr>
@@ -175,7 +191,7 @@ function View({ node }: { readonly node: NodePicture }): JSX.Element {
             ))}
           </tbody>
         </table>
-      </div>
+      </Scroll>
     </details>
   );
 }

@@ -1,13 +1,15 @@
 /** All nodes as a table: what the ring shows, in words. */
+
 import type { JSX } from 'preact';
 import type { NodePicture } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
 import { picture, selected, shortName } from '../store.js';
 import { slotsText } from './node-card.js';
+import { Scroll } from './scroll.js';
 
 export function NodesTable(): JSX.Element {
   return (
-    <div class="scroll">
+    <Scroll label="Nodes">
       <table>
         <thead>
           <tr>
@@ -27,7 +29,7 @@ export function NodesTable(): JSX.Element {
           ))}
         </tbody>
       </table>
-    </div>
+    </Scroll>
   );
 }
 

@@ -1,20 +1,14 @@
 /** The ring of slots with its owners, the nodes around it, and what is between them. A line drawn through it is a cut. */
+
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
 import type { NodePicture, Picture } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
-import {
-  angleOf,
-  arc,
-  at,
-  CENTRE,
-  type PlacedNode,
-  type Point,
-  partedBy,
-  placeNodes,
-  RING,
-} from '../layout.js';
-import { act, isAlive, picture, selected, shortName } from '../store.js';
+import { CENTRE, type PlacedNode, type Point, partedBy, placeNodes } from '../layout.js';
+import { act, isAlive, isStandalone, picture, selected, shortName } from '../store.js';
+import { counted } from '../words.js';
+import { blocks, Partitions, partitionsOf, smallerSide } from './partitions.js';
+import { Slots } from './slot-ring.js';
 
 interface Drawn {
   readonly from: Point;
@@ -25,19 +19,25 @@ interface Drawn {
 
 /** Shorter ones are clicks. */
 const SHORTEST_LINE = 24;
-/** Of the drawing: with room for names at both sides; and where the nodes stand in two rows, without names. */
-const VIEW_BOX = '-25 35 690 585';
-const GREAT_VIEW_BOX = '20 20 600 600';
-/** Names have room in longer pieces of the ring, radians. */
-const SHORTEST_NAMED = 0.35;
+/** Of the drawing: with room for names at both sides; and where the nodes stand in two rows. */
+const VIEW_BOX = '-25 12 690 616';
+const GREAT_VIEW_BOX = '-30 -30 700 700';
 /** More names than that would lie on each other. */
 const MOST_NAMES = 24;
+/** The angle that a name needs when it points away from the centre, radians. */
+const NAME_ANGLE = 0.06;
 
 export function Ring(): JSX.Element | null {
   const drawn = useSignal<Drawn | null>(null);
   const now = picture.value;
   if (now === null) return null;
   const placed = placeNodes(now.nodes);
+  const partitions = partitionsOf(now);
+  const partitioned = new Set(partitions.flatMap(smallerSide));
+  const labelled = withRoomForName(
+    placed,
+    ({ name, state }) => state !== 'running' || partitioned.has(name) || name === selected.value,
+  );
   const line = drawn.value;
   const cut = line === null ? null : cutOf(line, placed);
 
@@ -59,7 +59,7 @@ export function Ring(): JSX.Element | null {
       return;
     }
     if (cut === null) return;
-    const words = `${cut.group.map(shortName).join(', ')} ${cut.group.length === 1 ? 'is' : 'are'} cut off${cut.others === undefined ? '' : ` from ${cut.others.map(shortName).join(', ')}`}.`;
+    const words = `${cut.group.map(shortName).join(', ')} ${cut.group.length === 1 ? 'is' : 'are'} partitioned${cut.others === undefined ? '' : ` from ${cut.others.map(shortName).join(', ')}`}.`;
     void act('partition', cut, words);
   };
 
@@ -69,7 +69,7 @@ export function Ring(): JSX.Element | null {
       <svg
         viewBox={now.nodes.length <= MOST_NAMES ? VIEW_BOX : GREAT_VIEW_BOX}
         role="group"
-        aria-label={`The ring of 16384 slots and its ${now.nodes.length} nodes; the tab Nodes has them as a table`}
+        aria-label={`Diagram of ${counted(now.nodes.length, 'node')}. The Nodes tab lists them.`}
         onPointerDown={begin}
         onPointerMove={draw}
         onPointerUp={end}
@@ -77,14 +77,16 @@ export function Ring(): JSX.Element | null {
           drawn.value = null;
         }}
       >
-        <Slots now={now} />
+        {!isStandalone.value && <Slots now={now} />}
+        <Partitions partitions={partitions} placed={placed} />
         <Links placed={placed} />
         <Messages now={now} placed={placed} />
         {placed.map((place) => (
           <NodeMark
             key={place.node.name}
             {...place}
-            hasName={now.nodes.length <= MOST_NAMES}
+            label={now.nodes.length <= MOST_NAMES ? 'beside' : labelled.has(place) ? 'radial' : 'none'}
+            isPartitioned={partitioned.has(place.node.name)}
             isCut={cut?.group.includes(place.node.name) === true}
           />
         ))}
@@ -95,11 +97,23 @@ export function Ring(): JSX.Element | null {
       </svg>
       {isAlive.value && (
         <figcaption>
-          Draw a line through the ring to part the cluster, or from one node to another to cut these two off.
+          To create a network partition, drag a line across the diagram, or from one node to another.
         </figcaption>
       )}
     </figure>
   );
+}
+
+/** The notable nodes first, then as many masters as fit. */
+function withRoomForName(
+  placed: readonly PlacedNode[],
+  isNotable: (node: NodePicture) => boolean,
+): ReadonlySet<PlacedNode> {
+  const chosen: PlacedNode[] = [];
+  const masters = placed.filter(({ node }) => node.role === 'master');
+  for (const place of [...placed.filter(({ node }) => isNotable(node)), ...masters])
+    if (chosen.every(({ angle }) => Math.abs(angle - place.angle) >= NAME_ANGLE)) chosen.push(place);
+  return new Set(chosen);
 }
 
 /** What a line would cut: two nodes that it joins, or all on one side of it. */
@@ -127,85 +141,6 @@ function pointOf(event: TargetedPointerEvent<SVGSVGElement>): Point {
   return new DOMPoint(event.clientX, event.clientY).matrixTransform(matrix);
 }
 
-function Slots({ now }: { readonly now: Picture }): JSX.Element {
-  const most = Math.max(1, ...now.keys.byPart);
-  const part = (2 * Math.PI) / now.keys.byPart.length;
-  const claims = claimsOf(now.nodes);
-  return (
-    <g>
-      <circle class="unowned" cx={CENTRE} cy={CENTRE} r={(RING.inner + RING.outer) / 2} />
-      {claims.map((claim) => (
-        <Claimed key={`${claim.node.name} ${claim.first}`} {...claim} />
-      ))}
-      {now.keys.byPart.map((keys, index) =>
-        keys === 0 ? null : (
-          <path
-            key={index}
-            class="keys"
-            d={arc(
-              index * part + 0.005,
-              (index + 1) * part - 0.005,
-              RING.inner - 5 - 26 * (keys / most),
-              RING.inner - 4,
-            )}
-          >
-            <title>{`${keys} keys in slots ${index * 128} to ${index * 128 + 127}`}</title>
-          </path>
-        ),
-      )}
-    </g>
-  );
-}
-
-interface Claim {
-  readonly node: NodePicture;
-  readonly first: number;
-  readonly last: number;
-  /** Masters that take these slots for their own, more than one after a split; and which of them this is. */
-  readonly rivals: number;
-  readonly rank: number;
-}
-
-function claimsOf(nodes: readonly NodePicture[]): readonly Claim[] {
-  const claims = nodes.flatMap((node) => node.slots.map(([first, last]) => ({ node, first, last })));
-  return claims.map((claim) => {
-    const rivals = claims.filter(({ first, last }) => first <= claim.last && claim.first <= last);
-    return { ...claim, rivals: rivals.length, rank: rivals.indexOf(claim) };
-  });
-}
-
-/** A piece of the ring in the colour of its owner, who is also written on it. Several owners share its width. */
-function Claimed({ node, first, last, rivals, rank }: Claim): JSX.Element {
-  const [from, to] = [angleOf(first), angleOf(last + 1)];
-  const width = (RING.outer - RING.inner) / rivals;
-  const inner = RING.inner + rank * width;
-  // Beside each other, not above each other.
-  const middle = from + ((to - from) * (rank + 1)) / (rivals + 1);
-  const { x, y } = at(middle, inner + width / 2);
-  const isBelow = Math.cos(middle) < 0;
-  const degrees = (middle * 180) / Math.PI + (isBelow ? 180 : 0);
-  return (
-    <g style={`--hue: ${hueOf(node)}`}>
-      <path
-        class={selected.value === node.name ? 'slots chosen' : 'slots'}
-        d={arc(from, to, inner, inner + width)}
-      >
-        <title>{`slots ${first} to ${last}: ${node.name}${rivals > 1 ? ', and others say the same of themselves' : ''}`}</title>
-      </path>
-      {to - from >= SHORTEST_NAMED && rivals <= 2 && (
-        <text
-          class={rivals > 1 ? 'owner narrow' : 'owner'}
-          transform={`translate(${x} ${y}) rotate(${degrees})`}
-          text-anchor="middle"
-          dy="0.36em"
-        >
-          {shortName(node.name)}
-        </text>
-      )}
-    </g>
-  );
-}
-
 function Links({ placed }: { readonly placed: readonly PlacedNode[] }): JSX.Element {
   const byName = new Map(placed.map((place) => [place.node.name, place]));
   return (
@@ -223,7 +158,7 @@ function Links({ placed }: { readonly placed: readonly PlacedNode[] }): JSX.Elem
             x2={place.x}
             y2={place.y}
           >
-            <title>{`${name} ${isLinked ? `follows ${master.node.name}, ${lag ?? 0} bytes behind` : `has lost ${master.node.name}`}`}</title>
+            <title>{`${name} ${isLinked ? `replicates ${master.node.name}, ${lag ?? 0} bytes behind` : `has no link to ${master.node.name}`}`}</title>
           </line>
         );
       })}
@@ -240,11 +175,14 @@ function Messages({
 }): JSX.Element {
   const byName = new Map(placed.map((place) => [place.node.name, place]));
   const places = new Map<string, number>();
+  const partitions = partitionsOf(now);
   return (
     <g>
       {now.messages.map((message) => {
         const [from, to] = [byName.get(message.from ?? ''), byName.get(message.to ?? '')];
         if (from === undefined || to === undefined) return null;
+        // Lines for the messages that a partition holds back would look like working links.
+        if (partitions.some((partition) => blocks(partition, from.node.name, to.node.name))) return null;
         const way = `${message.from} ${message.to}`;
         const place = places.get(way) ?? 0;
         places.set(way, place + 1);
@@ -263,7 +201,8 @@ function Messages({
 }
 
 interface MarkProps extends PlacedNode {
-  readonly hasName: boolean;
+  readonly label: 'beside' | 'radial' | 'none';
+  readonly isPartitioned: boolean;
   readonly isCut: boolean;
 }
 
@@ -271,10 +210,16 @@ interface MarkProps extends PlacedNode {
  * A master is a disc, a replica a smaller ring; one that stopped is crossed out, one that is paused has two bars. It is drawn
  * again only when something of it changed.
  */
-function NodeMark({ node, x, y, size, angle, hasName, isCut }: MarkProps): JSX.Element {
+function NodeMark({ node, x, y, size, angle, label, isPartitioned, isCut }: MarkProps): JSX.Element {
   const isChosen = selected.value === node.name;
   const radius = node.role === 'master' ? size : size * 0.75;
-  const classes = ['node', node.role, node.state, isChosen ? 'chosen' : '', isCut ? 'parted' : ''];
+  const classes = [
+    'node',
+    node.role,
+    node.state,
+    isChosen ? 'chosen' : '',
+    isCut || isPartitioned ? 'parted' : '',
+  ];
   const outwards = { x: Math.sin(angle), y: -Math.cos(angle) };
   const choose = (): void => {
     selected.value = isChosen ? null : node.name;
@@ -287,7 +232,7 @@ function NodeMark({ node, x, y, size, angle, hasName, isCut }: MarkProps): JSX.E
       role="button"
       tabindex={0}
       aria-pressed={isChosen}
-      aria-label={describe(node)}
+      aria-label={`${describe(node)}${isPartitioned ? ', partitioned' : ''}`}
       onKeyDown={(event) => {
         if (event.key !== 'Enter' && event.key !== ' ') return;
         event.preventDefault();
@@ -309,7 +254,17 @@ function NodeMark({ node, x, y, size, angle, hasName, isCut }: MarkProps): JSX.E
           d={`M${x - radius * 0.3} ${y - radius * 0.5}v${radius}m${radius * 0.6} 0v${-radius}`}
         />
       )}
-      {(hasName || isChosen) && (
+      {label === 'radial' && (
+        <text
+          class="radial"
+          transform={`translate(${x + outwards.x * (radius + 7)} ${y + outwards.y * (radius + 7)}) rotate(${(angle * 180) / Math.PI + (outwards.x < 0 ? 90 : -90)})`}
+          text-anchor={outwards.x < 0 ? 'end' : 'start'}
+          dy="0.36em"
+        >
+          {shortName(node.name)}
+        </text>
+      )}
+      {label === 'beside' && (
         <text
           x={x + outwards.x * (radius + 7)}
           y={y + outwards.y * (radius + 12) + 5}
@@ -333,22 +288,18 @@ function Middle({ now }: { readonly now: Picture }): JSX.Element {
   const lines = [
     `${counted(masters, 'master')}, ${counted(now.nodes.length - masters - down, 'replica')}`,
     ...(down === 0 ? [] : [`${down} stopped`]),
-    counted(now.keys.total, 'key'),
+    counted(
+      now.nodes.reduce((sum, { role, keys }) => sum + (role === 'master' ? keys : 0), 0),
+      'key',
+    ),
   ];
   return (
     <g class="middle">
-      <text class="big" x={CENTRE} y={CENTRE - 12} text-anchor="middle">
-        {now.problem === null ? 'ok' : 'not ok'}
-      </text>
       {lines.map((line, index) => (
-        <text key={line} x={CENTRE} y={CENTRE + 18 + 24 * index} text-anchor="middle">
+        <text key={line} x={CENTRE} y={CENTRE - 6 + 24 * index} text-anchor="middle">
           {line}
         </text>
       ))}
     </g>
   );
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }

@@ -1,9 +1,11 @@
 /** A command line to any node, as redis-cli without -c is. */
+
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { replyText, splitWords } from '../reply-text.js';
 import { look, picture, selected, shortName, source } from '../store.js';
+import { Scroll } from './scroll.js';
 
 interface Line {
   readonly id: number;
@@ -55,15 +57,17 @@ export function Shell(): JSX.Element {
 
   return (
     <div class="shell">
-      <div class="shell-lines" role="log" aria-label="Replies">
-        {lines.value.map((line) => (
-          <div key={line.id}>
-            <div class="prompt">{`${shortName(line.node)}> ${line.input}`}</div>
-            <pre class={line.isError ? 'bad' : ''}>{line.output}</pre>
-          </div>
-        ))}
-        <div ref={bottom} />
-      </div>
+      <Scroll label="Replies">
+        <div class="shell-lines" role="log">
+          {lines.value.map((line) => (
+            <div key={line.id}>
+              <div class="prompt">{`${shortName(line.node)}> ${line.input}`}</div>
+              <pre class={line.isError ? 'bad' : ''}>{line.output}</pre>
+            </div>
+          ))}
+          <div ref={bottom} />
+        </div>
+      </Scroll>
       <form
         class="joined"
         onSubmit={(event) => {

@@ -1,9 +1,12 @@
 /** What happened, by virtual time; it can be searched and filtered. */
+
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ApiEvent } from '../../report/api-event.js';
+import { type EventRow, foldEvents } from '../fold-events.js';
 import { act, events, isAlive, nodeNames, shortName, startMs } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
+import { listed } from '../words.js';
+import { Scroll } from './scroll.js';
 
 /** Kinds of events by what people look for. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -51,17 +54,13 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 /** Rows that are drawn at once. */
 const STEP = 300;
 
-interface Row extends ApiEvent {
-  readonly times: number;
-}
-
 export function Timeline(): JSX.Element {
   const search = useSignal('');
   const group = useSignal('');
   const node = useSignal('');
   const shown = useSignal(STEP);
   const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const rows = joined(
+  const rows = foldEvents(
     events.value.filter((event) => {
       if (event.atMs < startMs.value) return false;
       if (group.value !== '' && GROUPS[group.value]?.includes(event.kind) !== true) return false;
@@ -88,22 +87,18 @@ export function Timeline(): JSX.Element {
       </div>
       {rows.length === 0 ? (
         <p class="empty">
-          Nothing has happened
-          {words.length === 0 && group.value === '' && node.value === '' ? ' yet' : ' that fits'}.
+          {words.length === 0 && group.value === '' && node.value === ''
+            ? 'No events yet.'
+            : 'No events match the filters.'}
         </p>
       ) : (
-        <ol class="timeline" aria-label="Events, the latest first">
-          {rows.slice(0, shown.value).map((row) => (
-            <li key={row.number} class={`kind-${row.kind}`}>
-              <time title={clockTime(row.atMs)}>{sinceStart(row.atMs, startMs.value)}</time>
-              <b>{shortName(row.node)}</b>
-              <span>
-                {row.text}
-                {row.times > 1 && <small> {row.times} times</small>}
-              </span>
-            </li>
-          ))}
-        </ol>
+        <Scroll label="Events, newest first">
+          <ol class="timeline">
+            {rows.slice(0, shown.value).map((row) => (
+              <Row key={row.first.number} {...row} />
+            ))}
+          </ol>
+        </Scroll>
       )}
       {rows.length > shown.value && (
         <button
@@ -112,27 +107,25 @@ export function Timeline(): JSX.Element {
             shown.value += STEP;
           }}
         >
-          Show {Math.min(STEP, rows.length - shown.value)} earlier ones of {rows.length - shown.value}
+          Show {Math.min(STEP, rows.length - shown.value)} of {rows.length - shown.value} earlier events
         </button>
       )}
     </div>
   );
 }
 
-/** What a node does again and again is one row. */
-function joined(found: readonly ApiEvent[]): Row[] {
-  const rows: Row[] = [];
-  const lastOfNode = new Map<string, number>();
-  for (const event of found) {
-    const index = lastOfNode.get(event.node);
-    const last = index === undefined ? undefined : rows[index];
-    if (index !== undefined && last?.text === event.text) rows[index] = { ...last, times: last.times + 1 };
-    else {
-      lastOfNode.set(event.node, rows.length);
-      rows.push({ ...event, times: 1 });
-    }
-  }
-  return rows;
+function Row({ first, nodes, times, untilMs }: EventRow): JSX.Element {
+  return (
+    <li class={`kind-${first.kind}`}>
+      <time title={clockTime(first.atMs)}>{sinceStart(first.atMs, startMs.value)}</time>
+      <b title={listed([...nodes], 20)}>{nodes.size > 1 ? `${nodes.size} nodes` : shortName(first.node)}</b>
+      <span>
+        {first.text}
+        {times > nodes.size && <small> {times} times</small>}
+        {untilMs > first.atMs && <small> until {sinceStart(untilMs, startMs.value)}</small>}
+      </span>
+    </li>
+  );
 }
 
 interface ChoiceProps {
@@ -175,7 +168,7 @@ function RecordButton(): JSX.Element {
   };
   return (
     <button type="button" aria-pressed={recording.value !== null} onClick={() => void toggle()}>
-      {recording.value === null ? '○ Record commands and messages' : '● Recording: stop'}
+      {recording.value === null ? '○ Record commands and messages' : '● Stop recording'}
     </button>
   );
 }

@@ -1,70 +1,75 @@
-/** Who sees whom how: a row for each node that looks, a column for each that is seen. Only where they differ is there something to read. */
+/** How the nodes see each other: a row for each distinct view, a column for each node. */
 import type { JSX } from 'preact';
 import { picture, selected, shortName } from '../store.js';
+import { counted, listed } from '../words.js';
+import { Scroll } from './scroll.js';
 
 const MEANINGS: Readonly<Record<string, readonly [sign: string, words: string]>> = {
-  '.': ['·', 'sees as most do'],
-  p: ['PFAIL', 'finds possibly failing'],
-  F: ['FAIL', 'holds for failed'],
-  d: ['differs', 'sees with another role, epoch or other slots than most:'],
-  h: ['new', 'is in a handshake with'],
-  '?': ['?', 'does not know'],
+  '.': ['·', 'healthy, and as most nodes see it'],
+  p: ['PFAIL', 'possibly failing'],
+  F: ['FAIL', 'failed'],
+  d: ['differs', 'its role, epoch or slots differ from what most nodes see'],
+  h: ['new', 'handshake in progress'],
+  '?': ['?', 'unknown'],
 };
 
-/** More of them make no table that one can read: then only those with differences are shown. */
-const MOST_NODES = 16;
+/** In larger clusters, nodes that are healthy in every view get no column. */
+const SMALL_CLUSTER = 16;
+const MOST_SHOWN = 60;
 
 export function ViewsTable(): JSX.Element {
   const nodes = picture.value?.nodes ?? [];
-  const differs = nodes.some(({ sees }) => /[^.]/.test(sees));
-  const viewers = nodes.filter(({ sees }) => nodes.length <= MOST_NODES || /[^.]/.test(sees)).slice(0, 60);
+  const viewers = new Map<string, string[]>();
+  for (const { name, sees } of nodes)
+    if (sees !== '') viewers.set(sees, [...(viewers.get(sees) ?? []), name]);
+  if (viewers.size === 0) return <p class="empty">No node is running.</p>;
+  const views = [...viewers].sort(([, one], [, other]) => other.length - one.length);
   const subjects = nodes
-    .map((node, index) => ({ node, index }))
-    .filter(
-      ({ index }) =>
-        nodes.length <= MOST_NODES || viewers.some(({ sees }) => sees !== '' && sees[index] !== '.'),
-    )
-    .slice(0, 60);
+    .map(({ name }, index) => ({ name, index }))
+    .filter(({ index }) => nodes.length <= SMALL_CLUSTER || views.some(([sees]) => sees[index] !== '.'));
+  const columns = subjects.slice(0, MOST_SHOWN);
   return (
     <div>
       <p class="hint">
-        {differs
-          ? 'Views differ: each row says how that node sees the ones above.'
+        {views.length > 1
+          ? `The running nodes have ${views.length} different views of the cluster.`
           : 'All running nodes have the same view of the cluster.'}
+        {Math.max(views.length, subjects.length) > MOST_SHOWN &&
+          ` The first ${MOST_SHOWN} rows and columns are shown.`}
       </p>
-      {(differs || nodes.length <= MOST_NODES) && (
-        <div class="scroll">
+      {columns.length > 0 && (
+        <Scroll label="Views">
           <table class="views">
             <thead>
               <tr>
                 <th>Seen by</th>
-                {subjects.map(({ node }) => (
-                  <th key={node.name}>{shortName(node.name)}</th>
+                {columns.map(({ name }) => (
+                  <th key={name}>{shortName(name)}</th>
                 ))}
               </tr>
             </thead>
             <tbody>
-              {viewers.map((viewer) => (
-                <tr key={viewer.name}>
-                  <th>
+              {views.slice(0, MOST_SHOWN).map(([sees, names]) => (
+                <tr key={sees}>
+                  <th title={listed(names, 20)}>
                     <button
                       type="button"
                       class="link-button"
                       onClick={() => {
-                        selected.value = viewer.name;
+                        selected.value = names[0] ?? null;
                       }}
                     >
-                      {shortName(viewer.name)}
+                      {names.length > 3 ? counted(names.length, 'node') : listed(names.map(shortName))}
                     </button>
                   </th>
-                  {subjects.map(({ node, index }) => {
-                    const letter = viewer.sees[index] ?? ' ';
-                    const [sign, words] = MEANINGS[letter] ?? ['–', 'does not run and cannot see'];
+                  {columns.map(({ name, index }) => {
+                    const letter = sees[index] ?? '?';
+                    const [sign, words] = MEANINGS[letter] ?? [];
                     return (
                       <td
-                        key={node.name}
+                        key={name}
                         class={`see-${letter === '.' ? 'same' : letter === '?' ? 'unknown' : letter}`}
-                        title={`${viewer.name} ${words} ${node.name}`}
+                        title={`${name}: ${words}`}
                       >
                         {sign}
                       </td>
@@ -74,7 +79,7 @@ export function ViewsTable(): JSX.Element {
               ))}
             </tbody>
           </table>
-        </div>
+        </Scroll>
       )}
     </div>
   );

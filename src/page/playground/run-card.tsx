@@ -1,4 +1,5 @@
 /** A run of simulate(), again: fault by fault, up to what was broken. */
+
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { Simulation } from '../../simulation/simulation.js';
@@ -9,6 +10,7 @@ import {
   repeatLine,
   type SimulateOptions,
 } from '../../simulation/simulation-options.js';
+import { FullMessage } from '../parts/failure.js';
 import { begin, look, source } from '../store.js';
 import { localSource } from './local-source.js';
 
@@ -25,7 +27,8 @@ const isInHurry = signal(false);
 /** @param text the options of simulate(), as JSON. */
 export async function playRun(text: string): Promise<void> {
   const [planned] = planRuns(JSON.parse(text) as SimulateOptions) as [RunPlan];
-  if (planned.cluster.bus === 'tcp') throw new Error('This run needs sockets, which a page does not have.');
+  if (planned.cluster.bus === 'tcp')
+    throw new Error('This run needs sockets, which a browser does not provide.');
   plan.value = planned;
   const simulation = await Simulation.start(planned);
   // Whoever moves the time of a run makes it another one.
@@ -75,8 +78,8 @@ function Steps({ planned }: { readonly planned: RunPlan }): JSX.Element {
     <>
       <p aria-live="polite">
         {isAtEnd
-          ? 'All faults have begun. Now everything is healed, and the cluster has to find together.'
-          : `${faults.value} of ${planned.steps} faults have been. The timeline says what they did.`}
+          ? 'All faults have been injected. Next they are healed, and the cluster must converge.'
+          : `${faults.value} of ${planned.steps} faults have been injected. The timeline shows their effects.`}
       </p>
       <div class="controls">
         <button type="button" disabled={state.value === 'runs'} onClick={() => goOn()}>
@@ -100,22 +103,15 @@ function Steps({ planned }: { readonly planned: RunPlan }): JSX.Element {
 
 function Outcome(): JSX.Element {
   if (failure.value === null)
-    return (
-      <p>
-        Nothing was broken this time. A run is the same only in the release of this package that it failed in.
-      </p>
-    );
+    return <p>No invariant was violated. A seed repeats a run only in the same version of this package.</p>;
   const [first, ...rest] = failure.value.split('\n');
   return (
     <>
       <p class="broken" role="alert">
         {first}
       </p>
-      <details>
-        <summary>All that the failure says</summary>
-        <pre class="story">{rest.join('\n')}</pre>
-      </details>
-      <p>This is the cluster at that moment. From here on it is yours: let time pass, or ask its nodes.</p>
+      <FullMessage lines={rest} />
+      <p>This is the cluster at the time of the failure. You can advance its clock and send commands.</p>
     </>
   );
 }

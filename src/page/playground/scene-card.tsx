@@ -70,7 +70,7 @@ export function SceneCard(): JSX.Element {
           >
             {SPEEDS.map((times) => (
               <option key={times} value={times}>
-                {times === 0 ? 'step by step' : `${times} times real`}
+                {times === 0 ? 'step by step' : `${times} × real time`}
               </option>
             ))}
           </select>

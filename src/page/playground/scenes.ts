@@ -22,7 +22,7 @@ export const SCENES: readonly Scene[] = [
     name: 'master-dies',
     title: 'A master dies',
     watch:
-      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree it is FAIL, and its replica asks for votes. Watch the slots change their colour some 20 s from now.',
+      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree it is FAIL, and its replica asks for votes. Watch the slots change colour about 20 s from now.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => masterOf(cluster, 0).kill(),
@@ -31,7 +31,7 @@ export const SCENES: readonly Scene[] = [
     name: 'two-masters-die',
     title: 'Two masters die',
     watch:
-      'Two of three masters are gone at once. The one that is left is no majority: nobody can be marked FAIL, no replica gets its votes, and the cluster stays down. Restart one of them and see both shards recover.',
+      'Two of three masters were killed together. The remaining one is not a majority, so no node can be marked FAIL, no replica is elected, and the cluster stays down. Restart one of them and see both shards recover.',
     masters: 3,
     replicas: 1,
     begin: async (cluster) => {
@@ -42,9 +42,9 @@ export const SCENES: readonly Scene[] = [
   },
   {
     name: 'split-brain',
-    title: 'Split brain, and heal',
+    title: 'Split brain',
     watch:
-      'One master is cut off from the other nodes, not from its clients. For a while it still takes writes, then it finds itself in the minority and refuses them. Its replica is elected on the other side. End the fault below the ring: the old master becomes a replica, and what it wrote meanwhile is lost.',
+      'One master is partitioned from the other nodes, but not from its clients. It accepts writes until it detects that it is in the minority. Its replica is elected on the other side. End the fault below the ring: the old master becomes a replica, and what it wrote meanwhile is lost.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => Promise.resolve(cluster.partition([masterOf(cluster, 0)])),
@@ -53,7 +53,7 @@ export const SCENES: readonly Scene[] = [
     name: 'epoch-collision',
     title: 'Two masters claim one slot',
     watch:
-      'Two masters hold slot 0 for their own with the same config epoch, and neither hears of it yet. End the fault below the ring: the one with the smaller id takes a new epoch, and the others follow it. The tab Views shows who believes what.',
+      'Two masters claim slot 0 with the same config epoch, and neither knows about the conflict. End the fault below the ring: the one with the smaller id takes a new epoch, and the others follow it. The Views tab shows where the nodes disagree.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => {
@@ -63,9 +63,9 @@ export const SCENES: readonly Scene[] = [
   },
   {
     name: 'slot-migration',
-    title: 'A slot moves, with ASK',
+    title: 'Slot migration and ASK',
     watch:
-      'Slot 0 is on its way from the first master to the second. In the shell, GET {06S}new at the first one: it answers ASK, for a key that it no longer has may be at the target. Keys that have not moved are still served there.',
+      'Slot 0 is migrating from the first master to the second. In the shell, send GET {06S}new to the first one. It replies ASK, because a missing key may already be on the target. Keys that have not moved are still served there.',
     masters: 3,
     replicas: 1,
     begin: async (cluster) => {
@@ -79,7 +79,7 @@ export const SCENES: readonly Scene[] = [
     name: 'replica-migration',
     title: 'A replica changes its master',
     watch:
-      'The first master lost both of its replicas, the others have two each. After a few seconds one of the spare replicas leaves its master for the orphaned one, so that each master has somebody to take its place.',
+      'The first master lost both of its replicas, the others have two each. After a few seconds one of the spare replicas leaves its master for the orphaned one, so that every master can fail over.',
     masters: 3,
     replicas: 2,
     begin: async (cluster) => {

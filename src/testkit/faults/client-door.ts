@@ -1,12 +1,11 @@
 /** What stands between one node and its clients: counts them, shows their commands to who waits for them, and lets faults strike. */
 
-import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { ClientDoor } from '../../network/node-process.js';
 import type { CommandFate, ScriptCommand } from '../../node/clients/client-gate.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { ErrorReply } from '../../resp/reply.js';
+import type { ErrorReply, Reply } from '../../resp/reply.js';
 import { ClientCounters } from '../clients/counters.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -53,10 +52,7 @@ export class NodeDoor implements ClientDoor {
 
   onCommand(session: Session, argv: readonly ByteString[]): CommandFate | null {
     if (!this.counters.countKnown(argv[0] ?? '')) this.#count(argv);
-    this.latest.add(
-      session,
-      redactArguments(argv, this.#node.instance.node.commands.get(argv[0] ?? '')?.fullName),
-    );
+    this.latest.add(session, argv, this.#node.instance.node.commands.get(argv[0] ?? '')?.fullName);
     this.hazards?.onCommand(this.#node, session, argv);
     if (this.#watchers.size === 0 && this.#faults.isEmpty) return null;
     const command = this.#commandOf(argv);
@@ -79,6 +75,10 @@ export class NodeDoor implements ClientDoor {
   get onScriptCall(): ((call: ScriptCommand) => void) | undefined {
     const { hazards } = this;
     return hazards === null ? undefined : (call) => hazards.onScriptCall(this.#node, call);
+  }
+
+  onReply(argv: readonly ByteString[], reply: Reply): void {
+    this.latest.addReply(argv, reply);
   }
 
   onErrorReply(_session: Session, error: ErrorReply): void {

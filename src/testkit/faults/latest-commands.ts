@@ -1,50 +1,80 @@
-/** What clients sent to one node last, with all its words. Every command comes by here: nothing is looked at before somebody asks. */
+/** The last commands that clients sent to one node, with their replies. Secrets are removed when they are recorded. */
+import { REDACTED, redactArguments } from '../../base/secrets.js';
 import type { Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import type { Reply } from '../../resp/reply.js';
 import { truncateArguments } from '../events/truncation.js';
+import { errorIn, summaryOf } from './reply-summary.js';
 
-/** Commands of a node that are kept. */
 const KEPT = 64;
-/** Letters from which on it is worth the time to see what can be left out. */
+/** Shorter commands need no truncation. */
 const LONG = 2000;
+
+type Argv = readonly ByteString[];
 
 export interface LatestCommand {
   readonly session: Session;
-  readonly argv: readonly ByteString[];
+  readonly argv: Argv;
   /** Virtual time, Unix milliseconds. */
   readonly atMs: number;
+  /** Null until the node has replied. */
+  reply: ByteString | null;
+  /** The code of an error reply, such as WRONGTYPE. */
+  error: ByteString | null;
+}
+
+interface Entry extends LatestCommand {
+  readonly hasSecret: boolean;
 }
 
 export class LatestCommands {
-  readonly #sessions: Session[] = [];
-  readonly #argvs: (readonly ByteString[])[] = [];
-  readonly #times: number[] = [];
+  readonly #entries: Entry[] = [];
+  /** What was recorded in place of a redacted or truncated command. */
+  readonly #recordedAs = new WeakMap<Argv, Argv>();
   #count = 0;
 
-  add(session: Session, argv: readonly ByteString[]): void {
-    const place = this.#count++ % KEPT;
-    this.#sessions[place] = session;
-    let letters = 0;
-    for (const { length } of argv) letters += length + 1;
-    this.#argvs[place] = letters > LONG ? truncateArguments(argv) : argv;
-    this.#times[place] = session.lastInteractionMs;
+  /** @param name the original name of a command that may have been renamed. */
+  add(session: Session, sent: Argv, name: string | undefined): void {
+    const redacted = redactArguments(sent, name);
+    let characters = 0;
+    for (const { length } of redacted) characters += length + 1;
+    const argv = characters > LONG ? truncateArguments(redacted) : redacted;
+    if (argv !== sent) this.#recordedAs.set(sent, argv);
+    const hasSecret = redacted !== sent || name === 'acl';
+    this.#entries[this.#count++ % KEPT] = {
+      session,
+      argv,
+      atMs: session.lastInteractionMs,
+      reply: null,
+      error: null,
+      hasSecret,
+    };
+  }
+
+  addReply(sent: Argv, reply: Reply): void {
+    const entry = this.#entryOf(sent);
+    if (entry === undefined) return;
+    entry.error = errorIn(reply);
+    const summary = summaryOf(reply);
+    // An error may quote the arguments, and ACL GENPASS returns a password.
+    entry.reply = entry.hasSecret && summary !== 'OK' ? (entry.error ?? REDACTED) : summary;
   }
 
   /** Oldest first. */
   get list(): readonly LatestCommand[] {
-    const { length } = this.#argvs;
-    return Array.from({ length }, (_, index) => {
-      const place = (this.#count + index) % length;
-      return {
-        session: this.#sessions[place] as Session,
-        argv: this.#argvs[place] as readonly ByteString[],
-        atMs: this.#times[place] as number,
-      };
-    });
+    const oldest = this.#count % KEPT;
+    return [...this.#entries.slice(oldest), ...this.#entries.slice(0, oldest)];
   }
 
   clear(): void {
-    for (const list of [this.#sessions, this.#argvs, this.#times]) list.length = 0;
+    this.#entries.length = 0;
     this.#count = 0;
+  }
+
+  #entryOf(sent: Argv): Entry | undefined {
+    const last = this.#entries[(this.#count - 1) % KEPT];
+    if (last?.argv === sent) return last;
+    const argv = this.#recordedAs.get(sent) ?? sent;
+    return this.#entries.find((entry) => entry.argv === argv);
   }
 }

@@ -28,8 +28,18 @@ import {
   scopesOfFilter,
 } from './message-filter.js';
 
+/** The names of the nodes on each side. With `oneWay`, only traffic from `group` is blocked. */
+export interface PartitionSides {
+  readonly group: readonly string[];
+  readonly others: readonly string[];
+  readonly oneWay: boolean;
+}
+
 /** A network partition. Its hits are the messages that it held. */
-export class Partition extends HealableFault<Message> {}
+export class Partition extends HealableFault<Message> {
+  /** @internal For the diagram in the web UI. */
+  sides: PartitionSides | null = null;
+}
 
 /** Holds messages between nodes. Each one in `held` can be delivered or dropped manually. */
 export class Hold extends HoldingFault<Message, InFlightMessage> {}
@@ -79,7 +89,11 @@ export class LinkFaults {
       ((here.has(from) && there.has(to)) || (!oneWay && there.has(from) && here.has(to)));
     const add = this.#cutting(crosses, null);
     const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is cut off from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
-    return add((end) => new Partition(book, `partition: ${words} (${[...scopes].join(', ')})`, end));
+    const partition = add(
+      (end) => new Partition(book, `partition: ${words} (${[...scopes].join(', ')})`, end),
+    );
+    partition.sides = { group: [...here], others: [...there], oneWay };
+    return partition;
   }
 
   delay(call: string, by: Delay, filter: MessageFilter & HitOptions): Fault<Message> {

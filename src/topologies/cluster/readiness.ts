@@ -18,7 +18,7 @@ export function convergenceProblem(nodes: readonly TestNode[]): string | null {
     for (const subject of running) {
       const seen = viewer.instance.node.cluster?.state.nodes.get(subject.id);
       if (seen?.isPossiblyFailing === true || seen?.isFailing === true)
-        return `${viewer.name} takes ${subject.name} for failing`;
+        return `${viewer.name} considers ${subject.name} to be failing`;
     }
   }
   return null;
@@ -27,6 +27,16 @@ export function convergenceProblem(nodes: readonly TestNode[]): string | null {
 /** What keeps the cluster from being ok, in words; null when nothing does: every running node says ok, every slot is served by a running master, all agree on who serves what, every running replica is in sync and known as such. A paused node answers nobody, so it counts as one that does not run. */
 export function readinessProblem(nodes: readonly TestNode[]): string | null {
   const running = nodes.filter(({ state }) => state === 'running');
+  const symptom = symptomOf(running);
+  if (symptom === null) return null;
+  const known = running[0]?.instance.node.cluster?.state.nodes;
+  const down = nodes.find((node) => node.state !== 'running' && (known?.get(node.id)?.slots.count ?? 0) > 0);
+  return down === undefined
+    ? symptom
+    : `master ${down.name} is ${down.state} and has not been replaced; ${symptom}`;
+}
+
+function symptomOf(running: readonly TestNode[]): string | null {
   let served = 0;
   for (const node of running) {
     const { cluster, replication } = node.instance.node;

@@ -1,0 +1,83 @@
+/** The top of a report: the failure, what was wrong with the nodes at that time, and how to reproduce it. */
+import type { JSX } from 'preact';
+import type { Picture } from '../../report/picture.js';
+import type { Recorded } from '../../report/write-page.js';
+import { listed } from '../words.js';
+import { Exchange } from './clients.js';
+import { Scroll } from './scroll.js';
+
+/** Longer messages are collapsed. */
+const MOST_LINES = 8;
+const MOST_OF_A_KIND = 3;
+/** Clients send these when they connect, and ignore an error. */
+const PROBE = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS|CAPA) /i;
+
+export function Failure({ failure, picture, repeat, playground, whyNoPlayground }: Recorded): JSX.Element {
+  const [first, ...rest] = failure.split('\n');
+  return (
+    <section class="card failure" aria-label="Failure">
+      <h2>{first}</h2>
+      <FullMessage lines={rest} />
+      <Circumstances {...picture} />
+      <div>
+        <p>To reproduce it:</p>
+        <code class="repeat">{repeat}</code>
+      </div>
+      {playground !== undefined && (
+        <p>
+          <a class="button" href={playground}>
+            Run it again in the playground
+          </a>
+        </p>
+      )}
+      {whyNoPlayground !== undefined && (
+        <p class="hint">{`The playground cannot run it again: ${whyNoPlayground}.`}</p>
+      )}
+    </section>
+  );
+}
+
+export function FullMessage({ lines }: { readonly lines: readonly string[] }): JSX.Element | null {
+  if (lines.length === 0) return null;
+  return (
+    <details open={lines.length <= MOST_LINES}>
+      <summary>Details</summary>
+      <Scroll label="Details of the failure">
+        <pre class="story">{lines.join('\n')}</pre>
+      </Scroll>
+    </details>
+  );
+}
+
+function Circumstances({ nodes, faults, commands, problem }: Picture): JSX.Element {
+  const down = nodes.filter(({ state }) => state !== 'running');
+  const errors = commands.filter(
+    ({ error, text }) => error !== null && error !== 'MOVED' && error !== 'ASK' && !PROBE.test(text),
+  );
+  // A client that retries gets the same error many times.
+  const distinct = [
+    ...new Map(errors.map((command) => [`${command.text} ${command.error}`, command])).values(),
+  ];
+  return (
+    <ul class="circumstances" aria-label="Possible causes">
+      {down.length > 0 && (
+        <li>
+          <b>Not running:</b> {listed(down.map(({ role, name, state }) => `${role} ${name} (${state})`))}
+        </li>
+      )}
+      {faults.slice(0, MOST_OF_A_KIND).map(({ handle, description }) => (
+        <li key={handle}>
+          <b>Active fault:</b> {description}
+        </li>
+      ))}
+      {distinct.slice(0, MOST_OF_A_KIND).map((command, index) => (
+        <li key={index}>
+          <b>Error reply:</b> <Exchange {...command} />
+        </li>
+      ))}
+      <li>
+        <b>State:</b> {problem ?? 'the running nodes were healthy'}
+      </li>
+    </ul>
+  );
+}

@@ -1,0 +1,91 @@
+/** Network partitions in the diagram: a wall around the smaller side, or crossed-out links if other nodes reach both sides. */
+import type { JSX } from 'preact';
+import type { Picture } from '../../report/picture.js';
+import type { PartitionSides } from '../../testkit/faults/link-faults.js';
+import { arc, at, type PlacedNode, RING } from '../layout.js';
+
+const MOST_LINKS = 12;
+const WALL = { inner: RING.outer + 8, outer: 304, widestMargin: 0.2 };
+
+export function partitionsOf({ faults }: Picture): PartitionSides[] {
+  return faults.flatMap(({ partition }) => partition ?? []);
+}
+
+export function smallerSide({ group, others }: PartitionSides): readonly string[] {
+  return others.length === 0 || group.length <= others.length ? group : others;
+}
+
+export function blocks({ group, others, oneWay }: PartitionSides, from: string, to: string): boolean {
+  return (
+    (group.includes(from) && others.includes(to)) || (!oneWay && others.includes(from) && group.includes(to))
+  );
+}
+
+interface Props {
+  readonly partition: PartitionSides;
+  readonly placed: readonly PlacedNode[];
+}
+
+export function Partitions({
+  partitions,
+  placed,
+}: {
+  readonly partitions: readonly PartitionSides[];
+  readonly placed: Props['placed'];
+}): JSX.Element {
+  return (
+    <>
+      {partitions.map((partition, index) => {
+        const { group, others } = partition;
+        const isPartial = group.length + others.length < placed.length;
+        const Shape = isPartial && group.length * others.length <= MOST_LINKS ? CutLinks : Wall;
+        return <Shape key={index} partition={partition} placed={placed} />;
+      })}
+    </>
+  );
+}
+
+function Wall({ partition, placed }: Props): JSX.Element | null {
+  const side = new Set(smallerSide(partition));
+  const inside = placed.filter(({ node }) => side.has(node.name));
+  if (inside[0] === undefined) return null;
+  const margin = Math.min(WALL.widestMargin, Math.PI / placed.length);
+  return (
+    <g class="partition">
+      {inside.map(({ node, angle }) => (
+        <path key={node.name} d={arc(angle - margin, angle + margin, WALL.inner, WALL.outer)} />
+      ))}
+      <text class="label" {...at(inside[0].angle, RING.inner - 55)} text-anchor="middle">
+        {nameOf(partition)}
+      </text>
+    </g>
+  );
+}
+
+function CutLinks({ partition: sides, placed }: Props): JSX.Element {
+  const among = (names: readonly string[]): PlacedNode[] =>
+    placed.filter(({ node }) => names.includes(node.name));
+  const links = among(sides.group).flatMap((from) => among(sides.others).map((to) => ({ from, to })));
+  return (
+    <g class="partition">
+      {links.map(({ from, to }, index) => (
+        <g key={index}>
+          <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+          <text
+            class="label"
+            x={(from.x + to.x) / 2}
+            y={(from.y + to.y) / 2}
+            text-anchor="middle"
+            dy="0.36em"
+          >
+            {index === 0 ? `✕ ${nameOf(sides)}` : '✕'}
+          </text>
+        </g>
+      ))}
+    </g>
+  );
+}
+
+function nameOf({ oneWay }: PartitionSides): string {
+  return oneWay ? 'one-way partition' : 'partition';
+}

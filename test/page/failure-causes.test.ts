@@ -1,0 +1,80 @@
+/** The cause of a failure is on the first screen of its report. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Redis } from 'ioredis';
+import type { Page } from 'playwright-core';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { startServer, writeReport } from '../../src/index.js';
+import { startStill } from '../testkit/testkit.js';
+import { describeWithBrowser, openPage } from './browser.js';
+
+async function openReport(handle: Parameters<typeof writeReport>[0], failure: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'report-'));
+  vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const page = await openPage(pathToFileURL((await writeReport(handle, failure))!).href, { offline: true });
+  await page.locator('.node').first().waitFor();
+  const causes = page.getByLabel('Possible causes');
+  const { y, height } = (await causes.boundingBox())!;
+  expect(y + height).toBeLessThan(page.viewportSize()!.height);
+  expect(await page.locator('.badge').textContent()).toBe('✕ Failed');
+  return { page, causes: await causes.textContent() };
+}
+
+async function accessibilityViolations(page: Page) {
+  await page.evaluate((await import('axe-core')).default.source);
+  return page.evaluate(
+    'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => id + nodes[0].html))',
+  );
+}
+
+describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
+  it('an error reply', async () => {
+    await using server = await startServer();
+    const redis = new Redis(server.url);
+    await redis.set('cart', 'book');
+    await expect(redis.lpush('cart', 'pen')).rejects.toThrow();
+    redis.disconnect();
+    const { page, causes } = await openReport(server, 'adds to the cart: expected 0 to be 1');
+    expect(causes).toContain('LPUSH cart pen → WRONGTYPE Operation against a key');
+    expect(causes).not.toContain('CLIENT');
+    expect(await page.locator('.middle').textContent()).toContain('1 key');
+    await page.getByRole('tab', { name: 'Clients' }).click();
+    expect(await page.getByLabel('Last commands').textContent()).toContain('SET cart book → OK');
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
+
+  it('a partition, without lines that look like links', async () => {
+    const cluster = await startStill();
+    const master = cluster.masters[0]!;
+    cluster.partition([master]);
+    await cluster.advance('30s');
+    const { page, causes } = await openReport(cluster, 'the write was lost');
+    expect(causes).toContain(`partition: ${master.name}`);
+    expect(await page.locator('.partition path').count()).toBe(1);
+    expect(await page.locator('.message').count()).toBe(0);
+    await page.getByRole('button', { name: `${master.name}, master, running, partitioned` }).waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
+
+  it('the stopped master among 100 nodes, with labels and without repeated rows', async () => {
+    const cluster = await startStill({
+      masters: 50,
+      replicas: 1,
+      config: { 'cluster-replica-no-failover': 'yes' },
+    });
+    const master = cluster.masters[7]!;
+    await master.kill();
+    await cluster.advance('30s');
+    const { page, causes } = await openReport(cluster, 'the cluster did not recover');
+    expect(causes).toContain(`master ${master.name} is stopped and has not been replaced`);
+    expect(await page.locator('.node text').allTextContents()).toHaveLength(50);
+    expect(await page.locator('.node.stopped text').textContent()).toBe(String(master.port));
+    expect(await page.locator('.timeline li').count()).toBeLessThan(15);
+    await page.getByRole('tab', { name: 'Views' }).click();
+    await page.getByText('All running nodes have the same view').waitFor();
+    expect(await page.locator('.views tbody tr').allTextContents()).toEqual(['99 nodesFAIL']);
+  });
+});
