@@ -64,6 +64,7 @@ await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fr
 await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
 await buildPages(['page', 'playground'], [notices.plugin]);
 await writeFile('dist/THIRD-PARTY-NOTICES.md', notices.text());
+execFileSync(process.execPath, ['scripts/build/run.js', 'scripts/methods/dist.ts'], { stdio: 'inherit' });
 
 const compiler = join(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
 execFileSync(process.execPath, [compiler, '-p', 'scripts/build/tsconfig.json', '--outDir', TYPES], {

@@ -1,6 +1,7 @@
 /** One cluster for all test files, workers and processes of a run: started in the global setup, used by a file at a time. */
 
 import { checkOptions } from '../base/arguments.js';
+import { variable } from '../base/environment.js';
 import {
   ADDRESS_VARIABLE,
   type Cluster,
@@ -86,8 +87,8 @@ function globalSetup(start: () => Promise<Cluster | Server>): SharedClusterSetup
   };
   return {
     setup: async (project) => {
-      let address = process.env[ADDRESS_VARIABLE];
-      if (address === undefined || address === '') {
+      let address = variable(ADDRESS_VARIABLE);
+      if (address === undefined) {
         const cluster = await start();
         ({ address } = await shareCluster(cluster));
         process.env[ADDRESS_VARIABLE] = address;

@@ -1,6 +1,8 @@
 /** The options of simulate(), checked and completed. */
-import { checkOptions, type OptionNames } from '../base/arguments.js';
+
+import { checkOptions, type OptionNames, show } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
+import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import { Random } from '../time/random.js';
@@ -178,8 +180,14 @@ export function repeatLine(plan: RunPlan): string {
 }
 
 function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {
-  const only = process.env[SEED_VARIABLE];
-  if (only !== undefined && only !== '') return [seed(Number(only))];
+  // 0 is a seed here, not a switch.
+  const only = process.env[SEED_VARIABLE]?.trim() === '0' ? '0' : variable(SEED_VARIABLE);
+  if (only !== undefined)
+    return [
+      Number.isNaN(Number(only))
+        ? fail(`${SEED_VARIABLE} must be an integer, got ${show(only)}`)
+        : seed(Number(only)),
+    ];
   if (Array.isArray(seeds)) {
     if (seeds.length === 0) fail('seeds needs at least one seed, got an empty list');
     return seeds.map(seed);

@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
+import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nearestVersion } from '../../releases/read-version.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -39,8 +40,8 @@ const IN_CONTAINER = 'docker:';
 
 /** @returns null for nodes in this process. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function engineOf(option: unknown): Engine | null {
-  const given = option ?? process.env[ENGINE_VARIABLE] ?? OURS;
-  if (given === OURS || given === '') return null;
+  const given = option ?? variable(ENGINE_VARIABLE) ?? OURS;
+  if (typeof given === 'string' && /^(?:built-?in)?$/i.test(given)) return null;
   if (typeof given === 'string')
     return given.startsWith(IN_CONTAINER)
       ? { image: given.slice(IN_CONTAINER.length) }

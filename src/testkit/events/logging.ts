@@ -1,6 +1,9 @@
 /** Where the nodes' log lines go: nowhere by default, to `onLog`, or to standard error when an environment variable asks for them. */
+
 import { escaped } from '../../base/arguments.js';
+import { variable } from '../../base/environment.js';
 import { redactText } from '../../base/secrets.js';
+import { closest } from '../../base/spelling.js';
 import type { LogLevel } from '../../node/ports.js';
 import { fromByteString } from '../../resp/byte-string.js';
 
@@ -33,14 +36,15 @@ const NOT_BYTES = /[^\0-\xff]/;
 export const LOG_VARIABLE = 'REDIS_TEST_CLUSTER_LOG';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
+const OTHER_NAMES: Readonly<Record<string, LogLevel>> = { info: 'notice', warn: 'warning', error: 'warning' };
 /** The marks redis-server puts before its lines. */
 const MARKS: Readonly<Record<LogLevel, string>> = { debug: '.', verbose: '-', notice: '*', warning: '#' };
 
-/** The listener that REDIS_TEST_CLUSTER_LOG asks for; null when it is not set. An unknown level shows everything. */
+/** The listener that REDIS_TEST_CLUSTER_LOG asks for; null when it is not set. Any other value, such as `1`, shows everything. */
 export function logListenerOfEnvironment(): LogListener | null {
-  const wanted = process.env[LOG_VARIABLE];
-  if (wanted === undefined || wanted === '') return null;
-  const threshold = LEVELS.indexOf(wanted as LogLevel);
+  const wanted = variable(LOG_VARIABLE)?.toLowerCase();
+  if (wanted === undefined || wanted === 'nothing' || wanted === 'none') return null;
+  const threshold = LEVELS.indexOf((OTHER_NAMES[wanted] ?? closest(wanted, LEVELS)) as LogLevel);
   return (line) => {
     if (LEVELS.indexOf(line.level) >= threshold) process.stderr.write(`${formatLogLine(line)}\n`);
   };

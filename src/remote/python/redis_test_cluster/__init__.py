@@ -1,0 +1,13 @@
+"""Starts and controls a redis-test-cluster. Needs only the standard library.
+
+with start(3, 1) as cluster:
+    redis = RedisCluster(**cluster.seeds[0])
+    cluster.kill(cluster.node_for_key("cart"))
+    cluster.wait_for("ok")
+"""
+
+from ._client import ClusterError
+from ._methods import Cluster, Server
+from ._start import start, start_server
+
+__all__ = ["Cluster", "ClusterError", "Server", "start", "start_server"]

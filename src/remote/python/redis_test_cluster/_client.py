@@ -1,0 +1,151 @@
+"""The HTTP client below the generated methods."""
+
+from __future__ import annotations
+
+import base64
+import datetime
+import functools
+import http.client
+import inspect
+import json
+import os
+import re
+import subprocess
+import urllib.error
+import urllib.parse
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast
+
+if TYPE_CHECKING:
+    from .results import Address
+
+Self = TypeVar("Self", bound="Client")
+Method = TypeVar("Method", bound=Callable[..., Any])
+
+
+class ClusterError(Exception):
+    """A call was refused or failed. `code` is the kind of failure, such as "TIMEOUT"."""
+
+    def __init__(self, code: str, message: str) -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class Client:
+    def __init__(self, address: str | None = None, process: subprocess.Popen[str] | None = None) -> None:
+        """Uses a control address. Default: the environment variable REDIS_TEST_CLUSTER_CONTROL."""
+        address = address or address_from_environment()
+        if not address:
+            raise ClusterError("NOT_STARTED", "no control address: call start(), or set REDIS_TEST_CLUSTER_CONTROL")
+        url = urllib.parse.urlsplit(address)
+        if url.scheme != "http" or not url.netloc:
+            raise ClusterError("INVALID_ARGUMENT", "a control address looks like http://127.0.0.1:41234/?token=...")
+        self._host = url.netloc
+        self._token = urllib.parse.parse_qs(url.query).get("token", [""])[0]
+        self._process = process
+
+    @property
+    def seeds(self) -> list[Address]:
+        """The addresses for a Redis client: all nodes of a cluster, or the primary endpoint of a server."""
+        return cast("list[Address]", self.call("info")["seeds"])
+
+    def call(self, verb: str, **params: Any) -> Any:
+        """Calls an endpoint of the HTTP API and returns its JSON result. Raises ClusterError."""
+        body = json.dumps({_camel_case(name): value for name, value in params.items()}, default=to_json)
+        connection = http.client.HTTPConnection(self._host)
+        try:
+            connection.request("POST", f"/v1/{_camel_case(verb)}", body, {"Authorization": f"Bearer {self._token}"})
+            response = connection.getresponse()
+            result = json.load(response)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            raise ConnectionLost(f"{verb}(): no cluster answers at {self._host}: {error}") from error
+        finally:
+            connection.close()
+        if response.status != 200:
+            raise ClusterError(result["error"]["code"], result["error"]["message"])
+        return result
+
+    def _send(self, verb: str, params: dict[str, Any]) -> Any:
+        # A fault or a migration stands for its number.
+        if isinstance(params.get("handle"), Mapping):
+            params["handle"] = params["handle"]["handle"]
+        return self.call(verb, **{name: value for name, value in params.items() if value is not None})
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, verb):
+            """Every endpoint under its camelCase name, with keyword arguments."""
+            if verb.startswith("_"):
+                raise AttributeError(verb)
+            return functools.partial(self.call, verb)
+
+    def close(self) -> None:
+        """Stops the nodes if start() or start_server() started them."""
+        process, self._process = self._process, None
+        if process is None:
+            return
+        try:
+            # A signal might reach only npx.
+            self.call("stop")
+        except ClusterError:
+            process.terminate()
+        process.communicate()
+
+    def __enter__(self: Self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class ConnectionLost(ClusterError, urllib.error.URLError):
+    """Also a URLError, for callers that handle network errors."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__("CONNECTION_LOST", message)
+
+    def __str__(self) -> str:
+        return str(self.reason)
+
+
+def address_from_environment() -> str | None:
+    address = os.environ.get("REDIS_TEST_CLUSTER_CONTROL", "").strip()
+    return None if address.lower() in ("", "0", "false", "no", "off") else address
+
+
+def endpoint(method: Method) -> Method:
+    """Passes keyword arguments that do not fit the signature, such as camelCase ones, to the API, which checks them."""
+    signature = inspect.signature(method)
+
+    @functools.wraps(method)
+    def call(self: Client, *args: Any, **params: Any) -> Any:
+        try:
+            signature.bind(self, *args, **params)
+        except TypeError:
+            if not args:
+                return self.call(method.__name__, **params)
+        return method(self, *args, **params)
+
+    return cast(Method, call)
+
+
+def decode_bytes(reply: Any) -> Any:
+    if isinstance(reply, list):
+        return [decode_bytes(item) for item in reply]
+    return base64.b64decode(reply) if isinstance(reply, str) else reply
+
+
+def to_json(value: object) -> object:
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return {"$bytes": base64.b64encode(value).decode()}
+    if isinstance(value, datetime.timedelta):
+        return value.total_seconds() * 1000
+    if isinstance(value, datetime.datetime):
+        return round(value.timestamp() * 1000)
+    if isinstance(value, re.Pattern):
+        return {"$regexp": [value.pattern, "".join(flag for flag in "ims" if value.flags & re.RegexFlag[flag.upper()])]}
+    raise TypeError(f"a {type(value).__name__} cannot be sent to the cluster")
+
+
+def _camel_case(name: str) -> str:
+    return re.sub(r"_([a-z]?)", lambda match: match[1].upper(), name)

@@ -1,0 +1,76 @@
+"""Runs `redis-test-cluster start` as a child process."""
+
+from __future__ import annotations
+
+import datetime
+import json
+import shutil
+import subprocess
+import sys
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+
+from ._client import ClusterError, to_json
+from ._methods import Cluster, Server
+
+NPX = ("npx", "redis-test-cluster")
+
+
+def start(
+    masters: int = 3, replicas: int = 1, *flags: object, program: Sequence[str] = NPX, **options: object
+) -> Cluster:
+    """Starts a cluster that stops on close(), or when this process exits.
+
+    `options` are those of `redis-test-cluster start`, such as `seed=1` or `config={"maxmemory": "1mb"}`.
+    `flags` are passed on as they are.
+    """
+    return Cluster(*_launch(program, [masters, replicas, *flags], options))
+
+
+def start_server(*flags: object, program: Sequence[str] = NPX, **options: object) -> Server:
+    """Starts a server without cluster mode. See start()."""
+    return Server(*_launch(program, ["--standalone", *flags], options))
+
+
+def _launch(
+    program: Sequence[str], flags: list[object], options: dict[str, object]
+) -> tuple[str, subprocess.Popen[str]]:
+    executable = shutil.which(program[0])
+    if executable is None:
+        raise ClusterError("START_FAILED", f"start(): cannot find {program[0]}; install Node.js, or pass program=")
+    given = [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
+    command = [executable, *program[1:], "start", "--control", "--json", *map(str, flags), *given]
+    process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8")
+    errors, process.stderr = process.stderr, None
+    assert process.stdout is not None and errors is not None
+    last_lines: list[str] = []
+
+    def copy_errors() -> None:
+        with errors:
+            for line in errors:
+                last_lines[:] = [*last_lines[-19:], line]
+                sys.stderr.write(line)
+
+    copier = threading.Thread(target=copy_errors, daemon=True)
+    copier.start()
+    line = process.stdout.readline()
+    if line:
+        return json.loads(line)["control"], process
+    process.communicate()
+    copier.join()
+    # The command is not shown, because it may hold a password.
+    raise ClusterError("START_FAILED", f"start(): exit code {process.returncode}: {''.join(last_lines).strip()}")
+
+
+def _texts(value: object) -> Iterator[str]:
+    """The values of a flag, which is repeated for each."""
+    if isinstance(value, Mapping):
+        yield from (f"{name}={text}" for name, item in value.items() for text in _texts(item))
+    elif isinstance(value, (list, tuple)):
+        yield from map(str, value)
+    elif isinstance(value, bool):
+        yield "yes" if value else "no"
+    elif isinstance(value, (datetime.timedelta, datetime.datetime)):
+        yield str(to_json(value))
+    elif value is not None:
+        yield str(value)

@@ -1,0 +1,14 @@
+import json
+import os
+
+import pytest
+
+
+@pytest.fixture(scope="session")
+def program():
+    return json.loads(os.environ["PROGRAM"])
+
+
+@pytest.fixture(scope="session")
+def redis_server_options(program):
+    return {"program": program, "replicas": 1, "clock": "manual", "config": {"maxmemory": "5mb", "appendonly": True}}

@@ -1,0 +1,69 @@
+"""Run by pytest inside `redis-test-cluster start 3 1 --exec`, with the client installed by pip."""
+
+import re
+from datetime import timedelta
+
+import pytest
+from redis import Redis, RedisCluster, ResponseError
+from redis_test_cluster import ClusterError, start
+
+
+def test_a_session_expires(redis_cluster):
+    redis = RedisCluster(**redis_cluster.seeds[0])
+    redis.set("session", "token", ex=3600)
+    redis_cluster.advance("1h")
+    assert redis.get("session") is None
+
+
+@pytest.mark.parametrize("repeat", range(2))
+def test_bytes_survive_and_each_test_starts_empty(redis_cluster, repeat):
+    key, value = b"\xff\x00", bytes(range(256))
+    node = redis_cluster.node_for_key(key)
+    assert redis_cluster.command(node, "SETNX", key, value) == 1
+    assert redis_cluster.command_buffer(node, "MGET", key) == [value]
+
+
+def test_a_fault_is_its_own_handle(redis_cluster):
+    redis = RedisCluster(**redis_cluster.seeds[0])
+    fault = redis_cluster.inject({"error": "ERR no"}, command="GET", key=re.compile("^CART", re.I))
+    with pytest.raises(ResponseError, match="no"):
+        redis.get("cart:1")
+    assert redis_cluster.hits(fault) == 1
+    redis_cluster.dispose(fault)
+    assert redis.get("cart:1") is None
+
+
+def test_both_spellings_of_names(redis_cluster):
+    node = redis_cluster.nodes()[0]["name"]
+    assert "no longer reaches" in redis_cluster.isolate(node, one_way=True)["description"]
+    assert "no longer reaches" in redis_cluster.isolate(node=node, oneWay=True)["description"]
+    assert node in redis_cluster.drop_messages(from_=node)["description"]
+    assert redis_cluster.command(node=node, args=["ECHO", "a"]) == "a"
+    assert redis_cluster.commandBuffer(node=node, args=["ECHO", "a"]) == "YQ=="
+    redis_cluster.heal()
+
+
+def test_a_standalone_server(redis_server):
+    Redis(**redis_server.seeds[0]).mset({"a": 1, "b": 2})
+    before = redis_server.now()
+    redis_server.advance(timedelta(seconds=15))
+    assert redis_server.now() == before + 15_000
+    assert redis_server.failover()["promoted"] == redis_server.nodes()[1]["name"]
+    redis = Redis(**redis_server.seeds[0])
+    assert redis.incr("b") == 3
+    assert redis.config_get("maxmemory") == {"maxmemory": "5242880"}
+
+
+def test_close_stops_the_cluster(program):
+    with start(1, 0, "--seed", 7, program=program) as cluster:
+        assert cluster.info()["seed"] == 7
+    with pytest.raises(ClusterError, match=r"^now\(\): no cluster answers") as error:
+        cluster.now()
+    assert error.value.code == "CONNECTION_LOST"
+
+
+def test_a_failed_start_has_the_cause_and_no_password(program):
+    with pytest.raises(ClusterError, match="requirpass") as error:
+        start(1, 0, program=program, config={"requirpass": "hunter2"})
+    assert error.value.code == "START_FAILED"
+    assert "hunter2" not in str(error.value)
