@@ -1,4 +1,5 @@
 /** Several who hold one cluster: turns, what ends with a connection, and what goes over the wire. */
+import { connectServer, startServer } from '../../../src/index.js';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectCluster, type RemoteCluster, type RemoteNode, shareCluster } from '../../../src/index.js';
@@ -304,4 +305,20 @@ describe('the protocol', () => {
   it('hangs up on who does not speak it, such as a browser', async () => {
     expect(await talk(['POST / HTTP/1.1', 'Host: 127.0.0.1', '', hello], 1)).toEqual([]);
   });
+});
+
+it('shares a standalone server, whose endpoint follows the primary', async () => {
+  await using server = await startServer({ replicas: 1, clock: 'manual' });
+  const { address } = await shareCluster(server);
+  await expect(connectCluster(address)).rejects.toThrow('use connectServer()');
+  await using shared = await connectServer(address);
+  const { promoted } = await shared.failover();
+  expect(shared.primary).toBe(promoted);
+  expect([shared.host, shared.port, shared.url]).toEqual([server.host, server.port, server.url]);
+});
+
+it('does not mistake a node of another cluster for one of its own', async () => {
+  const connected = async () => await connectCluster((await shareCluster(await startStill({ masters: 2, replicas: 0 }))).address);
+  const [one, other] = [await connected(), await connected()];
+  await expect(one.isolate(other.nodes[0]!)).rejects.toMatchObject(failure('NO_SUCH_NODE'));
 });

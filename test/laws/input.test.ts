@@ -1,0 +1,143 @@
+/** Input is read as people type it, or refused with the cause and without its secrets. */
+import { inspect } from 'node:util';
+import fc from 'fast-check';
+import { afterEach, expect, it, vi } from 'vitest';
+import { engineOf } from '../../src/backends/process/engine.js';
+import { paramsFrom } from '../../src/command-line/call-arguments.js';
+import { environmentOf } from '../../src/command-line/exec.js';
+import { splitArguments } from '../../src/command-line/flags.js';
+import { parseStartArguments } from '../../src/command-line/start-arguments.js';
+import { connectCluster, REDIS_VERSIONS, startCluster, writeReport } from '../../src/index.js';
+import { endpointOf } from '../../src/protocol/endpoints.js';
+import { encodeRequest } from '../../src/resp/request-encoder.js';
+import { logListenerOfEnvironment } from '../../src/testkit/events/logging.js';
+import { startStill } from '../testkit/testkit.js';
+import { holds, post, SINGLE } from './paths.js';
+
+const typed = (words) => fc.tuple(fc.mixedCase(words), fc.constantFrom('', ' ', '\r')).map((parts) => parts.join(''));
+const paramsOf = (name, ...args) => paramsFrom(name, endpointOf(name), splitArguments(name, args, endpointOf(name).entries));
+
+afterEach(() => vi.unstubAllEnvs());
+
+it('a variable that is empty or switched off is not set', async () => {
+  const cluster = await startStill(SINGLE);
+  await holds(20, typed(fc.constantFrom('', '0', 'false', 'no', 'off')), async (value) => {
+    for (const name of ['LOG', 'ENGINE', 'REPORT', 'ADDRESS']) vi.stubEnv(`REDIS_TEST_CLUSTER_${name}`, value);
+    expect([logListenerOfEnvironment(), engineOf(undefined)]).toEqual([null, null]);
+    expect(await writeReport(cluster, 'a failure')).toBeNull();
+    await expect(connectCluster()).rejects.toMatchObject({ code: 'NOT_STARTED' });
+  });
+});
+
+it('a log level is that level in any case', async () => {
+  const levels = ['debug', 'verbose', 'notice', 'warning'];
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  await holds(20, typed(fc.constantFrom(...levels)), (value) => {
+    write.mockClear();
+    vi.stubEnv('REDIS_TEST_CLUSTER_LOG', value);
+    for (const level of levels) logListenerOfEnvironment()({ atMs: 0, node: 'a', level, text: '' });
+    expect(write).toHaveBeenCalledTimes(4 - levels.indexOf(value.trim().toLowerCase()));
+  });
+});
+
+it('a duration means the same in every spelling and on every path', async () => {
+  const cluster = await startStill(SINGLE);
+  const { address } = await cluster.openControl();
+  const send = (params) => post(address, 'advance', JSON.stringify(params));
+  const withMark = (encoding) => (duration) => post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`, encoding));
+  const ways = {
+    'in process': (text) => cluster.advance(text),
+    query: (text) => post(address, `advance?duration=${text}`),
+    'UTF-8 with a BOM': withMark('utf8'),
+    'UTF-16 with a BOM': withMark('utf16le'),
+    words: (text) => send(paramsOf('advance', ...text.split(' '))),
+    flag: (text) => send(paramsOf('advance', '--skip-idle', '--duration', ...text.split(' '))),
+  };
+  const spellings = (m, s) => [`${m * 60_000 + s * 1000}`, `${m}m${s}s`, `${m}m ${s}s`, `${m} minutes ${s} Seconds`, `${m * 60 + s} sec`];
+  await holds(60, fc.nat(2), fc.nat(59), fc.nat(4), fc.constantFrom(...Object.keys(ways)), async (m, s, spelling, way) => {
+    const before = cluster.now();
+    await ways[way](spellings(m, s)[spelling]);
+    expect(cluster.now() - before).toBe(m * 60_000 + s * 1000);
+  });
+});
+
+it('no parameter in the query of a POST is ignored', async () => {
+  const cluster = await startStill({ ...SINGLE, clock: 'flowing' });
+  const [{ address }, [node]] = [await cluster.openControl(), cluster.nodes];
+  await holds(12, fc.constantFrom('node', 'nodes', '__proto__'), fc.constantFrom(node.port, node.name, node.id), async (name, value) => {
+    const { status } = await post(address, `pause?${name}=${value}`);
+    expect([status, node.state, cluster.parts.pump.mode]).toEqual([...(name === 'node' ? [200, 'paused'] : [400, 'running']), 'flowing']);
+    node.resume();
+  });
+});
+
+it('a release is found in every spelling', () =>
+  holds(10, fc.constantFrom(...REDIS_VERSIONS), fc.nat(3), async (release, spelling) => {
+    const version = [`${release}.4`, release.replace(/^\d/, 'Redis-$&'), release.toUpperCase(), Number(release) || release][spelling];
+    for (const options of [{ version }, parseStartArguments(['--version', String(version)]).cluster]) {
+      await using cluster = await startCluster({ ...SINGLE, ...options });
+      expect(cluster.nodes[0].version).toBe(release);
+    }
+  }));
+
+it('REDIS_URL logs in', () =>
+  holds(9, fc.string({ unit: fc.constantFrom(...'a@:/%#?é'), minLength: 1 }), fc.nat(2), async (secret, kind) => {
+    const config = [{ requirepass: secret }, { user: [`default on >${secret} +@all`] }, { user: ['default off', `ann on >${secret} +@all`] }][kind];
+    await using cluster = await startCluster({ ...SINGLE, config });
+    const { username, password, port } = new URL(environmentOf(cluster, '', config).REDIS_URL);
+    const socket = cluster.node(port).createConnection();
+    socket.write(Buffer.from(encodeRequest(['AUTH', username, Buffer.from(decodeURIComponent(password)).toString('latin1')]), 'latin1'));
+    await cluster.advance(0);
+    expect(String(socket.read())).toBe('+OK\r\n');
+    socket.destroy();
+  }));
+
+it('a mistake near a password does not print it', () => {
+  const secret = 'xyzzy42';
+  const flags = (...args) => parseStartArguments(args).cluster;
+  const mistakes = [
+    (name) => ({ [name]: secret }),
+    (name) => ({ config: `${name} ${secret}` }),
+    (name) => ({ config: { [name]: [secret, secret] } }),
+    (name) => ({ config: { [`${name}x`]: secret } }),
+    () => ({ host: `redis://ann:${secret}@localhost` }),
+    (name) => flags('--config', name, secret),
+    (name) => flags('--config', `${name} ${secret}`),
+    (name) => flags('--config', `${name}:${secret}`),
+    (name) => flags('--config', `${name}=two`, secret),
+    (name) => flags('1', '0', `--config=${name}=`, secret),
+    (name) => flags(`--${name}=${secret}`),
+    (name) => flags(`${name}=${secret}`),
+    () => flags('--config', 'user=ann on', `>${secret}`),
+  ];
+  const names = fc.mixedCase(fc.constantFrom('requirepass', 'requirpass', 'masterauth', 'primaryauth', 'tls-key-file-pass'));
+  return holds(100, names, fc.nat(mistakes.length - 1), async (name, index) => {
+    const start = async () => await (await startCluster({ ...SINGLE, ...mistakes[index](name) })).stop();
+    const error = await start().catch((thrown) => thrown);
+    expect(error).toBeInstanceOf(Error);
+    expect(inspect(error)).not.toContain(secret);
+  });
+});
+
+it.each([
+  ['partition --one-way 7000', { group: ['7000'], oneWay: true }],
+  ['partition 7000 --others 7001,7002', { group: ['7000'], others: ['7001', '7002'] }],
+  ['dropMessages --type ping --type PONG', { type: ['PING', 'PONG'] }],
+  ['failover 7000 crash', { target: '7000', mode: 'crash' }],
+  ['jumpClock 7000 -2 hours', { node: '7000', by: '-2 hours' }],
+  ['advanceTo 2030-01-01T00:00:00Z', { time: Date.UTC(2030, 0) }],
+  ['command 7000 SET a,b [1] -- --follow', { node: '7000', args: ['SET', 'a,b', '[1]', '--follow'] }],
+  ['nodeForKey {user}', { key: '{user}' }],
+])('the command line reads %s', (line, params) => {
+  expect(paramsOf(...line.split(' '))).toEqual(params);
+});
+
+it.each([
+  ['partition 7000 --others 7001 7002', 'separate them with commas'],
+  ['kill 7000 7001', "unexpected argument '7001'"],
+  ['kill --node 7000 --node 7001', 'more than once'],
+  ['whenBlocked --key', '--key needs a value'],
+  ['restore missing.json', "cannot read 'missing.json'"],
+])('the command line refuses %s', (line, words) => {
+  expect(() => paramsOf(...line.split(' '))).toThrow(words);
+});
