@@ -5,9 +5,12 @@ import { decodeText, parseJson } from '../base/json.js';
 import type { Endpoint } from '../protocol/endpoints.js';
 import { type Entries, flag, notesOf, optional, type Schema, text } from '../protocol/schema.js';
 import { formsOf, isOptional } from '../protocol/structure.js';
-import { fromTexts } from '../protocol/text-value.js';
+import { fromTexts, isJson } from '../protocol/text-value.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
 import { type Arguments, flagOf, isSwitch, showStray } from './flags.js';
+
+/** A number and a unit, for each of five units. */
+const DURATION_WORDS = 10;
 
 /** Flags that the command line handles itself. */
 export function ownFlags(endpoint?: Endpoint): Entries {
@@ -44,11 +47,20 @@ export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments
   );
   const required = open.filter(([, schema]) => !isOptional(schema)).length;
   const words: string[] = [];
-  for (const { text, after = '' } of given.words) {
+  const rest = [...given.words];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const { text, after = '' } = word;
     const schema = entries[after];
-    const joined = `${texts.get(after)?.[0]} ${text}`;
-    if (schema !== undefined && isDuration(schema, joined)) texts.set(after, [joined]);
-    else if (
+    const candidates = [
+      texts.get(after)?.[0] ?? '',
+      text,
+      ...rest.slice(0, DURATION_WORDS).map((next) => next.text),
+    ];
+    const length = schema === undefined ? 1 : lengthOf(schema, candidates);
+    if (length > 1) {
+      texts.set(after, [candidates.slice(0, length).join(' ')]);
+      rest.splice(0, length - 2);
+    } else if (
       schema !== undefined &&
       words.length >= required &&
       formsOf(schema).some(({ item }) => item !== undefined)
@@ -60,11 +72,8 @@ export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments
   }
   for (const [name, schema] of open) {
     if (words.length === 0) break;
-    // `advance 2 minutes`, `advance 1h 30m`
-    const length =
-      words.findLastIndex((_, last) => last < 10 && isDuration(schema, words.slice(0, last + 1).join(' '))) +
-      1;
-    texts.set(name, isList(schema) ? words.splice(0) : [words.splice(0, length || 1).join(' ')]);
+    const takesAll = isList(schema) && !(formsOf(schema).length > 1 && isJson(words[0] ?? ''));
+    texts.set(name, takesAll ? words.splice(0) : [words.splice(0, lengthOf(schema, words)).join(' ')]);
   }
   if (words[0] !== undefined)
     throw new UsageError(
@@ -105,9 +114,12 @@ export function isList(schema: Schema): boolean {
   return formsOf(schema)[0]?.item !== undefined;
 }
 
-function isDuration(schema: Schema, words: string): boolean {
+/** How many words make up the next value. Only a duration can have several: `2 minutes`, `1h 30m`. */
+function lengthOf(schema: Schema, words: readonly string[]): number {
+  if (!formsOf(schema).some((form) => notesOf(form).kind?.endsWith('duration'))) return 1;
+  const first = words.slice(0, DURATION_WORDS);
   return (
-    formsOf(schema).some((form) => notesOf(form).kind?.endsWith('duration')) &&
-    parseSignedDuration(words) !== null
+    first.findLastIndex((_, last) => parseSignedDuration(first.slice(0, last + 1).join(' ')) !== null) + 1 ||
+    1
   );
 }

@@ -4,7 +4,7 @@ import { traced, tracedAsync } from '../base/call-site.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { TopologyKind } from './capabilities.js';
 import { checkValue, expectationOf } from './check-value.js';
-import { type Method, type Params, paramsOf, type Requirements, signatureOf } from './method.js';
+import { argumentsOf, type Method, type Params, paramsOf, type Requirements, signatureOf } from './method.js';
 import { methodOf } from './methods/index.js';
 import { node } from './schema.js';
 import { mapKinds } from './structure.js';
@@ -43,8 +43,13 @@ export function checkCalls<Handle extends object>(
       return trace(call, checked, () => {
         const target = targetOf?.(this);
         const method = methodOf(prefix + key, target?.topology) ?? declared;
-        checkCall(call, method, paramsOf(call, method, args), target);
-        return body.apply(this, args);
+        const params = paramsOf(call, method, args);
+        checkCall(call, method, params, target);
+        // Omitted options are passed as an empty object.
+        return body.apply(
+          this,
+          args[signatureOf(method).positional.length] === undefined ? argumentsOf(method, params) : args,
+        );
       });
     };
     Object.defineProperty(prototype, key, { value: Object.defineProperty(checked, 'name', { value: key }) });
@@ -52,7 +57,7 @@ export function checkCalls<Handle extends object>(
 }
 
 /** @throws RedisTestClusterError if the call must not run. */
-export function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
+function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
   const { needs = [], allow = [], cases = [], worksStopped = false } = method;
   if (target !== undefined) checkTopology(call, method, target.topology);
   const { schema } = signatureOf(method);

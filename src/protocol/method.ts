@@ -34,6 +34,8 @@ export interface Method extends Requirements {
   readonly only?: 'process' | 'control' | 'rpc' | 'http';
   /** Default: every topology. */
   readonly topology?: TopologyKind;
+  /** Option names that are dropped, also in nested filters, so that a fault's filter can be reused here. */
+  readonly ignores?: readonly string[];
   /** It can be called after stop(). */
   readonly worksStopped?: true;
   /** Further requirements of some arguments. `label` shows them in messages and tables. */
@@ -82,10 +84,16 @@ export function paramsOf(call: string, method: Method, args: readonly unknown[])
       isPlainObject(args[next]);
     if (!isSkipped) params[name] = args[next++];
   }
-  const options = args[next];
+  const options = method.ignores === undefined ? args[next] : without(args[next], method.ignores, 2);
   if (options === undefined || optionNames.length === 0) return params;
   checkOptions(call, options, optionNames);
   return { ...params, ...options };
+}
+
+function without(value: unknown, names: readonly string[], levels: number): unknown {
+  if (levels === 0 || !isPlainObject(value)) return value;
+  const kept = Object.entries(value).filter(([name]) => !names.includes(name));
+  return Object.fromEntries(kept.map(([name, item]) => [name, without(item, names, levels - 1)]));
 }
 
 /** The inverse of paramsOf(). */

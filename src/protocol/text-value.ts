@@ -34,7 +34,7 @@ export function fromTexts(call: string, name: string, schema: Schema, texts: rea
 }
 
 /** Not `[::1]:7000`. */
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   return /^(?:\{.*|\[.*\])$/s.test(text.trim());
 }
 

@@ -19,9 +19,13 @@ afterAll(() => {
 });
 
 async function started(...flags: string[]) {
-  const { control, nodes } = JSON.parse(await firstLine(startProgram(['start', ...flags, '--json', '--control'], env)));
+  const { control, nodes } = JSON.parse(
+    await firstLine(startProgram(['start', ...flags, '--json', '--control'], env)),
+  );
   const ask = (args: string[], input?: Buffer): Buffer => {
-    const { stdout, stderr } = spawnSync(process.execPath, [buildCommandLine(), ...args, '--at', control], { input });
+    const { stdout, stderr } = spawnSync(process.execPath, [buildCommandLine(), ...args, '--at', control], {
+      input,
+    });
     expect(String(stderr)).toBe('');
     return stdout;
   };
@@ -38,7 +42,10 @@ it.each(['SIGTERM', 'SIGINT'] as const)("%s reaches the children of --exec's com
 });
 
 it('a signal during the start is not lost', async () => {
-  const child = startProgram(['start', '30', '1', '--bus', 'tcp'], { ...env, REDIS_TEST_CLUSTER_LOG: 'notice' });
+  const child = startProgram(['start', '30', '1', '--bus', 'tcp'], {
+    ...env,
+    REDIS_TEST_CLUSTER_LOG: 'notice',
+  });
   await once(child.stderr!, 'data');
   child.kill('SIGTERM');
   const [code, signal] = await once(child, 'exit');
@@ -51,7 +58,9 @@ it('exits when the control port is taken', async () => {
 });
 
 it('has help without a running cluster', async () => {
-  expect((await runProgram(['add-node', '--help'], env)).stdout).toMatch(/--replica-of .*The master to replicate/);
+  expect((await runProgram(['add-node', '--help'], env)).stdout).toMatch(
+    /--replica-of .*The master to replicate/,
+  );
 });
 
 it('sends and prints bytes, follows redirects, and restores a file', { timeout: 90_000 }, async () => {
@@ -74,7 +83,19 @@ it('reports the hazards of a suite that connects with TLS and a password', { tim
   const suite = node(`const { REDIS_URL, REDIS_CA_FILE } = process.env;
     const redis = new (require("ioredis"))(REDIS_URL, { tls: { ca: fs.readFileSync(REDIS_CA_FILE) } });
     redis.mset("a", 1, "b", 2).finally(() => redis.disconnect())`);
-  const args = ['start', '--standalone', '--hazards', '--tls', '--config', 'requirepass=p@ss', '--exec', suite];
-  expect(await runProgram(args, env)).toMatchObject({ code: 3, stderr: expect.stringMatching(/cross-slot +MSET/) });
+  const args = [
+    'start',
+    '--standalone',
+    '--hazards',
+    '--tls',
+    '--config',
+    'requirepass=p@ss',
+    '--exec',
+    suite,
+  ];
+  expect(await runProgram(args, env)).toMatchObject({
+    code: 3,
+    stderr: expect.stringMatching(/cross-slot +MSET/),
+  });
   expect(await runProgram([...args, '--accept', 'cross-slot:mset'], env)).toMatchObject({ code: 0 });
 });

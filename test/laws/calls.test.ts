@@ -13,7 +13,10 @@ import { Run } from './run.js';
 import { methodNames } from './scenarios.js';
 
 function errorOf(run) {
-  return new Promise((resolve) => resolve(run())).then(() => new Error('no error'), (error) => error);
+  return new Promise((resolve) => resolve(run())).then(
+    () => new Error('no error'),
+    (error) => error,
+  );
 }
 
 /** A call of any method with one argument that no schema accepts. */
@@ -24,7 +27,9 @@ const spoiledCalls = fc.oneof(
       const { schema } = signatureOf(methodOf(name));
       const fields = Object.keys(schema.entries).filter((field) => !isLocal(schema.entries[field]));
       if (fields.length === 0) return [];
-      const params = arbitraryOf(schema).filter((drawn) => !/"(function|addressOf)"/.test(JSON.stringify(drawn)));
+      const params = arbitraryOf(schema).filter(
+        (drawn) => !/"(function|addressOf)"/.test(JSON.stringify(drawn)),
+      );
       return fc.record({ name: fc.constant(name), params, field: fc.constantFrom(...fields) });
     }),
 );
@@ -42,7 +47,9 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
     const before = state();
     await holds(100, spoiledCalls, async ({ name, params, field }) => {
       const subject = name.startsWith('node.') ? { node: cluster.nodes[0] } : {};
-      const error = await errorOf(() => call(name, { ...subject, ...run.resolve(params), [field]: field === 'message' ? 1 : [[true]] }));
+      const error = await errorOf(() =>
+        call(name, { ...subject, ...run.resolve(params), [field]: field === 'message' ? 1 : [[true]] }),
+      );
       expectNamed(error, name);
       expect(error.code).toMatch(/^(INVALID_ARGUMENT|INVALID_SLOT|NO_SUCH_NODE)$/);
       expect(error.message).toContain(error.code === 'NO_SUCH_NODE' ? 'has no node' : field);
@@ -51,7 +58,10 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
   });
 
   it('a wait ends by its timeout, or when the cluster stops', async () => {
-    const waits = fc.array(fc.constantFrom('waitFor', 'whenCommand', 'whenBlocked', 'fault.whenHit'), { minLength: 1, maxLength: 3 });
+    const waits = fc.array(fc.constantFrom('waitFor', 'whenCommand', 'whenBlocked', 'fault.whenHit'), {
+      minLength: 1,
+      maxLength: 3,
+    });
     await holds(8, waits, fc.boolean(), async (names, stops) => {
       await using cluster = await startStill(SINGLE);
       const call = await PATHS[path](cluster);
@@ -60,7 +70,9 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
         whenCommand: { command: 'GET' },
         'fault.whenHit': { handle: await call('inject', { fault: { error: 'LOADING' } }) },
       };
-      const errors = names.map((name) => errorOf(() => call(name, { ...params[name], timeout: stops ? '1m' : 2 })));
+      const errors = names.map((name) =>
+        errorOf(() => call(name, { ...params[name], timeout: stops ? '1m' : 2 })),
+      );
       if (stops) await cluster.stop();
       for (const [index, error] of (await Promise.all(errors)).entries()) {
         if (!stops) expect(error.message).toContain('waited 2 ms');
@@ -75,10 +87,16 @@ it('an abandoned blocking command neither holds up later commands nor takes thei
   const cluster = await startStill(SINGLE);
   const [node] = cluster.nodes;
   const [call, { address }] = [await PATHS.HTTP(cluster), await shareCluster(cluster)];
-  const blocking = fc.constantFrom(['BLPOP', 'jobs', 0], ['BRPOPLPUSH', 'jobs', '{jobs}2', 0], ['BLMPOP', 0, 1, 'jobs', 'LEFT']);
+  const blocking = fc.constantFrom(
+    ['BLPOP', 'jobs', 0],
+    ['BRPOPLPUSH', 'jobs', '{jobs}2', 0],
+    ['BLMPOP', 0, 1, 'jobs', 'LEFT'],
+  );
   await holds(8, blocking, fc.boolean(), async (args, isShared) => {
     const [caller, remote] = [new AbortController(), await connectCluster(address)];
-    const abandoned = errorOf(() => (isShared ? remote.nodes[0].command(...args) : call('node.command', { node, args }, caller.signal)));
+    const abandoned = errorOf(() =>
+      isShared ? remote.nodes[0].command(...args) : call('node.command', { node, args }, caller.signal),
+    );
     await cluster.whenBlocked('jobs');
     caller.abort();
     await Promise.all([remote.close(), abandoned]);
@@ -89,9 +107,17 @@ it('an abandoned blocking command neither holds up later commands nor takes thei
 });
 
 it('a failed start names its line and leaves nothing listening', async () => {
-  const listening = () => process.report.getReport().libuv.filter((one) => one.type === 'tcp' && one.localEndpoint && !one.remoteEndpoint).length;
+  const listening = () =>
+    process.report
+      .getReport()
+      .libuv.filter((one) => one.type === 'tcp' && one.localEndpoint && !one.remoteEndpoint).length;
   const { nodes } = await startStill(SINGLE);
-  const broken = fc.constantFrom({ port: nodes[0].port }, { config: { maxmemory: 'much' } }, { config: { aclfile: 'missing.acl' } }, { mapAddresses: () => 'nowhere' });
+  const broken = fc.constantFrom(
+    { port: nodes[0].port },
+    { config: { maxmemory: 'much' } },
+    { config: { aclfile: 'missing.acl' } },
+    { mapAddresses: () => 'nowhere' },
+  );
   const before = listening();
   await holds(8, broken, fc.integer({ min: 1, max: 3 }), async (options, masters) => {
     const error = await errorOf(function lineOfTheUser() {
@@ -102,20 +128,38 @@ it('a failed start names its line and leaves nothing listening', async () => {
   });
 });
 
+it("options may be omitted, and a fault's filter may be reused", async () => {
+  const cluster = await startStill(SINGLE);
+  expect(cluster.eventsWith()).toEqual(cluster.events);
+  expect(() => cluster.record()).toThrow('record(): needs commands or messages');
+  const filter = { type: 'PING', times: 1 };
+  using _recording = cluster.record({ messages: filter });
+  expect(cluster.inFlight(filter)).toEqual([]);
+});
+
 describe('nesting', () => {
   const text = fc.string({ unit: fc.constantFrom('[', ']', '{', '}', '"', '\\') });
-  const nested = (levels, name) => levels.reduce((inner, isArray) => (isArray ? [name, inner] : { [name]: inner }), name);
+  const nested = (levels, name) =>
+    levels.reduce((inner, isArray) => (isArray ? [name, inner] : { [name]: inner }), name);
   const levels = (minLength) => fc.array(fc.boolean(), { minLength, maxLength: MOST_LEVELS + 3 });
 
   it('is measured exactly, whatever the strings contain', () =>
-    holds(100, levels(MOST_LEVELS - 3), text, (drawn, name) => nestsTooDeeply(JSON.stringify(nested(drawn, name))) === drawn.length > MOST_LEVELS));
+    holds(
+      100,
+      levels(MOST_LEVELS - 3),
+      text,
+      (drawn, name) => nestsTooDeeply(JSON.stringify(nested(drawn, name))) === drawn.length > MOST_LEVELS,
+    ));
 
   it('beyond the limit is refused without being parsed', async () => {
     const { address } = await (await startStill(SINGLE)).openControl();
     const parse = vi.spyOn(JSON, 'parse');
     await holds(10, levels(MOST_LEVELS), text, async (drawn, name) => {
       const body = JSON.stringify({ duration: nested(drawn, name) });
-      expect(await post(address, 'advance', body)).toMatchObject({ status: 400, body: { error: { message: expect.stringContaining('nests') } } });
+      expect(await post(address, 'advance', body)).toMatchObject({
+        status: 400,
+        body: { error: { message: expect.stringContaining('nests') } },
+      });
       expect(parse).not.toHaveBeenCalledWith(body);
     });
   });

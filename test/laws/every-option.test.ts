@@ -6,7 +6,7 @@ import { keyForSlot, keysForSlot, startServer } from '../../src/index.js';
 import { signatureOf } from '../../src/protocol/method.js';
 import { methodOf } from '../../src/protocol/methods/index.js';
 import { STANDALONE_METHODS } from '../../src/protocol/methods/topology.js';
-import { formsOf, isLocal, mapKinds } from '../../src/protocol/structure.js';
+import { formsOf, isLocal } from '../../src/protocol/structure.js';
 import { startStill } from '../testkit/testkit.js';
 import { PATHS } from './paths.js';
 import { methodNames } from './scenarios.js';
@@ -36,7 +36,13 @@ async function time(call, cluster, local) {
   const [node, other] = cluster.nodes;
   const start = await call('now');
   let ticked = 0;
-  const timers = local({ timers: { tick: (ms) => { ticked += ms; } } });
+  const timers = local({
+    timers: {
+      tick: (ms) => {
+        ticked += ms;
+      },
+    },
+  });
   await call('advance', { duration: '10ms', skipIdle: false, ...timers });
   await call('advanceTo', { time: start + 20, skipIdle: false, ...timers });
   expect(ticked).toBe('timers' in timers ? 20 : 0);
@@ -46,7 +52,11 @@ async function time(call, cluster, local) {
   await call('pause');
   expect(cluster.parts.pump.mode).toBe('manual');
   expect(await call('problem', { condition: 'ok' })).toBeNull();
-  for (const condition of [{ role: 'master', node }, { state: 'running', node }, { slot: 0, node, not: other }]) {
+  for (const condition of [
+    { role: 'master', node },
+    { state: 'running', node },
+    { slot: 0, node, not: other },
+  ]) {
     expect(await call('waitFor', { condition, ...timers })).toBe(0);
     expect(await call('runUntil', { condition, ...timers })).toBe(true);
   }
@@ -67,13 +77,24 @@ async function linkFaults(call, cluster, local) {
     return description;
   };
   const cut = { scope: 'bus', oneWay: true };
-  expect(await described('partition', { group: [a], others: [b], ...cut })).toContain(`no longer reaches ${b.name} (bus)`);
+  expect(await described('partition', { group: [a], others: [b], ...cut })).toContain(
+    `no longer reaches ${b.name} (bus)`,
+  );
   expect(await described('isolate', { node: a, ...cut })).toContain('no longer reaches the others (bus)');
-  const filter = { from: a, to: [b], between: [a, b], scope: 'bus', type: 'PUBLISH', ...local({ match: () => true }) };
+  const filter = {
+    from: a,
+    to: [b],
+    between: [a, b],
+    scope: 'bus',
+    type: 'PUBLISH',
+    ...local({ match: () => true }),
+  };
   const by = { min: 5, max: '10ms' };
   for (const [name, more] of [['delayMessages', { by }], ['dropMessages'], ['holdMessages']]) {
     const description = await described(name, { ...more, ...filter, ...HITS });
-    expect(description).toContain(`PUBLISH messages from ${a.name} to ${b.name} between ${a.name}, ${b.name}`);
+    expect(description).toContain(
+      `PUBLISH messages from ${a.name} to ${b.name} between ${a.name}, ${b.name}`,
+    );
     expect(description).toContain(HITS_TEXT);
   }
   expect(await described('node.lag', { node: replica, by })).toContain('5 to 10 ms');
@@ -87,21 +108,43 @@ async function linkFaults(call, cluster, local) {
   expect(await call('fault.isActive', { handle })).toBe(true);
   expect(await call('fault.log', { handle })).toHaveLength(await call('fault.hits', { handle }));
   for (const timeout of TIMEOUTS)
-    await expect(call('fault.whenHit', { handle, times: 9, [timeout]: 1 })).rejects.toThrow(/waited 1 ms.* 9 hit/);
+    await expect(call('fault.whenHit', { handle, times: 9, [timeout]: 1 })).rejects.toThrow(
+      /waited 1 ms.* 9 hit/,
+    );
   await call('message.drop', { number: (await call('fault.held', { handle }))[0] });
   await call('message.deliver', { number: (await call('inFlight', filter))[0] });
   await cluster.advance(0);
-  const events = { kind: ['message'], node: a, since: cluster.now(), until: cluster.now(), last: 1, ...local({ match: () => true }) };
-  expect(await call('eventsWith', events)).toMatchObject([{ event: { summary: 'news: second', fate: 'delivered' } }]);
+  const events = {
+    kind: ['message'],
+    node: a,
+    since: cluster.now(),
+    until: cluster.now(),
+    last: 1,
+    ...local({ match: () => true }),
+  };
+  expect(await call('eventsWith', events)).toMatchObject([
+    { event: { summary: 'news: second', fate: 'delivered' } },
+  ]);
   expect(await call('timeline', events)).toMatch(/^.*news: second.*$/);
 }
 
 async function clientFaults(call, cluster, local) {
   const [node, other] = cluster.nodes;
   await call('offerMaintenanceNotices');
-  for (const [prefix, subject] of [['', {}], ['node.', { node }]]) {
+  for (const [prefix, subject] of [
+    ['', {}],
+    ['node.', { node }],
+  ]) {
     const { socket, client } = await clientOf(cluster, node);
-    const filter = { ...subject, command: 'GET', key, slot: [0, 9], client, ...HITS, ...local({ match: () => true }) };
+    const filter = {
+      ...subject,
+      command: 'GET',
+      key,
+      slot: [0, 9],
+      client,
+      ...HITS,
+      ...local({ match: () => true }),
+    };
     for (const [fault, words] of [
       [{ error: 'LOADING' }, 'LOADING'],
       [{ moved: other, slot: 1 }, `MOVED to ${other.name}`],
@@ -113,11 +156,15 @@ async function clientFaults(call, cluster, local) {
       ...Object.values(local([[{ handler: () => 1 }, 'handled']])),
     ]) {
       const { description } = await call(`${prefix}inject`, { fault, ...filter });
-      for (const part of [words, `GET of ${key} in slot 0,9 from client /^ON/i`, HITS_TEXT]) expect(description).toContain(part);
+      for (const part of [words, `GET of ${key} in slot 0,9 from client /^ON/i`, HITS_TEXT])
+        expect(description).toContain(part);
     }
     for (const [message, ending] of [
       [['news', Buffer.of(255)], '$1 \xff '],
-      [{ notice: 'MOVING', to: other, within: '3s', sequence: 8 }, `:8 :3 $${other.name.length} ${other.name} `],
+      [
+        { notice: 'MOVING', to: other, within: '3s', sequence: 8 },
+        `:8 :3 $${other.name.length} ${other.name} `,
+      ],
       [{ notice: 'MIGRATED', shards: '4' }, '$1 4 '],
       [{ notice: 'SMIGRATING', slots: [[1, 2]] }, '1-2 '],
       [{ notice: 'SMIGRATED', moves: [{ from: node, to: other, slots: 7 }] }, `${other.name} $1 7 `],
@@ -134,7 +181,9 @@ async function watching(call, cluster, local) {
   const { send, client, socket } = await clientOf(cluster, node);
   const filter = { command: 'GET', key, slot: 0, client, ...local({ match: () => true }) };
   for (const timeout of TIMEOUTS) {
-    await expect(call('whenCommand', { ...filter, times: 2, [timeout]: 1 })).rejects.toThrow(/waited 1 ms.* 2 GET/);
+    await expect(call('whenCommand', { ...filter, times: 2, [timeout]: 1 })).rejects.toThrow(
+      /waited 1 ms.* 2 GET/,
+    );
     await expect(call('whenBlocked', { [timeout]: 1 })).rejects.toThrow('waited 1 ms');
   }
   await call('record', { commands: filter });
@@ -159,10 +208,16 @@ async function data(call, cluster) {
   await call('flush');
   expect(await node.command('DBSIZE')).toBe(0);
   await call('restore', { saved });
-  expect(Buffer.from(await call('node.commandBuffer', { node, args: ['GET', bytes] }), 'base64')).toEqual(bytes);
+  expect(Buffer.from(await call('node.commandBuffer', { node, args: ['GET', bytes] }), 'base64')).toEqual(
+    bytes,
+  );
   await call('node.jumpClock', { node, by: '-2s' });
   expect(await node.command('TTL', bytes)).toBe(102);
-  for (const [name, state] of [['pause', 'paused'], ['resume', 'running'], ['kill', 'stopped']]) {
+  for (const [name, state] of [
+    ['pause', 'paused'],
+    ['resume', 'running'],
+    ['kill', 'stopped'],
+  ]) {
     await call(`node.${name}`, { node });
     expect(node.state).toBe(state);
   }
@@ -187,28 +242,48 @@ async function slots(call, cluster) {
   await call('move.continue', { handle: atomic });
   expect([nameOf(await call('nodeForSlot', { slot: 0 })), await c.command('DBSIZE')]).toEqual([c.name, 5]);
   expect(await call('reshard', { from: [a], to: b, slots: 2 })).toEqual({ moved: 2 });
-  expect((await call('rebalance', { weights: new Map([[a, 1.002]]), threshold: 0 })).moved).toBeGreaterThan(8);
+  expect((await call('rebalance', { weights: new Map([[a, 1.002]]), threshold: 0 })).moved).toBeGreaterThan(
+    8,
+  );
   await call('disputeSlot', { slot: 99, claimants: [a, b], epochs: [80, 90] });
   expect(await b.command('CLUSTER', 'INFO')).toContain('cluster_my_epoch:90');
 }
 
 async function members(call, cluster, local) {
   const [a] = cluster.masters;
-  const node = cluster.node(nameOf(await call('addNode', { replicaOf: a, version: 'valkey-9.0.3', zone: 'far' })));
+  const node = cluster.node(
+    nameOf(await call('addNode', { replicaOf: a, version: 'valkey-9.0.3', zone: 'far' })),
+  );
   expect([node.master, node.version, node.zone]).toEqual([a, 'valkey-9.0', 'far']);
   const before = node.port;
   await call('changeAddress', { node });
   expect(node.port).not.toBe(before);
-  const announced = { ip: node.host, port: node.port, busPort: node.busPort, hostname: 'localhost', preferredEndpointType: 'hostname' };
+  const announced = {
+    ip: node.host,
+    port: node.port,
+    busPort: node.busPort,
+    hostname: 'localhost',
+    preferredEndpointType: 'hostname',
+  };
   await call('announce', { nodes: [node], ...announced });
-  expect(await node.command('CONFIG', 'GET', 'cluster-*')).toEqual(expect.arrayContaining(Object.values(announced).map(String)));
+  expect(await node.command('CONFIG', 'GET', 'cluster-*')).toEqual(
+    expect.arrayContaining(Object.values(announced).map(String)),
+  );
   await call('removeNode', { node });
-  const map = await call('mapAddresses', { addresses: cluster.nodes.map((_, index) => `n${index}.invalid:1`) });
+  const map = await call('mapAddresses', {
+    addresses: cluster.nodes.map((_, index) => `n${index}.invalid:1`),
+  });
   expect([map['n0.invalid:1'], await call('natMap')]).toEqual([a.address, map]);
   await call('mapAddresses', { addresses: null });
   for (const timeout of TIMEOUTS)
-    await expect(call('failover', { target: a, after: { commands: 3, command: 'GET', [timeout]: 1 } })).rejects.toThrow('waited 1 ms');
-  const { demoted, partition } = await call('failover', { target: a, mode: 'takeover', oldMaster: 'partitioned' });
+    await expect(
+      call('failover', { target: a, after: { commands: 3, command: 'GET', [timeout]: 1 } }),
+    ).rejects.toThrow('waited 1 ms');
+  const { demoted, partition } = await call('failover', {
+    target: a,
+    mode: 'takeover',
+    oldMaster: 'partitioned',
+  });
   expect([nameOf(demoted), partition.description]).toEqual([a.name, expect.stringContaining(a.name)]);
   await call('reset');
   expect(await call('rollingReplace', local({ onStep: () => undefined }))).toHaveLength(6);
@@ -217,20 +292,35 @@ async function members(call, cluster, local) {
 function declaredPaths(schema, prefix, withLocal) {
   return formsOf(schema).flatMap(({ type, item, entries }) => {
     if (item !== undefined) return declaredPaths(item, prefix, withLocal);
-    const fields = Object.entries(type === 'strict_object' ? entries : {}).filter(([, field]) => withLocal || !isLocal(field));
-    return fields.flatMap(([name, field]) => [`${prefix} ${name}`, ...declaredPaths(field, `${prefix} ${name}`, withLocal)]);
+    const fields = Object.entries(type === 'strict_object' ? entries : {}).filter(
+      ([, field]) => withLocal || !isLocal(field),
+    );
+    return fields.flatMap(([name, field]) => [
+      `${prefix} ${name}`,
+      ...declaredPaths(field, `${prefix} ${name}`, withLocal),
+    ]);
   });
 }
 
 function usedPaths(value, prefix) {
   if (Array.isArray(value)) return [prefix, ...value.flatMap((item) => usedPaths(item, prefix))];
-  return [prefix, ...Object.entries(isPlainObject(value) ? value : {}).flatMap(([name, item]) => usedPaths(item, `${prefix} ${name}`))];
+  return [
+    prefix,
+    ...Object.entries(isPlainObject(value) ? value : {}).flatMap(([name, item]) =>
+      usedPaths(item, `${prefix} ${name}`),
+    ),
+  ];
 }
 
 /** @returns `call`, and the options of these methods that it has not been given yet. */
 async function tracked(path, handle, names) {
   const declared = (name) => methodOf(name, handle.parts.topology.kind);
-  const unused = new Set(names.flatMap((name) => [name, ...declaredPaths(signatureOf(declared(name)).schema, name, path === 'in process')]));
+  const unused = new Set(
+    names.flatMap((name) => [
+      name,
+      ...declaredPaths(signatureOf(declared(name)).schema, name, path === 'in process'),
+    ]),
+  );
   const send = await PATHS[path](handle);
   const call = async (name, params = {}) => {
     for (const used of usedPaths(params, name)) unused.delete(used);
@@ -243,14 +333,29 @@ async function tracked(path, handle, names) {
 
 /** The result has the fields that OpenAPI promises, and no others. */
 function checkResult(schema, result) {
-  const fields = schema.notes?.kind === 'handle' ? v.object(schema.entries) : schema;
-  const withNodes = mapKinds(fields, result, (kind, value) => (kind === 'node' ? { host: value, port: 0 } : value));
-  expect(v.parse(fields, withNodes)).toEqual(withNodes);
+  expect(v.parse(withNodeNames(schema), result)).toEqual(result);
+}
+
+function withNodeNames(schema) {
+  const { notes, wrapped, item, entries, type, options } = schema;
+  if (notes?.kind === 'node') return v.pipe(v.string(), v.regex(/:\d+$/));
+  return {
+    ...schema,
+    wrapped: wrapped && withNodeNames(wrapped),
+    item: item && withNodeNames(item),
+    entries:
+      entries && Object.fromEntries(Object.entries(entries).map(([name, one]) => [name, withNodeNames(one)])),
+    options: type === 'union' ? options.map(withNodeNames) : options,
+  };
 }
 
 it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout: 120_000 }, async (path) => {
   const cluster = await startStill({ version: 'valkey-9.1', hazards: true });
-  const { call, unused } = await tracked(path, cluster, methodNames('cluster').filter((name) => methodOf(name).only === undefined));
+  const { call, unused } = await tracked(
+    path,
+    cluster,
+    methodNames('cluster').filter((name) => methodOf(name).only === undefined),
+  );
   // Functions cannot be sent to another process.
   const local = (options) => (path === 'in process' ? options : {});
   for (const part of [time, linkFaults, clientFaults, watching, data, slots, members]) {
@@ -259,7 +364,8 @@ it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout:
   }
   // command() has no options object, so only named parameters can hold `follow`.
   for (const name of ['node.command', 'node.commandBuffer']) {
-    if (path === 'HTTP') expect(await call(name, { node: cluster.masters[1], args: ['EXISTS', key], follow: true })).toBe(0);
+    if (path === 'HTTP')
+      expect(await call(name, { node: cluster.masters[1], args: ['EXISTS', key], follow: true })).toBe(0);
     else unused.delete(`${name} follow`);
   }
   expect([...unused]).toEqual([]);
@@ -272,5 +378,7 @@ it.each(Object.keys(PATHS))('so does every option that a standalone server adds:
   const [first, , to] = server.nodes;
   await call('failover', { to, mode: 'force', oldMaster: 'dead' });
   expect([server.primary, first.state, ...unused]).toEqual([to, 'stopped']);
-  await expect(call('rebalance')).rejects.toThrow(path === 'HTTP' ? 'rebalance(): needs a cluster' : TypeError);
+  await expect(call('rebalance')).rejects.toThrow(
+    path === 'HTTP' ? 'rebalance(): needs a cluster' : TypeError,
+  );
 });

@@ -14,15 +14,18 @@ import { logListenerOfEnvironment } from '../../src/testkit/events/logging.js';
 import { startStill } from '../testkit/testkit.js';
 import { holds, post, SINGLE } from './paths.js';
 
-const typed = (words) => fc.tuple(fc.mixedCase(words), fc.constantFrom('', ' ', '\r')).map((parts) => parts.join(''));
-const paramsOf = (name, ...args) => paramsFrom(name, endpointOf(name), splitArguments(name, args, endpointOf(name).entries));
+const typed = (words) =>
+  fc.tuple(fc.mixedCase(words), fc.constantFrom('', ' ', '\r')).map((parts) => parts.join(''));
+const paramsOf = (name, ...args) =>
+  paramsFrom(name, endpointOf(name), splitArguments(name, args, endpointOf(name).entries));
 
 afterEach(() => vi.unstubAllEnvs());
 
 it('a variable that is empty or switched off is not set', async () => {
   const cluster = await startStill(SINGLE);
   await holds(20, typed(fc.constantFrom('', '0', 'false', 'no', 'off')), async (value) => {
-    for (const name of ['LOG', 'ENGINE', 'REPORT', 'ADDRESS']) vi.stubEnv(`REDIS_TEST_CLUSTER_${name}`, value);
+    for (const name of ['LOG', 'ENGINE', 'REPORT', 'ADDRESS'])
+      vi.stubEnv(`REDIS_TEST_CLUSTER_${name}`, value);
     expect([logListenerOfEnvironment(), engineOf(undefined)]).toEqual([null, null]);
     expect(await writeReport(cluster, 'a failure')).toBeNull();
     await expect(connectCluster()).rejects.toMatchObject({ code: 'NOT_STARTED' });
@@ -44,7 +47,8 @@ it('a duration means the same in every spelling and on every path', async () => 
   const cluster = await startStill(SINGLE);
   const { address } = await cluster.openControl();
   const send = (params) => post(address, 'advance', JSON.stringify(params));
-  const withMark = (encoding) => (duration) => post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`, encoding));
+  const withMark = (encoding) => (duration) =>
+    post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`, encoding));
   const ways = {
     'in process': (text) => cluster.advance(text),
     query: (text) => post(address, `advance?duration=${text}`),
@@ -53,27 +57,53 @@ it('a duration means the same in every spelling and on every path', async () => 
     words: (text) => send(paramsOf('advance', ...text.split(' '))),
     flag: (text) => send(paramsOf('advance', '--skip-idle', '--duration', ...text.split(' '))),
   };
-  const spellings = (m, s) => [`${m * 60_000 + s * 1000}`, `${m}m${s}s`, `${m}m ${s}s`, `${m} minutes ${s} Seconds`, `${m * 60 + s} sec`];
-  await holds(60, fc.nat(2), fc.nat(59), fc.nat(4), fc.constantFrom(...Object.keys(ways)), async (m, s, spelling, way) => {
-    const before = cluster.now();
-    await ways[way](spellings(m, s)[spelling]);
-    expect(cluster.now() - before).toBe(m * 60_000 + s * 1000);
-  });
+  const spellings = (m, s) => [
+    `${m * 60_000 + s * 1000}`,
+    `${m}m${s}s`,
+    `${m}m ${s}s`,
+    `${m} minutes ${s} Seconds`,
+    `${m * 60 + s} sec`,
+  ];
+  await holds(
+    60,
+    fc.nat(2),
+    fc.nat(59),
+    fc.nat(4),
+    fc.constantFrom(...Object.keys(ways)),
+    async (m, s, spelling, way) => {
+      const before = cluster.now();
+      await ways[way](spellings(m, s)[spelling]);
+      expect(cluster.now() - before).toBe(m * 60_000 + s * 1000);
+    },
+  );
 });
 
 it('no parameter in the query of a POST is ignored', async () => {
   const cluster = await startStill({ ...SINGLE, clock: 'flowing' });
   const [{ address }, [node]] = [await cluster.openControl(), cluster.nodes];
-  await holds(12, fc.constantFrom('node', 'nodes', '__proto__'), fc.constantFrom(node.port, node.name, node.id), async (name, value) => {
-    const { status } = await post(address, `pause?${name}=${value}`);
-    expect([status, node.state, cluster.parts.pump.mode]).toEqual([...(name === 'node' ? [200, 'paused'] : [400, 'running']), 'flowing']);
-    node.resume();
-  });
+  await holds(
+    12,
+    fc.constantFrom('node', 'nodes', '__proto__'),
+    fc.constantFrom(node.port, node.name, node.id),
+    async (name, value) => {
+      const { status } = await post(address, `pause?${name}=${value}`);
+      expect([status, node.state, cluster.parts.pump.mode]).toEqual([
+        ...(name === 'node' ? [200, 'paused'] : [400, 'running']),
+        'flowing',
+      ]);
+      node.resume();
+    },
+  );
 });
 
 it('a release is found in every spelling', () =>
   holds(10, fc.constantFrom(...REDIS_VERSIONS), fc.nat(3), async (release, spelling) => {
-    const version = [`${release}.4`, release.replace(/^\d/, 'Redis-$&'), release.toUpperCase(), Number(release) || release][spelling];
+    const version = [
+      `${release}.4`,
+      release.replace(/^\d/, 'Redis-$&'),
+      release.toUpperCase(),
+      Number(release) || release,
+    ][spelling];
     for (const options of [{ version }, parseStartArguments(['--version', String(version)]).cluster]) {
       await using cluster = await startCluster({ ...SINGLE, ...options });
       expect(cluster.nodes[0].version).toBe(release);
@@ -81,16 +111,30 @@ it('a release is found in every spelling', () =>
   }));
 
 it('REDIS_URL logs in', () =>
-  holds(9, fc.string({ unit: fc.constantFrom(...'a@:/%#?é'), minLength: 1 }), fc.nat(2), async (secret, kind) => {
-    const config = [{ requirepass: secret }, { user: [`default on >${secret} +@all`] }, { user: ['default off', `ann on >${secret} +@all`] }][kind];
-    await using cluster = await startCluster({ ...SINGLE, config });
-    const { username, password, port } = new URL(environmentOf(cluster, '', config).REDIS_URL);
-    const socket = cluster.node(port).createConnection();
-    socket.write(Buffer.from(encodeRequest(['AUTH', username, Buffer.from(decodeURIComponent(password)).toString('latin1')]), 'latin1'));
-    await cluster.advance(0);
-    expect(String(socket.read())).toBe('+OK\r\n');
-    socket.destroy();
-  }));
+  holds(
+    9,
+    fc.string({ unit: fc.constantFrom(...'a@:/%#?é'), minLength: 1 }),
+    fc.nat(2),
+    async (secret, kind) => {
+      const config = [
+        { requirepass: secret },
+        { user: [`default on >${secret} +@all`] },
+        { user: ['default off', `ann on >${secret} +@all`] },
+      ][kind];
+      await using cluster = await startCluster({ ...SINGLE, config });
+      const { username, password, port } = new URL(environmentOf(cluster, '', config).REDIS_URL);
+      const socket = cluster.node(port).createConnection();
+      socket.write(
+        Buffer.from(
+          encodeRequest(['AUTH', username, Buffer.from(decodeURIComponent(password)).toString('latin1')]),
+          'latin1',
+        ),
+      );
+      await cluster.advance(0);
+      expect(String(socket.read())).toBe('+OK\r\n');
+      socket.destroy();
+    },
+  ));
 
 it('a mistake near a password does not print it', () => {
   const secret = 'xyzzy42';
@@ -110,7 +154,9 @@ it('a mistake near a password does not print it', () => {
     (name) => flags(`${name}=${secret}`),
     () => flags('--config', 'user=ann on', `>${secret}`),
   ];
-  const names = fc.mixedCase(fc.constantFrom('requirepass', 'requirpass', 'masterauth', 'primaryauth', 'tls-key-file-pass'));
+  const names = fc.mixedCase(
+    fc.constantFrom('requirepass', 'requirpass', 'masterauth', 'primaryauth', 'tls-key-file-pass'),
+  );
   return holds(100, names, fc.nat(mistakes.length - 1), async (name, index) => {
     const start = async () => await (await startCluster({ ...SINGLE, ...mistakes[index](name) })).stop();
     const error = await start().catch((thrown) => thrown);

@@ -1,6 +1,7 @@
 /** The three ways to call a method. Each takes its protocol name and named parameters, with the nodes of this process. */
-import fc from 'fast-check';
+
 import { types } from 'node:util';
+import fc from 'fast-check';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { connectCluster, connectServer, shareCluster } from '../../src/index.js';
 import { subjectOf } from '../../src/protocol/endpoints.js';
@@ -8,7 +9,8 @@ import { argumentsOf, shortName } from '../../src/protocol/method.js';
 import { methodOf } from '../../src/protocol/methods/index.js';
 
 /** Checks a property with a fixed seed, or with LAWS_SEED. */
-export const holds = (numRuns, ...property) => fc.assert(fc.asyncProperty(...property), { seed: Number(process.env.LAWS_SEED ?? 1), numRuns });
+export const holds = (numRuns, ...property) =>
+  fc.assert(fc.asyncProperty(...property), { seed: Number(process.env.LAWS_SEED ?? 1), numRuns });
 export const SINGLE = { masters: 1, replicas: 0 };
 
 export const PATHS = {
@@ -17,13 +19,20 @@ export const PATHS = {
     const connect = handle.parts.topology.kind === 'cluster' ? connectCluster : connectServer;
     const remote = await connect((await shareCluster(handle)).address);
     const own = (value) => (handle.nodes.includes(value) ? remote.node(value.name) : value);
-    return callerOf(handle, remote, (value) => (types.isMap(value) ? new Map(mapLeaves([...value], own)) : own(value)));
+    return callerOf(handle, remote, (value) =>
+      types.isMap(value) ? new Map(mapLeaves([...value], own)) : own(value),
+    );
   },
   HTTP: async (handle) => {
     const { address } = await handle.openControl();
     return async (name, params = {}, signal = undefined) => {
       const plain = { ...params, handle: params.handle?.handle, number: params.number?.number };
-      const { status, body } = await post(address, shortName(name), JSON.stringify(mapLeaves(plain, toJson)), signal);
+      const { status, body } = await post(
+        address,
+        shortName(name),
+        JSON.stringify(mapLeaves(plain, toJson)),
+        signal,
+      );
       if (status !== 200) throw Object.assign(new Error(body.error.message), body.error);
       return body;
     };
@@ -44,7 +53,9 @@ function callerOf(handle, root, convert) {
     const method = methodOf(name, handle.parts.topology.kind);
     const params = mapLeaves(given, convert);
     const target = subjectOf(name) === undefined ? root : params[subjectOf(name)];
-    return method.form === 'property' ? target[shortName(name)] : target[shortName(name)](...argumentsOf(method, params));
+    return method.form === 'property'
+      ? target[shortName(name)]
+      : target[shortName(name)](...argumentsOf(method, params));
   };
 }
 

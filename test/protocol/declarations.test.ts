@@ -12,43 +12,96 @@ import type { NodeLike, Schema } from '../../src/protocol/schema.js';
 type All = typeof METHODS;
 type Callable = (...args: never[]) => unknown;
 type Without<Table, Mark> = { [Name in keyof Table as Table[Name] extends Mark ? never : Name]: Table[Name] };
-type Of<Prefix extends string> = { [Name in keyof All as Name extends `${Prefix}.${infer Key}` ? Key : never]: All[Name] };
+type Of<Prefix extends string> = {
+  [Name in keyof All as Name extends `${Prefix}.${infer Key}` ? Key : never]: All[Name];
+};
 type OfCluster = Without<Omit<All, `${string}.${string}`>, { only: 'control' | 'rpc' | 'http' }>;
-type OfServer = Omit<Without<OfCluster, { topology: 'cluster' }>, keyof typeof STANDALONE_METHODS> & typeof STANDALONE_METHODS;
+type OfServer = Omit<Without<OfCluster, { topology: 'cluster' }>, keyof typeof STANDALONE_METHODS> &
+  typeof STANDALONE_METHODS;
 
 /** The names of all options, nested ones too. */
-type Opaque = string | NodeLike | Callable | readonly unknown[] | ReadonlyMap<unknown, unknown> | RegExp | Date | Uint8Array | { format: string };
-type Paths<T> = T extends Opaque ? never : T extends object ? { [Key in keyof T & string]: Key | `${Key}.${Paths<T[Key]>}` }[keyof T & string] : never;
+type Opaque =
+  | string
+  | NodeLike
+  | Callable
+  | readonly unknown[]
+  | ReadonlyMap<unknown, unknown>
+  | RegExp
+  | Date
+  | Uint8Array
+  | { format: string };
+type Paths<T> = T extends Opaque
+  ? never
+  : T extends object
+    ? { [Key in keyof T & string]: Key | `${Key}.${Paths<T[Key]>}` }[keyof T & string]
+    : never;
 
 type ValuesOf<T> = T[keyof T];
 type Accepted<Method> =
   | (Method extends { params: infer P } ? ValuesOf<ParamsOf<{ params: P }>> : never)
-  | (Method extends { isVariadic: true } ? kit.CommandArgument : Method extends { options: infer O } ? ParamsOf<{ options: O }> : never);
+  | (Method extends { isVariadic: true }
+      ? kit.CommandArgument
+      : Method extends { options: infer O }
+        ? ParamsOf<{ options: O }>
+        : never);
 /** `Parameters` sees only the last overload. */
-type Given<Name, Member extends Callable> = NonNullable<Parameters<Member>[number]> | (Name extends 'migrateSlot' ? kit.MigrateSlotOptions : never);
+type Given<Name, Member extends Callable> =
+  | NonNullable<Parameters<Member>[number]>
+  | (Name extends 'migrateSlot' ? kit.MigrateSlotOptions : never);
 type Returned<Member> = Awaited<Member extends Callable ? ReturnType<Member> : Member>;
-type Result<Method> = Method extends { result: () => infer S extends Schema } ? v.InferInput<S> : ReturnType<() => void>;
+type Result<Method> = Method extends { result: () => infer S extends Schema }
+  ? v.InferInput<S>
+  : ReturnType<() => void>;
 /** Other processes get these in another form. every-option.test.ts checks that form. */
 type Converted = 'inFlight' | 'held' | 'step' | 'continue' | 'continueTo' | 'abort';
 
 type Mismatch<Name extends string, Member, Method> =
   | (Member extends Callable
-      ? | `${Name}: ${Exclude<Paths<Given<Name, Member>>, Paths<Accepted<Method>>>} is not declared`
-        | `${Name}: ${Exclude<Paths<Accepted<Method>>, Paths<Given<Name, Member>>>} is not documented`
-        | ([Given<Name, Member>] extends [Accepted<Method>] ? never : `${Name}: an argument does not fit its schema`)
-        | ([ReturnType<Member>, Method] extends [Promise<unknown>, { form: string }] ? `${Name}: is not synchronous` : never)
-        | (ReturnType<Member> extends Promise<unknown> ? never : Method extends { form: 'sync' } ? never : `${Name}: needs form: 'sync'`)
+      ?
+          | `${Name}: ${Exclude<Paths<Given<Name, Member>>, Paths<Accepted<Method>>>} is not declared`
+          | `${Name}: ${Exclude<Paths<Accepted<Method>>, Paths<Given<Name, Member>>>} is not documented`
+          | ([Given<Name, Member>] extends [Accepted<Method>]
+              ? never
+              : `${Name}: an argument does not fit its schema`)
+          | ([ReturnType<Member>, Method] extends [Promise<unknown>, { form: string }]
+              ? `${Name}: is not synchronous`
+              : never)
+          | (ReturnType<Member> extends Promise<unknown>
+              ? never
+              : Method extends { form: 'sync' }
+                ? never
+                : `${Name}: needs form: 'sync'`)
       : never)
-  | (Name extends Converted ? never : [Returned<Member>] extends [Result<Method>] ? never : `${Name}: the result does not fit its schema`);
+  | (Name extends Converted
+      ? never
+      : [Returned<Member>] extends [Result<Method>]
+        ? never
+        : `${Name}: the result does not fit its schema`);
 
 /** Internal members, and those that take no arguments and work everywhere. */
-type Undeclared = 'Connector' | 'toJSON' | 'toString' | 'stop' | 'forgetConnection' | 'moveTo' | 'dispose' | 'release' | 'count' | 'begin' | 'holding';
+type Undeclared =
+  | 'Connector'
+  | 'toJSON'
+  | 'toString'
+  | 'stop'
+  | 'forgetConnection'
+  | 'moveTo'
+  | 'dispose'
+  | 'release'
+  | 'count'
+  | 'begin'
+  | 'inFlight';
 
 type Problems<Table, Handle, Remote> =
-  | ValuesOf<{ [Name in keyof Table & string]: Name extends keyof Handle ? Mismatch<Name, Handle[Name], Table[Name]> : `${Name}: is not on the handle` }>
+  | ValuesOf<{
+      [Name in keyof Table & string]: Name extends keyof Handle
+        ? Mismatch<Name, Handle[Name], Table[Name]>
+        : `${Name}: is not on the handle`;
+    }>
   | `${Exclude<keyof Without<Table, { only: 'process' }> & string, keyof Remote>}: has no signature in src/remote`
   | `${Exclude<keyof Handle & string, keyof Without<Handle, Callable> | keyof Table | Undeclared>}: has no declaration`;
 
+type RestartWithExtra = (options: kit.RestartOptions & { extra?: true }) => Promise<void>;
 type None<Found extends never> = Found;
 // biome-ignore lint/suspicious/noExportsInTest: the compiler refuses an unused type.
 export type Checked = [
@@ -58,7 +111,13 @@ export type Checked = [
   None<Problems<Of<'fault'>, kit.ClientFault, kit.RemoteClientFault>>,
   None<Problems<Of<'move'>, kit.SlotMove, kit.RemoteSlotMove>>,
   // @ts-expect-error: an option without a declaration is noticed.
-  None<Mismatch<'restart', (options: kit.RestartOptions & { extra?: true }) => Promise<void>, All['node.restart']>>,
+  None<
+    Mismatch<
+      'restart',
+      (options: kit.RestartOptions & { extra?: true }) => Promise<void>,
+      All['node.restart']
+    >
+  >,
   // @ts-expect-error: so is a method without one.
   None<Problems<Of<'node'>, kit.TestNode & { extra(): void }, kit.RemoteNode>>,
 ];

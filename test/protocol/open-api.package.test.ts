@@ -24,7 +24,11 @@ it('openapi-typescript compiles nodes[0].port', { ...needs(registry()), timeout:
   writeFileSync(join(cwd, 'use.ts'), USE);
   // It needs the API of TypeScript 5, so it cannot be a dependency of this project.
   execSync('npm install --prefer-offline --no-audit --no-fund openapi-typescript@7 typescript@5.4', { cwd });
-  const run = (line: string) => spawnSync(process.execPath, `node_modules/${line}`.split(' '), { cwd, encoding: 'utf8' });
+  const run = (line: string) =>
+    spawnSync(process.execPath, `node_modules/${line}`.split(' '), { cwd, encoding: 'utf8' });
   expect(run('openapi-typescript/bin/cli.js api.json -o api.ts')).toMatchObject({ status: 0, stderr: '' });
-  expect(run('typescript/bin/tsc --noEmit --strict --lib es5 use.ts')).toMatchObject({ status: 0, stdout: '' });
+  expect(run('typescript/bin/tsc --noEmit --strict --lib es5 use.ts')).toMatchObject({
+    status: 0,
+    stdout: '',
+  });
 });

@@ -18,7 +18,7 @@ import {
 } from '../schema.js';
 import type { EventFilter, EventKind } from '../types/events.js';
 import { callFilter } from './clients.js';
-import { messageFilter } from './faults.js';
+import { HIT_NAMES, messageFilter } from './faults.js';
 import { count, handle } from './results.js';
 
 const KINDS: Readonly<Record<EventKind, true>> = {
@@ -116,6 +116,7 @@ export const EVENT_METHODS = {
         'The messages to record.',
       ),
     }),
+    ignores: HIT_NAMES,
     result: () => handle('Recording', {}),
     form: 'sync',
   },

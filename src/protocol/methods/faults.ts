@@ -24,6 +24,8 @@ import { commandCall, count, fault, inFlightMessage, messageFields } from './res
 export const delay = () =>
   named('Delay', v.union([duration(), v.strictObject({ min: duration(), max: duration() })]));
 
+export const HIT_NAMES = ['times', 'after', 'probability'];
+
 export const hitOptions = () => ({
   times: optional(integer(1), 'Trigger at most this many times.'),
   after: optional(count(), 'Skip this many matches first.'),
@@ -93,6 +95,7 @@ export const FAULT_METHODS = {
   inFlight: {
     summary: 'Lists messages between nodes that have been sent but not delivered.',
     options: messageFilter,
+    ignores: HIT_NAMES,
     result: () => list(inFlightMessage()),
     form: 'sync',
     effect: 'none',

@@ -1,8 +1,15 @@
 /** Several who hold one cluster: turns, what ends with a connection, and what goes over the wire. */
-import { connectServer, startServer } from '../../../src/index.js';
+
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { connectCluster, type RemoteCluster, type RemoteNode, shareCluster } from '../../../src/index.js';
+import {
+  connectCluster,
+  connectServer,
+  type RemoteCluster,
+  type RemoteNode,
+  shareCluster,
+  startServer,
+} from '../../../src/index.js';
 import { closed, failure, startStill } from '../testkit.js';
 
 /** What an address has before its host. */
@@ -318,7 +325,8 @@ it('shares a standalone server, whose endpoint follows the primary', async () =>
 });
 
 it('does not mistake a node of another cluster for one of its own', async () => {
-  const connected = async () => await connectCluster((await shareCluster(await startStill({ masters: 2, replicas: 0 }))).address);
+  const connected = async () =>
+    await connectCluster((await shareCluster(await startStill({ masters: 2, replicas: 0 }))).address);
   const [one, other] = [await connected(), await connected()];
   await expect(one.isolate(other.nodes[0]!)).rejects.toMatchObject(failure('NO_SUCH_NODE'));
 });
