@@ -38,6 +38,7 @@ ${table(startFlags(), false)}
 
 Options of every method:
 ${table(ownFlags(), false)}
+  --help               Describe the method and its options.
 `;
 }
 

@@ -7,7 +7,7 @@ export class RemoteCounters {
   readonly #call: Call;
   readonly #node: object | undefined;
 
-  /** @internal @param node left out: all nodes together. */
+  /** @hidden @param node left out: all nodes together. */
   constructor(call: Call, node?: object) {
     this.#call = call;
     this.#node = node;

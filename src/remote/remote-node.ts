@@ -130,7 +130,7 @@ export class RemoteNode extends ShownNode {
   /** Counts of this node's commands, connections and redirects. */
   readonly counters: RemoteCounters;
 
-  /** @internal */
+  /** @hidden */
   constructor(owner: RemoteNodeOwner, state: NodeStateMessage) {
     super(() => this.#state);
     this.#owner = owner;
@@ -138,17 +138,17 @@ export class RemoteNode extends ShownNode {
     this.counters = new RemoteCounters(owner.call, this);
   }
 
-  /** @internal */
+  /** @hidden */
   get key(): string {
     return this.#state.key;
   }
 
-  /** @internal */
+  /** @hidden */
   get configEpoch(): number {
     return this.#state.configEpoch;
   }
 
-  /** @internal */
+  /** @hidden */
   get assigned(): RemoteNode['slots'] {
     return this.#state.assigned;
   }
@@ -224,7 +224,7 @@ export class RemoteNode extends ShownNode {
     return this.#state.connectionCount;
   }
 
-  /** @internal */
+  /** @hidden */
   update(state: NodeStateMessage): void {
     this.#state = state;
   }

@@ -52,7 +52,7 @@ type Returned<Member> = Awaited<Member extends Callable ? ReturnType<Member> : M
 type Result<Method> = Method extends { result: () => infer S extends Schema }
   ? v.InferInput<S>
   : ReturnType<() => void>;
-/** Other processes get these in another form. every-option.test.ts checks that form. */
+/** Other processes get these in another form. every-option.slow.test.ts checks that form. */
 type Converted = 'inFlight' | 'held' | 'step' | 'continue' | 'continueTo' | 'abort';
 
 type Mismatch<Name extends string, Member, Method> =
@@ -90,6 +90,7 @@ type Undeclared =
   | 'release'
   | 'count'
   | 'begin'
+  | 'holding'
   | 'inFlight';
 
 type Problems<Table, Handle, Remote> =
@@ -111,13 +112,7 @@ export type Checked = [
   None<Problems<Of<'fault'>, kit.ClientFault, kit.RemoteClientFault>>,
   None<Problems<Of<'move'>, kit.SlotMove, kit.RemoteSlotMove>>,
   // @ts-expect-error: an option without a declaration is noticed.
-  None<
-    Mismatch<
-      'restart',
-      (options: kit.RestartOptions & { extra?: true }) => Promise<void>,
-      All['node.restart']
-    >
-  >,
+  None<Mismatch<'restart', RestartWithExtra, All['node.restart']>>,
   // @ts-expect-error: so is a method without one.
   None<Problems<Of<'node'>, kit.TestNode & { extra(): void }, kit.RemoteNode>>,
 ];
