@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
 import { bundle, PACKAGES } from './bundle.js';
+import { removeFileHeaders } from './file-headers.js';
 import { loadLate } from './late.js';
 import { lateBuiltins } from './late-builtins.js';
 import { LATE_PACKAGES, LATE_PARTS } from './late-parts.js';
@@ -66,10 +67,12 @@ await buildPages(['page', 'playground'], [notices.plugin]);
 await writeFile('dist/THIRD-PARTY-NOTICES.md', notices.text());
 execFileSync(process.execPath, ['scripts/build/run.js', 'scripts/methods/dist.ts'], { stdio: 'inherit' });
 
+await rm(TYPES, { recursive: true, force: true });
 const compiler = join(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
 execFileSync(process.execPath, [compiler, '-p', 'scripts/build/tsconfig.json', '--outDir', TYPES], {
   stdio: 'inherit',
 });
+removeFileHeaders(TYPES);
 await declare({ ...FOR_BOTH, ...FOR_VITEST }, 'ts');
 await declare(FOR_BOTH, 'cts');
 

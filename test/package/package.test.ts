@@ -256,14 +256,15 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 
   it('has a reference that says what its declarations say (npm run docs:generate)', () => {
-    const now = execFileSync(
-      process.execPath,
-      [join(root, 'scripts/build/reference.js'), join(work, 'source')],
-      {
-        encoding: 'utf8',
-      },
-    );
-    expect(readFileSync(join(root, 'docs/reference.md'), 'utf8')).toBe(now);
+    const source = join(work, 'source');
+    execFileSync(process.execPath, ['scripts/reference/main.js'], { cwd: source });
+    const pagesIn = (folder: string) =>
+      Object.fromEntries(
+        readdirSync(folder, { recursive: true, encoding: 'utf8' })
+          .filter((name) => name.endsWith('.md'))
+          .map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+      );
+    expect(pagesIn(join(root, 'docs/reference'))).toEqual(pagesIn(join(source, 'docs/reference')));
   });
 
   it('has a manual whose links lead to pages that it ships', () => {
@@ -282,7 +283,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     const pages = [
       'README.md',
       ...readdirSync(join(root, 'docs'))
-        .filter((name) => name.endsWith('.md') && name !== 'reference.md')
+        .filter((name) => name.endsWith('.md'))
         .map((name) => `docs/${name}`),
     ];
     const examples = pages.flatMap((page) =>

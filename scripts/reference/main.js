@@ -1,0 +1,80 @@
+/** Writes docs/reference with typedoc, after a build: `npm run docs:generate`. */
+import { register } from 'node:module';
+import { prepareDeclarations } from './declarations.js';
+
+register('./typescript6.js', import.meta.url);
+const { Application, Converter, ReflectionKind } = await import('typedoc');
+
+/** Import names by declaration file. The first one documents what several of them export. */
+const ENTRIES = new Map([
+  ['index', 'redis-test-cluster'],
+  ['hooks/hooks', 'redis-test-cluster/hooks'],
+  ['hooks/vitest', 'redis-test-cluster/vitest'],
+  ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
+]);
+/** The classes that users construct. The constructors of the others take internal objects. */
+const CONSTRUCTED = /^(Random|RedisTestClusterError)$/;
+
+/** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions & { internalModule: string }} */
+const options = {
+  name: 'API reference',
+  entryPoints: [...ENTRIES.keys()].map((file) => `.build/reference/src/${file}.d.ts`),
+  tsconfig: 'scripts/reference/tsconfig.json',
+  plugin: ['typedoc-plugin-markdown', 'typedoc-plugin-missing-exports'],
+  internalModule: 'supporting-types',
+  out: 'docs/reference',
+  readme: 'none',
+  logLevel: 'Warn',
+  skipErrorChecking: true,
+  disableSources: true,
+  excludeExternals: true,
+  excludeInternal: true,
+  excludeProtected: true,
+  groupOrder: ['Functions', 'Classes', 'Constructors', 'Properties', 'Accessors', 'Methods', '*'],
+  hidePageHeader: true,
+  expandObjects: true,
+  indexFormat: 'table',
+  parametersFormat: 'table',
+  typeDeclarationFormat: 'table',
+};
+
+prepareDeclarations('.build/types', '.build/reference');
+const app = await Application.bootstrapWithPlugins(options);
+app.converter.on(
+  Converter.EVENT_RESOLVE_BEGIN,
+  ({ project }) => {
+    for (const module of project.children ?? []) module.name = ENTRIES.get(module.name) ?? module.name;
+    for (const each of project.getReflectionsByKind(ReflectionKind.Constructor))
+      if (!CONSTRUCTED.test(each.parent?.name ?? '')) project.removeReflection(each);
+    // The entry for vitest re-exports all of the main one.
+    for (const each of project.getReflectionsByKind(ReflectionKind.Reference))
+      if (
+        each.isReference() &&
+        each.parent !== project.children?.[0] &&
+        each.getTargetReflectionDeep().parent === project.children?.[0]
+      )
+        project.removeReflection(each);
+    hideInheritance(project);
+  },
+  Number.MAX_SAFE_INTEGER,
+);
+app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => hideInheritance(project), -1000);
+const project = await app.convert();
+if (project === undefined) throw new Error('typedoc could not read the declarations: run npm run build');
+app.validate(project);
+await app.generateOutputs(project);
+if (app.logger.hasErrors()) process.exitCode = 1;
+
+/** Inherited members are listed in full, and most base types are internal. @param {import('typedoc').ProjectReflection} project */
+function hideInheritance({ reflections }) {
+  for (const each of Object.values(reflections))
+    for (const key of [
+      'inheritedFrom',
+      'overwrites',
+      'implementationOf',
+      'extendedTypes',
+      'implementedTypes',
+      'typeHierarchy',
+    ])
+      Reflect.set(each, key, undefined);
+}
