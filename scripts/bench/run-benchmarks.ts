@@ -7,6 +7,7 @@ import { benchCalls } from './parts/calls.js';
 import { benchCurves } from './parts/curves.js';
 import { benchEngines } from './parts/engines.js';
 import { benchFailover } from './parts/failover.js';
+import { benchFirstTest } from './parts/first-test.js';
 import { benchMemory } from './parts/memory.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
@@ -21,6 +22,7 @@ import { formatTable, type Row } from './report.js';
 import { type Part, readSettings, type Settings, USAGE } from './settings.js';
 
 const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = {
+  'first-test': benchFirstTest,
   process: benchProcess,
   start: benchStart,
   failover: benchFailover,

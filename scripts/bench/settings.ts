@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 
 export const PARTS = [
+  'first-test',
   'process',
   'start',
   'failover',

@@ -16,6 +16,7 @@ export async function bundle(input, output, external = PACKAGES, plugins = []) {
     platform: 'node',
     external,
     logLevel: 'warn',
+    checks: { ineffectiveDynamicImport: false, pluginTimings: false },
     transform: { target: 'es2022' },
     plugins,
     output,

@@ -58,10 +58,17 @@ app.converter.on(
   },
   Number.MAX_SAFE_INTEGER,
 );
-app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => hideInheritance(project), -1000);
+// After references are resolved, and before the index pages are grouped.
+app.converter.on(
+  Converter.EVENT_RESOLVE_END,
+  ({ project }) => {
+    hideInheritance(project);
+    removeUnreferenced(project);
+  },
+  -1,
+);
 const project = await app.convert();
 if (project === undefined) throw new Error('typedoc could not read the declarations: run npm run build');
-app.validate(project);
 await app.generateOutputs(project);
 if (app.logger.hasErrors()) process.exitCode = 1;
 
@@ -77,4 +84,19 @@ function hideInheritance({ reflections }) {
       'typeHierarchy',
     ])
       Reflect.set(each, key, undefined);
+}
+
+/** Drops the supporting types that only hidden constructors and base types led to. @param {import('typedoc').ProjectReflection} project */
+function removeUnreferenced(project) {
+  const modules = project.getReflectionsByKind(ReflectionKind.SomeModule);
+  const members = modules
+    .flatMap((module) => (module.isDeclaration() && module.children) || [])
+    .filter((each) => !modules.includes(each));
+  const reached = new Set(members.filter(({ parent }) => parent?.name !== options.internalModule));
+  for (const member of reached)
+    for (const [, id] of JSON.stringify(app.serializer.toObject(member)).matchAll(/"target":(\d+)/g)) {
+      const target = members.find((each) => each.id === Number(id));
+      if (target !== undefined) reached.add(target);
+    }
+  for (const member of members) if (!reached.has(member)) project.removeReflection(member);
 }

@@ -27,7 +27,7 @@ export function commandLineLines(cli) {
       encoding: 'utf8',
       timeout: 60_000,
     });
-    const flags = args.includes('--help') ? [...stdout.matchAll(/^ +(--[a-z-]+)/gm)] : [];
+    const flags = args.includes('--help') ? [...stdout.matchAll(/(--[a-z][a-z-]*)(?! value)\b/g)] : [];
     return [`exit [${args.join(' ')}]: ${status}`, ...flags.map(([, flag]) => `flag ${flag}`)];
   });
 }

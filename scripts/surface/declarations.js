@@ -9,9 +9,9 @@ const CONSTRUCTED = /^(Random|\w+Error|\w+Failure)\./;
 
 /**
  * @param {Record<string, string>} entries declaration files by import name
- * @param {(path: string, name: string) => boolean} wasWrittenOut keeps the lines of a type that has since been given an exported name
+ * @param {ReadonlySet<string>} recorded the committed lines. A type that can be written in two ways is written as it is there.
  */
-export function declarationLines(entries, wasWrittenOut) {
+export function declarationLines(entries, recorded) {
   const program = ts.createProgram(Object.values(entries), {
     strict: true,
     target: ts.ScriptTarget.ESNext,
@@ -20,7 +20,7 @@ export function declarationLines(entries, wasWrittenOut) {
     types: ['node'],
   });
   const checker = program.getTypeChecker();
-  const writer = new TypeWriter(checker, wasWrittenOut);
+  const writer = new TypeWriter(checker, recorded);
   /** @type {Map<ts.Symbol, string>} */
   const exported = new Map();
   const lines = [];
@@ -69,10 +69,15 @@ class TypeWriter {
   /** @type {Map<ts.Type, string>} */
   names = new Map();
 
-  /** @param {ts.TypeChecker} checker @param {(path: string, name: string) => boolean} wasWrittenOut */
-  constructor(checker, wasWrittenOut) {
+  /** @param {ts.TypeChecker} checker @param {ReadonlySet<string>} recorded */
+  constructor(checker, recorded) {
     this.checker = checker;
-    this.wasWrittenOut = wasWrittenOut;
+    this.recorded = recorded;
+    this.writtenOut = new Set(
+      [...recorded].flatMap((line) =>
+        Array.from(line.matchAll(/[.({]/g), ({ index }) => line.slice(0, index)),
+      ),
+    );
   }
 
   /** @param {string} path @param {ts.Type} type @param {ts.Type[]} outer the types being written out @returns {void} */
@@ -83,25 +88,21 @@ class TypeWriter {
     const inner = [...outer, type];
     const reference = /** @type {ts.TypeReference} */ (type);
     const isObject = (type.flags & ts.TypeFlags.Object) !== 0 || type.isIntersection();
-    const known = isDefinition
-      ? undefined
-      : (this.names.get(reference.target ?? type) ?? this.names.get(type));
-    const name =
-      known !== undefined && !outer.includes(type) && this.wasWrittenOut(path, known) ? undefined : known;
-    if (type.isUnion()) {
-      // Unions of literals are always written out: naming one must not change its lines.
-      if (name !== undefined && type.types.some((member) => member.flags & ts.TypeFlags.Object))
-        return add(name);
+    // Unions of literals are always written out: naming one must not change its lines.
+    const hasObjects =
+      isObject || (type.isUnion() && type.types.some(({ flags }) => flags & ts.TypeFlags.Object));
+    const names = isDefinition || !hasObjects ? [] : this.#namesOf(path, type, outer.includes(type));
+    if (names.length > 0) for (const name of names) add(name);
+    else if (type.isUnion())
       for (const member of type.types) this.write(path + this.#variant(member), member, inner);
-    } else if (type.flags & ts.TypeFlags.TypeParameter) add('(type parameter)');
-    else if (!isObject)
+    else if (type.flags & ts.TypeFlags.TypeParameter) {
+      add('(type parameter)');
+      const fallback = type.getDefault();
+      if (fallback !== undefined) this.write(path, fallback, inner);
+    } else if (!isObject)
       add(type.flags & ts.TypeFlags.BooleanLiteral ? 'boolean' : checker.typeToString(type));
-    else if (
-      name !== undefined ||
-      checker.isTupleType(type) ||
-      (isForeign(type.symbol) && type.symbol.name !== '__type')
-    ) {
-      add(name ?? type.symbol?.name ?? 'tuple');
+    else if (checker.isTupleType(type) || (isForeign(type.symbol) && type.symbol.name !== '__type')) {
+      add(type.symbol?.name ?? 'tuple');
       const count = reference.target?.typeParameters?.length ?? 0;
       const given =
         count === 0 || /Buffer|Uint8Array/.test(type.symbol?.name) ? [] : checker.getTypeArguments(reference);
@@ -110,6 +111,27 @@ class TypeWriter {
     } else if (isForeign(type.aliasSymbol) && type.getCallSignatures().length > 0)
       add(type.aliasSymbol?.name ?? '');
     else this.#members(path, type, inner);
+  }
+
+  /**
+   * The exported names to write for a type; none to write out its members.
+   * @param {string} path @param {ts.Type} type @param {boolean} isRecursive
+   */
+  #namesOf(path, type, isRecursive) {
+    const own = this.names.get(type);
+    const isRecorded = (/** @type {string} */ name) => this.recorded.has(`type ${path}: ${name}`);
+    if (own !== undefined && (isRecursive || isRecorded(own))) return [own];
+    // A recorded name still holds if a parameter accepts at least that type, or a result offers at least that type.
+    const isInput = (path.match(/\(\d+\)/g) ?? []).length % 2 === 1;
+    const holds = (/** @type {ts.Type} */ named) => {
+      const accepts = this.checker.isTypeAssignableTo(named, type);
+      const offers = this.checker.isTypeAssignableTo(type, named);
+      return type.isUnion() ? accepts && offers : isInput ? accepts : offers;
+    };
+    const kept = [...this.names]
+      .filter(([named, name]) => isRecorded(name) && holds(named))
+      .map(([, name]) => name);
+    return kept.length > 0 || own === undefined || this.writtenOut.has(`type ${path}`) ? kept : [own];
   }
 
   /** Tells the members of a discriminated union apart. @param {ts.Type} type */
@@ -123,7 +145,11 @@ class TypeWriter {
   #members(path, type, outer) {
     const { checker } = this;
     for (const member of type.getProperties()) {
-      if (/^(#|prototype$)/.test(member.name) || isHidden(member.valueDeclaration) || isForeign(member))
+      if (
+        /^(#|prototype$)/.test(member.name) ||
+        isHidden(member.valueDeclaration) ||
+        (isForeign(member) && !/dispose@/i.test(member.name))
+      )
         continue;
       const name = member.name.replace(/^__@(\w+)@\d+$/, '[$1]');
       this.write(`${path}.${name}`, checker.getTypeOfSymbol(member), outer);

@@ -54,15 +54,9 @@ async function surfaceOf(folder) {
     for (const name of Object.keys(imported)) lines.push(`import ${entry} ${name}`);
     for (const name of Object.keys(require(target.require.default))) lines.push(`require ${entry} ${name}`);
   }
-  const writtenOut = new Set(
-    [...recorded].flatMap((line) => Array.from(line.matchAll(/[.({]/g), ({ index }) => line.slice(0, index))),
-  );
   return [
     ...lines,
-    ...declarationLines(
-      declarations,
-      (path, name) => writtenOut.has(`type ${path}`) && !recorded.has(`type ${path}: ${name}`),
-    ),
+    ...declarationLines(declarations, recorded),
     ...commandLineLines(resolve(folder, manifest.bin[manifest.name])),
     ...(await routeLines(require(manifest.main))),
   ];

@@ -30,6 +30,10 @@ function* linesOf({ paths, components }) {
       yield `${path}: ${JSON.stringify(value)}`;
     for (const part of [components.schemas[$ref.replace(/.*\//, '')], items, ...anyOf, ...oneOf, ...allOf])
       yield* parameters(path, part, inner);
+    // A property that some alternative does without is optional.
+    const variants = [...anyOf, ...oneOf].filter((variant) => variant.properties !== undefined);
+    for (const name of variants.flatMap((variant) => variant.required ?? []))
+      if (variants.some((variant) => !variant.required?.includes(name))) yield `${path} ${name}: optional`;
     for (const [name, property] of Object.entries(properties)) {
       yield `${path} ${name}`;
       if (!required.includes(name)) yield `${path} ${name}: optional`;

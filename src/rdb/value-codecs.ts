@@ -16,8 +16,8 @@ import type { RdbReader } from './rdb-reader.js';
 import type { RdbWriter } from './rdb-writer.js';
 import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from './value-codec.js';
 
-const CODECS: readonly RdbValueCodec[] = [
-  stringCodec,
+/** A function, so that the package loads them with the first value that is not a string. */
+const collectionCodecs = (): readonly RdbValueCodec[] => [
   listCodec,
   setCodec,
   hashCodec,
@@ -43,13 +43,17 @@ const CODECS: readonly RdbValueCodec[] = [
   },
 ];
 
-const BY_TYPE: ReadonlyMap<number, RdbValueCodec> = new Map(
-  CODECS.flatMap((codec) => codec.types.map((type) => [type, codec] as const)),
-);
+let collections: readonly RdbValueCodec[] | undefined;
+
+function findCodec(matches: (codec: RdbValueCodec) => boolean): RdbValueCodec | undefined {
+  if (matches(stringCodec)) return stringCodec;
+  collections ??= collectionCodecs();
+  return collections.find(matches);
+}
 
 /** Reads a value of that RDB type. Null: an empty collection. Throws RdbFormatError. */
 export function readValue(type: number, reader: RdbReader, limits: ValueLimits): StoredValue | null {
-  const codec = BY_TYPE.get(type);
+  const codec = findCodec(({ types }) => types.includes(type));
   if (codec === undefined) throw new RdbFormatError(`Unknown RDB encoding type ${type}`);
   return codec.read(type, reader, limits);
 }
@@ -61,7 +65,7 @@ export interface WritableValue {
 }
 
 export function writableValue(value: StoredValue, rdbVersion: number): WritableValue {
-  const codec = CODECS.find((candidate) => candidate.handles(value));
+  const codec = findCodec((candidate) => candidate.handles(value));
   if (codec === undefined) throw new TypeError('a value of this type has no RDB codec');
   return {
     type: codec.typeOf(value, rdbVersion),

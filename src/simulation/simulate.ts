@@ -1,6 +1,6 @@
 /** simulate(): whole clusters under random faults, one for each seed, and the invariants of Redis Cluster checked all the way. */
 import { report } from '../report/reported.js';
-import { Simulation } from './simulation.js';
+import type { Simulation } from './simulation.js';
 import { SimulationFailure } from './simulation-failure.js';
 import {
   planRuns,
@@ -55,6 +55,7 @@ export async function runPlan(
   plan: RunPlan,
   workload?: Workload,
 ): Promise<{ run: SimulationRun; record: readonly string[] }> {
+  const { Simulation } = await import('./simulation.js');
   const simulation = await Simulation.start(plan);
   try {
     const run = await simulation.run(workload ?? defaultWorkload(plan.steps));

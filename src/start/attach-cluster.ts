@@ -1,7 +1,5 @@
 /** attachCluster(): the handle on a cluster that somebody else runs. */
 
-import { AttachedBackend } from '../backends/attached/attached-backend.js';
-import { firstContact } from '../backends/attached/first-contact.js';
 import { whileAwake } from '../backends/process/while-awake.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { EventLog } from '../testkit/events/event-log.js';
@@ -30,6 +28,8 @@ export async function attachCluster(
 ): Promise<Cluster> {
   assertSocketsCanWork('attachCluster()');
   const resolved = resolveAttachOptions(seeds, options);
+  const { AttachedBackend } = await import('../backends/attached/attached-backend.js');
+  const { firstContact } = await import('../backends/attached/first-contact.js');
   return await whileAwake(async () => {
     const log = new EventLog();
     const backend = new AttachedBackend(

@@ -1,10 +1,10 @@
 /** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
 
 import type { Backend, NodeObserver } from '../backends/backend.js';
-import { BuiltInBackend } from '../backends/built-in/built-in-backend.js';
 import { configProblem } from '../backends/tls.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { ConfigError } from '../config/config-error.js';
+import { saveCodeCache, saveCodeCacheOnExit } from '../io/code-cache.js';
 import { currentNowMs, realNowMs } from '../io/natives.js';
 import { EARLIEST_START_MS } from '../io/real-time-pump.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
@@ -63,6 +63,8 @@ export async function launch<Handle extends Deployment>(
     clients.reset();
     handle.parts.beginRun();
     if (backend.kind === 'built-in') startClock(handle.parts, options);
+    life.onStop(() => Promise.resolve(saveCodeCache()));
+    saveCodeCacheOnExit();
     return handle;
   } catch (error) {
     await (handle?.parts.life.stop() ?? backend.close());
@@ -86,6 +88,7 @@ async function openBackend(
 ): Promise<Backend> {
   const { engine, masters, replicas, config } = options;
   if (engine === null || !hasSockets) {
+    const { BuiltInBackend } = await import('../backends/built-in/built-in-backend.js');
     const nowMs = readyAtMs - (topology === 'standalone' && replicas === 0 ? 0 : formationMs(config));
     return new BuiltInBackend({ ...options, topology, hasSockets, nowMs }, observer);
   }

@@ -4,7 +4,6 @@ import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { reported } from '../report/reported.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
-import { formCluster } from '../topologies/cluster/form-cluster.js';
 import { type ClusterOptions, joinArguments, resolveClusterOptions } from './cluster-options.js';
 import { launch, randomSeed, SERVICES } from './launch.js';
 
@@ -49,6 +48,7 @@ export function startClusterInMemory(options: ClusterOptions): Promise<Cluster> 
 async function start(options: ClusterOptions, hasSockets: boolean): Promise<Cluster> {
   assertSocketsCanWork('startCluster()');
   const resolved = resolveClusterOptions(options, randomSeed);
+  const { formCluster } = await import('../topologies/cluster/form-cluster.js');
   return await launch(resolved, {
     topology: 'cluster',
     hasSockets,

@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -16,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { bundle } from '../../scripts/build/bundle.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import { publicNames } from './public-names.js';
@@ -184,13 +186,15 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       const error = await startCluster(-1).catch((error) => error);
       console.log(cluster instanceof Cluster, cluster instanceof cjs.Cluster, cluster instanceof RemoteCluster);
       console.log(error instanceof RedisTestClusterError, error instanceof cjs.RedisTestClusterError, Cluster.name);
+      console.log(cluster.constructor === Cluster, Cluster === cjs.Cluster);
       await cluster.stop();
     `;
-    expect(run('classes.mjs', code)).toBe('true true false\ntrue true Cluster\n');
+    expect(run('classes.mjs', code)).toBe('true true false\ntrue true Cluster\ntrue true\n');
   });
 
   it('loads what is used: nodes with the first cluster, commands and scripts with the first of them', () => {
     const code = `
+      process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
       const loaded = () => Object.keys(require.cache)
         .map((path) => /shared.(.*)\\.cjs$/.exec(path)?.[1])
         .filter((name) => ['nodes', 'stream', 'scripts', 'simulation', 'inspection'].includes(name)).join(' ');
@@ -212,6 +216,60 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       'nodes stream',
       'nodes stream scripts',
     ]);
+  });
+
+  it('loads a limited amount of code on import and on start (scripts/build/lazy-parts.js)', () => {
+    const code = `
+      process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
+      const bytes = () => Object.keys(require.cache).reduce((sum, path) => sum + require('node:fs').statSync(path).size, 0);
+      const { startCluster } = require('redis-test-cluster');
+      const imported = bytes();
+      startCluster(3, 1).then(() => {
+        const costly = process.moduleLoadList.filter((name) => /^NativeModule (crypto|tls|http)$/.test(name));
+        console.log(JSON.stringify({ imported, started: bytes(), costly }));
+      });`;
+    const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
+    expect(imported).toBeLessThan(240_000);
+    expect(started).toBeLessThan(1_420_000);
+    expect(costly).toEqual([]);
+  });
+
+  it('can load each of its files first', () => {
+    const files = packed.filter((path) => /shared\/(?!cli\.).*\.cjs$/.test(path));
+    expect(files.length).toBeGreaterThan(20);
+    const code = `
+      for (const file of ${JSON.stringify(files)}) {
+        for (const path of Object.keys(require.cache)) delete require.cache[path];
+        for (const [name, value] of Object.entries(require('./node_modules/redis-test-cluster/' + file)))
+          if (value === undefined) console.log(file, name);
+      }`;
+    expect(run('each.cjs', code)).toBe('');
+  });
+
+  it('writes its code cache once, and not when that is switched off', () => {
+    const cache = join(project, 'node_modules/.cache/redis-test-cluster');
+    const use = (setting: string) =>
+      run(
+        'cache.mjs',
+        `process.env.REDIS_TEST_CLUSTER_CODE_CACHE = '${setting}';
+        const { startCluster, keyForSlot } = await import('redis-test-cluster');${useCluster}`,
+      );
+    const writtenAt = () => statSync(join(cache, ...readdirSync(cache), 'nodes.cjs.bin')).mtimeMs;
+    rmSync(cache, { recursive: true, force: true });
+    use('off');
+    expect(existsSync(cache)).toBe(false);
+    use('');
+    const first = writtenAt();
+    expect([use(''), writtenAt()]).toEqual(['PONG true\n', first]);
+  });
+
+  it("works when it is bundled into a user's program", async () => {
+    writeFileSync(
+      join(project, 'app.mjs'),
+      `import { startCluster, keyForSlot } from 'redis-test-cluster';${useCluster}`,
+    );
+    await bundle(join(project, 'app.mjs'), { file: join(project, 'bundled.mjs') }, /^node:/);
+    expect(run('use-bundled.mjs', "import './bundled.mjs';")).toBe('PONG true\n');
   });
 
   it('types check in a project that imports it and in one that requires it', () => {

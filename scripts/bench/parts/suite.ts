@@ -1,6 +1,6 @@
 /** What a user's suite takes: 20 files of 5 tests under vitest, on our nodes, on a real cluster for each file, and on ioredis-mock. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builtPackage } from '../built-package.js';
@@ -106,9 +106,11 @@ function prepare(folder: string): void {
     JSON.stringify({ name: 'suite', private: true, type: 'module' }),
   );
   mkdirSync(join(folder, 'node_modules'));
-  for (const name of ['vitest', 'ioredis'])
+  for (const name of ['vitest', 'ioredis', 'redis-parser'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
-  symlinkSync(ROOT, join(folder, 'node_modules/redis-test-cluster'), 'dir');
+  // A copy, as installed: vitest would transform a linked package like the user's own source.
+  for (const name of ['package.json', 'dist'])
+    cpSync(join(ROOT, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
 }
 
 function installMock(folder: string): boolean {

@@ -187,7 +187,11 @@ function countBits(bytes: Uint8Array): number {
 function rangesOf(bytes: Uint8Array): SlotRanges {
   const ranges: [number, number][] = [];
   let start = -1;
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let slot = 0; slot <= SLOT_COUNT; slot++) {
+    // Skips 32 slots at a time while no range begins or ends.
+    const same = start === -1 ? 0 : -1;
+    if (slot % 32 === 0) while (slot < SLOT_COUNT && words.getInt32(slot >> 3) === same) slot += 32;
     const byte = slot === SLOT_COUNT ? 0 : (bytes[slot >> 3] ?? 0);
     // Whole bytes in which nothing begins or ends.
     if (byte === (start === -1 ? 0 : 0xff)) {

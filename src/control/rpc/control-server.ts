@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { invalid, show } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { JsonLinesServer } from '../../io/json-lines.js';
+import type { JsonLinesServer } from '../../io/json-lines.js';
 import { ADDRESS_FORM } from '../../protocol/address.js';
 import { checkValue } from '../../protocol/check-value.js';
 import { portOption } from '../../protocol/methods/nodes.js';
@@ -13,7 +13,7 @@ import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { Server } from '../../topologies/standalone/server.js';
 import { NodeKeys } from './cluster-state.js';
-import { ControlSession } from './control-session.js';
+import type { ControlSession } from './control-session.js';
 import { Leases } from './lease.js';
 
 /** A cluster or server that other processes can connect to. */
@@ -67,6 +67,8 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
     invalid(call, `takes a cluster of this process, as startCluster() returns it, got ${show(cluster)}`);
   checkValue(call, v.strictObject(portOption()), options);
   const { port = 0 } = options;
+  const { ControlSession } = await import('./control-session.js');
+  const { JsonLinesServer } = await import('../../io/json-lines.js');
   cluster.parts.running.assertRunning();
   const secret = randomBytes(16).toString('hex');
   const owner = { cluster, secret, keys: new NodeKeys(), leases: new Leases() };

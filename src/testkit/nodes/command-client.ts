@@ -1,6 +1,5 @@
 /** Runs commands on a node without a socket: the bytes go straight into a session of it. */
 
-import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../base/error.js';
 import { redactText } from '../../base/secrets.js';
 import { holdProcessFor } from '../../io/natives.js';
@@ -13,6 +12,7 @@ import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../resp/long-bytes.js';
 import { piecesToBytes } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
+import { RedisParser } from './reply-parser.js';
 
 /** Gets the reply, or why there is none. */
 type Waiting = (answer: BufferReply | Refusal) => void;

@@ -1,0 +1,110 @@
+/** Writes the JavaScript of the package: CommonJS, which can load its parts synchronously, and ES modules that re-export it. */
+import { readdirSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
+import { bundle, PACKAGES } from './bundle.js';
+import { startChunks } from './chunks.js';
+import { lazyImports } from './lazy-imports.js';
+import { LAZY_BUILTINS, LAZY_PARTS, START } from './lazy-parts.js';
+
+export const TARGET = 'dist/src';
+export const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
+export const FOR_VITEST = {
+  vitest: 'src/hooks/vitest.ts',
+  'vitest-global-setup': 'src/hooks/vitest-global-setup.ts',
+};
+/** What the entries for vitest share with the hooks for other runners. */
+const OF_HOOKS = '\0of-hooks';
+/** All other libraries are bundled. */
+const EXTERNAL = /^(redis-parser|wasmoon-lua5\.1)/;
+/** Comments are for the declarations; characters beyond ASCII would double what V8 has to read. */
+const PLAIN = /** @type {const} */ ({
+  comments: { legal: true, annotation: false, jsdoc: false },
+  charset: 'ascii',
+});
+/** A program may turn on Node.js's compile cache for its process; a library may not. */
+const COMMAND_LINE = `#!/usr/bin/env node
+import module from 'node:module';
+module.enableCompileCache?.();
+module.createRequire(import.meta.url)('./shared/cli.cjs');
+`;
+
+/** @param {import('rolldown').Plugin[]} plugins */
+export async function buildCode(plugins) {
+  const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS);
+  const chunks = startChunks({
+    imported: Object.values(FOR_BOTH),
+    started: START.map((path) => `src/${path}.ts`),
+    served: ['src/cli.ts', 'src/io/server/run-server.ts'],
+  });
+  await bundle('src/io/code-cache.ts', { ...PLAIN, file: `${TARGET}/code-cache.cjs`, format: 'cjs' });
+  await bundle(
+    { ...FOR_BOTH, 'of-hooks': OF_HOOKS, cli: 'src/cli.ts', ...lazy.entries },
+    {
+      ...PLAIN,
+      dir: `${TARGET}/shared`,
+      format: 'cjs',
+      entryFileNames: '[name].cjs',
+      chunkFileNames: '[name].cjs',
+      codeSplitting: { groups: chunks.groups },
+      // Neither Jest nor code from the cache can run import().
+      dynamicImportInCjs: false,
+      // The bundler exports by getters, which are slow to read. No exported variable is ever reassigned.
+      footer: 'module.exports = { ...exports };',
+    },
+    EXTERNAL,
+    [lazy.plugin, chunks.plugin, ofHooks(), builtCodeCache(), ...plugins],
+  );
+  for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks']) await writeEntry(entry);
+  await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
+  await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
+}
+
+/** `import` and `require` share one copy of the code, so their classes are the same. @param {string} entry */
+async function writeEntry(entry) {
+  const file = `${entry}.cjs`;
+  const names = Object.keys(createRequire(import.meta.url)(resolve(TARGET, 'shared', file)));
+  await writeFile(
+    `${TARGET}/${file}`,
+    `const built = require('./code-cache.cjs').loadCached(module.filename, '${file}') ?? require('./shared/${file}');
+${names.map((name) => `exports.${name} = built.${name};\n`).join('')}`,
+  );
+  if (entry in FOR_BOTH)
+    await writeFile(`${TARGET}/${entry}.js`, `export { ${names.join(', ')} } from './${file}';\n`);
+}
+
+/** The bundle uses the same code cache as the entry points. @returns {import('rolldown').Plugin} */
+function builtCodeCache() {
+  return {
+    name: 'built-code-cache',
+    resolveId: (source) =>
+      source.endsWith('/code-cache.js') ? { id: '../code-cache.cjs', external: true } : null,
+  };
+}
+
+/** All modules of the hooks, for the entries that are ES modules. @returns {import('rolldown').Plugin} */
+function ofHooks() {
+  const entries = Object.values({ ...FOR_BOTH, ...FOR_VITEST });
+  const modules = readdirSync('src/hooks')
+    .map((name) => `src/hooks/${name}`)
+    .filter((path) => !entries.includes(path))
+    .map((path) => resolve(path));
+  return {
+    name: 'of-hooks',
+    resolveId: (source) => (source === OF_HOOKS ? source : null),
+    load: (id) =>
+      id === OF_HOOKS ? modules.map((module) => `export * from ${JSON.stringify(module)};`).join('\n') : null,
+  };
+}
+
+/** Leaves to the built files what the entries for vitest share with the others. @returns {import('rolldown').Plugin} */
+function fromCommonJs() {
+  return {
+    name: 'from-common-js',
+    resolveId(source, importer) {
+      if (importer === undefined || !source.startsWith('.')) return null;
+      return { id: source === '../index.js' ? './index.js' : './of-hooks.cjs', external: true };
+    },
+  };
+}

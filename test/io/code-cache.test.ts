@@ -1,0 +1,53 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { CodeCache } from '../../src/io/code-cache.js';
+
+function project() {
+  const sources = mkdtempSync(join(tmpdir(), 'code-cache-'));
+  onTestFinished(() => rmSync(sources, { recursive: true }));
+  const folder = join(sources, 'cache');
+  const write = (name: string, code: string) => writeFileSync(join(sources, name), code);
+  write('a.cjs', "module.exports = require('node:util').format('é%d', require('./b.cjs').value());");
+  write('b.cjs', 'exports.value = () => 1;');
+  const run = () => {
+    const cache = new CodeCache(sources, folder);
+    const outcome = [cache.load('a.cjs'), ...cache.misses];
+    cache.save();
+    return outcome;
+  };
+  return { folder, write, run };
+}
+
+it('compiles each file once, and leaves no temporary files', () => {
+  const { folder, run } = project();
+  expect([run(), run()]).toEqual([['é1', 'a.cjs', 'b.cjs'], ['é1']]);
+  expect(readdirSync(folder)).toEqual(['a.cjs.bin', 'b.cjs.bin']);
+});
+
+it('notices an edit that keeps the length of the source', () => {
+  const { write, run } = project();
+  run();
+  write('b.cjs', 'exports.value = () => 2;');
+  expect(run()).toEqual(['é2', 'b.cjs']);
+});
+
+it.each([
+  ['empty', (entry: Buffer) => entry.subarray(0, 0)],
+  ['truncated', (entry: Buffer) => entry.subarray(0, -9)],
+  ['overwritten', (entry: Buffer) => entry.fill(255, 100, 120)],
+])('replaces an entry that is %s', (_, damage) => {
+  const { folder, run } = project();
+  run();
+  const file = join(folder, 'b.cjs.bin');
+  writeFileSync(file, damage(readFileSync(file)));
+  expect([run(), run()]).toEqual([['é1', 'b.cjs'], ['é1']]);
+});
+
+it('works when nothing can be written', () => {
+  const { write, run } = project();
+  write('cache', 'a file in place of the folder');
+  run();
+  expect(run()).toEqual(['é1', 'a.cjs', 'b.cjs']);
+});
