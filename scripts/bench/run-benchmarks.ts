@@ -11,6 +11,7 @@ import { benchFirstTest } from './parts/first-test.js';
 import { benchMemory } from './parts/memory.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
+import { benchRelay } from './parts/relay.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
 import { benchStart } from './parts/start.js';
@@ -35,6 +36,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   suite: benchSuite,
   curves: benchCurves,
   engines: benchEngines,
+  relay: benchRelay,
   profile: benchProfile,
 };
 

@@ -15,6 +15,7 @@ export const PARTS = [
   'suite',
   'curves',
   'engines',
+  'relay',
   'profile',
 ] as const;
 export type Part = (typeof PARTS)[number];

@@ -13,9 +13,10 @@ export const hasDatabases = ({ topology, version }) =>
   topology === 'standalone' || version.startsWith('valkey-9');
 
 /** @param more options of the start, such as an engine. */
-export function start(setup, more = {}) {
+export function start(setup, more = {}, directives = {}) {
   const { topology, version, clock, seed, masters, replicas, extra } = setup;
   const config = {
+    ...directives,
     'enable-debug-command': 'yes',
     ...(extra === 'password' && { requirepass: MARKER, masterauth: MARKER }),
     ...(extra === 'appendonly' && { appendonly: 'yes' }),

@@ -1,0 +1,33 @@
+/** Random sequences on built-in nodes and on an engine, side by side. ENGINE_SEED and ENGINE_RUNS choose other ones. */
+import fc from 'fast-check';
+import { describe, it } from 'vitest';
+import { needs, server } from '../support/needs.js';
+import { checkOnEngine } from './engine-law.js';
+import { scenarios } from './scenarios.js';
+
+const seed = Number(process.env['ENGINE_SEED'] ?? 1);
+const numRuns = Number(process.env['ENGINE_RUNS'] ?? 2);
+const ENGINES = {
+  '7.2': server('redis-server-7.2'),
+  '8.6': server('redis-server-8.6'),
+  'valkey-9.1': server('valkey-server-9.1'),
+};
+
+for (const [offset, [version, program]] of Object.entries(ENGINES).entries())
+  describe.concurrent(program.name, { ...needs(program), timeout: 240_000 }, () => {
+    // They mostly wait in real time, so they run concurrently and are not shrunk.
+    const all = fc.sample(
+      scenarios({ version: [version], clock: ['flowing'] }).filter(({ steps }) => steps.length > 5),
+      { seed: 10 * seed + offset, numRuns },
+    );
+    for (const [index, scenario] of all.entries())
+      it(`matches built-in nodes in sequence ${index} of seed ${seed}`, async ({ expect }) => {
+        const { compared } = await checkOnEngine(scenario, program.path).catch((error) => {
+          const steps = scenario.steps.map(({ call, send, on }) =>
+            on === undefined ? '-' : `${call ?? send.join(' ')}@${on}`,
+          );
+          throw new Error(`${error.message}\n  ${JSON.stringify(scenario.setup)}\n  ${steps.join(', ')}`);
+        });
+        expect(compared).toBeGreaterThan(0);
+      });
+  });
