@@ -133,7 +133,8 @@ export class ClientLink implements ClientConnection {
   #send(fromClient: boolean, step: 'data' | 'close', payload: unknown, mark: object | undefined): void {
     const { network, name } = this.#process;
     const lane = fromClient ? this.#incoming : this.#outgoing;
-    if (!network.hasRules && (lane === null || lane.isEmpty)) {
+    // Rules for clients do not apply to a real server that connects to another.
+    if (this.isOurs || (!network.hasRules && (lane === null || lane.isEmpty))) {
       this.#deliver(fromClient, step, payload);
       return;
     }

@@ -22,7 +22,7 @@ export async function checkOnEngine({ setup, steps }, engine: string) {
       const where = `step ${index}, ${JSON.stringify(step)}`;
       const outcome = await runs[0].execute(step);
       // Built-in nodes skip a refused step, so the states below are equal only if it changed nothing.
-      if (outcome.error?.code === 'UNSUPPORTED') counts.refused++;
+      if (isRefusal(outcome.error)) counts.refused++;
       else {
         const expected = await runs[1].execute(step);
         assertSame(
@@ -33,12 +33,17 @@ export async function checkOnEngine({ setup, steps }, engine: string) {
         counts.compared++;
       }
       await comeToRest(runs, step);
-      await untilSameState(runs, where);
+      await untilSameState(runs, `${where} (${outcome.error?.code ?? 'succeeded'})`);
     }
     return counts;
   } finally {
     for (const run of runs) run.disconnect();
   }
+}
+
+/** A real server hands out no keys while the cluster is down, so snapshot() and restore() refuse then. */
+function isRefusal(error): boolean {
+  return error?.code === 'UNSUPPORTED' || /CLUSTERDOWN.*Nothing was changed/.test(error?.message);
 }
 
 function assertSame(real, builtIn, where: string): void {

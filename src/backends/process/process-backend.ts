@@ -181,7 +181,7 @@ class ProcessBackend implements Backend {
     const { ports, inner } = site;
     const { host, busPort } = ports;
     const machine = this.#machine;
-    const config = withNodeTimeout(this.#options.config);
+    const config = withNodeTimeout({ ...plan.config, ...this.#options.config });
     const placeAt = (innerPort: number): Place => ({
       host: machine.hostOf?.() ?? host,
       port: innerPort,
@@ -209,7 +209,7 @@ class ProcessBackend implements Backend {
               users: this.#user?.declareOn(disk, directive(config, 'aclfile')) ?? '',
               peerSource,
               identity: this.identity,
-              config: { ...plan.config, ...config },
+              config,
             }),
         }),
         version: this.version,

@@ -12,8 +12,6 @@ export interface ServerLinkHandlers {
 export class ServerLink {
   /** The system's error message if the connection failed. */
   problem: string | null = null;
-  /** Receives the data in place of the handlers: a replication stream. */
-  onRaw: ((bytes: Buffer) => void) | null = null;
   #socket: Socket | null = null;
   /** What was sent before the server accepted connections. */
   readonly #early: ByteString[] = [];
@@ -43,10 +41,7 @@ export class ServerLink {
     const socket = dial(place);
     this.#socket = socket;
     socket.on('connect', () => handlers.onConnected?.());
-    socket.on('data', (chunk) => {
-      if (this.onRaw === null) handlers.onData(chunk);
-      else this.onRaw(chunk);
-    });
+    socket.on('data', (chunk) => handlers.onData(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // The error for a name with several addresses has no message.
       this.problem = error.message || (error.code ?? null);

@@ -21,7 +21,7 @@ import type { ErrorReply } from '../../resp/reply.js';
 import type { Random } from '../../time/random.js';
 import type { Disk, Instance, NodeAddress, NodeObserver } from '../backend.js';
 import type { RelayHost } from '../proxy/relay-host.js';
-import { RuledPipe } from '../proxy/ruled-pipe.js';
+
 import { LastMemory } from './last-memory.js';
 import { eventOfLog } from './log-events.js';
 import { PolledNode } from './polled-node.js';
@@ -73,6 +73,7 @@ const MIRRORED = [
   'cluster-allow-replica-migration',
   'cluster-databases',
   'databases',
+  'availability-zone',
   'timeout',
   'proto-max-bulk-len',
   'client-query-buffer-limit',
@@ -352,27 +353,8 @@ export class ServerProcess implements Instance, RelayHost {
     this.#server.pump.input(() => this.deliver(run));
   }
 
-  replicate(session: ClientSession, link: ServerLink, request: ByteString, listeningPort: number): void {
-    const { network, name } = this;
-    const replica = this.#server.nameOfPeer(listeningPort);
-    // What a rule held back arrives when nothing else comes in.
-    const pipe = new RuledPipe(network, ({ payload }) =>
-      this.deliver(() => {
-        if (!session.closed) session.sendRaw(payload as Buffer);
-      }),
-    );
-    link.onRaw = (bytes) =>
-      this.#server.pump.input(() =>
-        pipe.push({
-          from: name,
-          to: replica,
-          traffic: 'replication',
-          step: 'data',
-          payload: bytes,
-          bytes: bytes.length,
-        }),
-      );
-    link.send(request);
+  nameOfPeer(port: number): string {
+    return this.#server.nameOfPeer(port);
   }
 
   async refresh(): Promise<void> {

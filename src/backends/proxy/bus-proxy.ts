@@ -103,49 +103,81 @@ export class BusProxy implements BusPorts {
   }
 }
 
-/** One link: who opened it is known by its first message. */
+/** One link. Its first message shows who opened it, so the TCP handshake is put to the rules only then. */
 class BusLinkProxy {
-  readonly #bytes = new WeakMap<FrameInfo, Uint8Array>();
+  readonly #receiver: Instance;
+  readonly #proxy: BusProxy;
+  readonly #inbound: RuledPipe;
+  readonly #outbound: RuledPipe;
   #peer = '';
+  /** Messages that wait for the handshake; null once it is complete. */
+  #early: (() => void)[] | null = [];
 
   constructor(outer: Socket, inner: Socket, receiver: Instance, proxy: BusProxy) {
-    const { network, name } = receiver;
-    const direction = (from: Socket, to: Socket, isInbound: boolean): void => {
-      const reader = new PacketReader();
-      const pipe = new RuledPipe(network, (frame) => {
-        const bytes = this.#bytes.get(frame);
-        if (bytes !== undefined && !to.destroyed) to.write(bytes);
-      });
-      from.on('data', (chunk) => {
-        proxy.pump.input(() => {
-          reader.push(chunk);
-          for (let packet = reader.next(); packet !== null; packet = reader.next()) {
-            const message = decodeMessage(packet);
-            if ('dropped' in message) {
-              // A kind of message that only that server knows: no rule is about it.
-              to.write(packet);
-              continue;
-            }
-            if (isInbound) this.#peer = proxy.nameOf(message.sender);
-            const filter = (isInbound ? receiver : proxy.processOf(this.#peer))?.busFilter ?? null;
-            const heard = filter === null ? message : filter(message);
-            if (heard === null) continue;
-            const bytes = heard === message ? packet : encodeMessage(heard, receiver.version);
-            pipe.push(this.#frame(isInbound ? [this.#peer, name] : [name, this.#peer], heard, bytes));
-          }
-          if (reader.broken) from.destroy();
-        });
-      });
-      from.on('close', () => pipe.clear());
-    };
-    direction(outer, inner, true);
-    direction(inner, outer, false);
+    this.#receiver = receiver;
+    this.#proxy = proxy;
+    this.#inbound = this.#pipe(outer, inner, true);
+    this.#outbound = this.#pipe(inner, outer, false);
   }
 
-  #frame([from, to]: readonly [string, string], payload: BusMessage, packet: Uint8Array): FrameInfo {
-    const frame: FrameInfo = { from, to, traffic: 'bus', step: 'data', payload, bytes: packet.length };
-    // The packet may be a view on a buffer that is written to again.
-    this.#bytes.set(frame, Buffer.from(packet));
-    return frame;
+  #pipe(from: Socket, to: Socket, isInbound: boolean): RuledPipe {
+    const reader = new PacketReader();
+    const pipe = new RuledPipe(this.#receiver.network);
+    from.on('data', (chunk) =>
+      this.#proxy.pump.input(() => {
+        reader.push(chunk);
+        // The reader reuses the memory of a packet.
+        for (let packet = reader.next(); packet !== null; packet = reader.next())
+          this.#forward(Buffer.from(packet), to, isInbound);
+        if (reader.broken) from.destroy();
+      }),
+    );
+    from.on('close', () => pipe.clear());
+    return pipe;
+  }
+
+  #forward(packet: Buffer, to: Socket, isInbound: boolean): void {
+    const message = decodeMessage(packet);
+    if ('dropped' in message) {
+      // No rule is about a kind of message that only the server knows.
+      to.write(packet);
+      return;
+    }
+    const isFirst = this.#peer === '';
+    if (isInbound) this.#peer = this.#proxy.nameOf(message.sender);
+    if (isFirst) this.#shakeHands();
+    const filter = (isInbound ? this.#receiver : this.#proxy.processOf(this.#peer))?.busFilter ?? null;
+    const heard = filter === null ? message : filter(message);
+    if (heard === null) return;
+    const bytes = heard === message ? packet : encodeMessage(heard, this.#receiver.version);
+    const send = (): void =>
+      this.#send(isInbound, 'data', () => to.destroyed || to.write(bytes), heard, bytes.length);
+    if (this.#early === null) send();
+    else this.#early.push(send);
+  }
+
+  /** It needs both directions, so a one-way partition prevents new links too. */
+  #shakeHands(): void {
+    this.#send(true, 'connect', () =>
+      this.#send(false, 'accept', () => {
+        for (const send of this.#early ?? []) send();
+        this.#early = null;
+      }),
+    );
+  }
+
+  #send(
+    isInbound: boolean,
+    step: FrameInfo['step'],
+    deliver: () => void,
+    payload?: BusMessage,
+    bytes = 0,
+  ): void {
+    const { name } = this.#receiver;
+    const [from, to] = isInbound ? [this.#peer, name] : [name, this.#peer];
+    (isInbound ? this.#inbound : this.#outbound).push(
+      { from, to, traffic: 'bus', step, payload, bytes },
+      deliver,
+    );
   }
 }

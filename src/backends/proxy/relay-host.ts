@@ -1,7 +1,7 @@
 /** What a relay needs from the process of its server. */
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
 import type { Config } from '../../config/config.js';
-import type { ClientSession } from '../../node/clients/client-session.js';
+
 import type { NodeEvent } from '../../node/ports.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
@@ -9,7 +9,7 @@ import type { Instance, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
 export interface RelayHost
-  extends Pick<Instance, 'version' | 'state' | 'network' | 'node' | 'gate' | 'login'> {
+  extends Pick<Instance, 'name' | 'version' | 'state' | 'network' | 'node' | 'gate' | 'login'> {
   readonly config: Config;
   readonly commands: NodeView['commands'];
   /** How far advance() has moved the cluster's clock ahead of the server's. */
@@ -33,8 +33,8 @@ export interface RelayHost
   refresh(): Promise<void>;
   /** Opens relays for nodes that have joined the cluster. */
   discoverNodes(): Promise<void>;
-  /** Sends a replica's request for the stream. From then on, faults on replication apply to the connection. */
-  replicate(session: ClientSession, link: ServerLink, request: ByteString, listeningPort: number): void;
+  /** The name of the server that announces this port. */
+  nameOfPeer(port: number): string;
   /** The address that clients are given for a node; null for the one that the server reports. */
   addressOf(id: string): ToldAddress | null;
   /** Why a command must not reach the server; null if it may. */

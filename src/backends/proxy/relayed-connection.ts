@@ -7,10 +7,11 @@ import { type ByteString, bytesToByteString } from '../../resp/byte-string.js';
 import { execAborted } from '../../resp/errors/general.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { ReplyDecoder } from '../../resp/reply-decoder.js';
-import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
+import { requestPieces } from '../../resp/request-encoder.js';
 import type { ServerLink } from '../process/server-link.js';
 import { type RelayContext, type RelayedCommand, RelayedOutput } from './relayed-output.js';
 import { ReplyMatcher } from './reply-matcher.js';
+import { replicationPipe } from './ruled-pipe.js';
 import { withServerTimestamps } from './timestamps.js';
 
 /** No server has this command. Like any rejected command, it aborts a transaction and uses up ASKING. */
@@ -32,6 +33,8 @@ export class RelayedConnection {
   readonly #decoder = new ReplyDecoder((frame) => this.#matcher.receive(frame));
   /** Replication or a slot migration has taken over the connection: the server no longer sends replies. */
   #isStream = false;
+  #toServer = (bytes: ByteString): void => this.#link.send(bytes);
+  #fromServer = (bytes: ByteString): void => this.#decoder.push(bytes);
 
   constructor(context: RelayContext, session: ClientSession) {
     this.#context = context;
@@ -116,7 +119,7 @@ export class RelayedConnection {
 
   /** A replica sends empty lines while it loads, to show that it is alive. */
   forwardEmptyLine(): void {
-    this.#link.send('\n');
+    this.#toServer('\n');
   }
 
   /** Sends an error after the outstanding replies, and closes the connection. */
@@ -157,8 +160,14 @@ export class RelayedConnection {
   #startStream(name: string, argv: readonly ByteString[]): void {
     this.#isStream = true;
     this.#session.resume();
-    if (name === 'cluster') this.#send(argv);
-    else this.#context.host.replicate(this.#session, this.#link, encodeRequest(argv), this.listeningPort);
+    const { host } = this.#context;
+    this.#fromServer = (bytes) => host.input(() => this.#session.sendRaw(bytes));
+    if (name !== 'cluster') {
+      const replica = host.nameOfPeer(this.listeningPort);
+      this.#fromServer = replicationPipe(host.network, host.name, replica, this.#fromServer);
+      this.#toServer = replicationPipe(host.network, replica, host.name, this.#toServer);
+    }
+    this.#send(argv);
   }
 
   #afterReplies(run: () => void): void {
@@ -176,15 +185,12 @@ export class RelayedConnection {
   }
 
   #send(argv: readonly ByteString[]): void {
-    for (const piece of requestPieces(argv)) this.#link.send(piece);
+    for (const piece of requestPieces(argv)) this.#toServer(piece);
   }
 
   #receive(chunk: Buffer): void {
     if (this.#session.closed) return;
-    this.#context.host.input(() => {
-      if (this.#isStream) this.#session.sendRaw(chunk);
-      else this.#decoder.push(bytesToByteString(chunk));
-    });
+    this.#context.host.input(() => this.#fromServer(bytesToByteString(chunk)));
     if (this.#decoder.error === null) this.#throttle();
     else this.#link.close();
   }

@@ -5,18 +5,20 @@ import type { FrameInfo, Network } from '../../network/network.js';
 export class RuledPipe {
   readonly #network: Network;
   readonly #lane: Lane;
+  readonly #deliveries = new WeakMap<FrameInfo, () => void>();
   readonly #deliver: (frame: FrameInfo) => void;
 
-  constructor(network: Network, deliver: (frame: FrameInfo) => void) {
+  constructor(network: Network) {
     this.#network = network;
     this.#deliver = (frame) => {
       network.tell(frame, 'delivered');
-      deliver(frame);
+      this.#deliveries.get(frame)?.();
     };
     this.#lane = new Lane(network, this.#deliver);
   }
 
-  push(frame: FrameInfo): void {
+  push(frame: FrameInfo, deliver: () => void): void {
+    this.#deliveries.set(frame, deliver);
     const network = this.#network;
     const nowMs = network.clock.nowMs();
     if (!this.#lane.isEmpty) {
@@ -33,4 +35,18 @@ export class RuledPipe {
   clear(): void {
     this.#lane.clear();
   }
+}
+
+/** One direction of a replication stream. @returns a function that sends bytes over it. */
+export function replicationPipe(
+  network: Network,
+  from: string,
+  to: string,
+  deliver: (bytes: string) => void,
+): (bytes: string) => void {
+  const pipe = new RuledPipe(network);
+  return (payload) =>
+    pipe.push({ from, to, traffic: 'replication', step: 'data', payload, bytes: payload.length }, () =>
+      deliver(payload),
+    );
 }
