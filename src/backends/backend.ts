@@ -136,6 +136,8 @@ export interface Instance extends ClientHost {
   loseIdentity(): void;
   /** The databases in which a real server has keys. */
   readonly filledDatabases?: readonly number[];
+  /** Runs `work` while a real server holds back writes. Does nothing if the server does not allow CLIENT PAUSE. */
+  whileWritesPaused?(work: () => Promise<void>): Promise<void>;
   /** Those of the slots in which it has keys. */
   filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>>;
   /** Up to `most` keys of a slot that is being migrated. */

@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { keyForSlot, startServer } from '../../src/index.js';
 import { needs, program, redisServer, server } from '../support/needs.js';
 import { failure, isListening, startFor } from '../testkit/testkit.js';
 import { exchange, inline } from './relay.js';
@@ -111,4 +112,17 @@ for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
       await cluster.migrateSlot({ how: 'atomic', key: 'b', to });
       expect(await to.command('GET', 'b')).toBe('value');
     }
+  });
+
+for (const release of [redisServer(), server('valkey-server-9.1')])
+  it(`loses no write to an empty slot during a reshard on ${release.name}`, needs(release), async () => {
+    const cluster = await startFor({ engine: release.path, masters: 2, replicas: 0 });
+    const redis = new Cluster(cluster.seeds);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    const keys = Array.from({ length: 200 }, (_, slot) => keyForSlot(slot));
+    const moved = cluster.reshard({ to: cluster.nodeForSlot(16_383), slots: keys.length });
+    for (const key of keys) await redis.set(key, 1);
+    await moved;
+    expect(await cluster.nodeForSlot(16_383).command('DBSIZE')).toBe(keys.length);
   });

@@ -18,7 +18,8 @@ export async function checkOnEngine({ setup, steps }, engine: string) {
   const runs = [new Run(real, setup), new Run(builtIn, setup)];
   const counts = { compared: 0, refused: 0 };
   try {
-    for (const [index, step] of steps.entries()) {
+    for (const [index, drawn] of steps.entries()) {
+      const step = withSameNodes(drawn, runs[0]);
       const where = `step ${index}, ${JSON.stringify(step)}`;
       const outcome = await runs[0].execute(step);
       // Built-in nodes skip a refused step, so the states below are equal only if it changed nothing.
@@ -46,9 +47,16 @@ function isRefusal(error): boolean {
   return error?.code === 'UNSUPPORTED' || /CLUSTERDOWN.*Nothing was changed/.test(error?.message);
 }
 
+/** A node that is killed during a failover may or may not have been demoted, so "the nth master" could differ. */
+function withSameNodes(step, run) {
+  return JSON.parse(JSON.stringify(step), (_name, value) =>
+    value?.$ === 'master' ? { $: 'node', n: run.handle.nodes.indexOf(run.resolve(value)) } : value,
+  );
+}
+
 function assertSame(real, builtIn, where: string): void {
   const [one, other] = [real, builtIn].map((value) =>
-    JSON.stringify(value).replace(/x{9,}/g, (run) => `x${run.length}`),
+    JSON.stringify(value).replace(/127\.0\.0\.1:\d+/g, 'node'),
   );
   if (one === other) return;
   const from = Math.max(0, [...one].findIndex((char, index) => char !== other[index]) - 200);

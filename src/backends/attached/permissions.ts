@@ -17,10 +17,12 @@ const ALL: readonly AttachPermission[] = [
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function permissionsOf(allow: unknown): ReadonlySet<AttachPermission> {
   if (!Array.isArray(allow))
-    return fail(`allow must be a list such as ['flush', 'failover'], got ${show(allow)}`);
+    return fail(`allow must be an array such as ['flush', 'failover'], got ${show(allow)}`);
   for (const word of allow)
     if (!ALL.includes(word))
-      fail(`allow has no ${show(word)}; it takes ${ALL.join(', ')}${didYouMean(String(word), ALL)}`);
+      fail(
+        `unknown permission ${show(word)} in allow. Valid permissions: ${ALL.join(', ')}${didYouMean(String(word), ALL)}`,
+      );
   return new Set(allow as AttachPermission[]);
 }
 

@@ -63,6 +63,8 @@ export interface ServerOptions {
   refusalOf?(argv: readonly ByteString[]): ErrorReply | null;
 }
 
+/** The pause ends by itself after this long, should this process die. */
+const WRITE_PAUSE_MS = 10_000;
 /** Log lines that an error shows. */
 const SHOWN_LINES = 12;
 /** Directives that the test kit itself looks at. */
@@ -284,6 +286,18 @@ export class ServerProcess implements Instance, RelayHost {
 
   acceptClient(connection: ClientConnection): ClientSession {
     return this.node.relay.acceptClient(connection);
+  }
+
+  async whileWritesPaused(work: () => Promise<void>): Promise<void> {
+    const { control } = this;
+    if ((await holdProcessFor(control.run('CLIENT', 'PAUSE', String(WRITE_PAUSE_MS), 'WRITE'))) !== 'OK')
+      return;
+    try {
+      await holdProcessFor(this.refresh());
+      await work();
+    } finally {
+      await control.runAll([['CLIENT', 'UNPAUSE']]);
+    }
   }
 
   async filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>> {

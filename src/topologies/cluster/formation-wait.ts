@@ -37,7 +37,7 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
  * @throws RedisTestClusterError START_FAILED with the master's words.
  */
 export function assertAdmitted(replica: TestNode): void {
-  const refusal = replica.isRunning ? replica.process.node.replication.refusal : null;
+  const refusal = replica.isRunning ? (replica.instance.builtIn?.node.replication.refusal ?? null) : null;
   if (refusal === null) return;
   throw new RedisTestClusterError(
     'START_FAILED',

@@ -1,7 +1,7 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
 
 import { SLOT_COUNT } from '../../../cluster/constants.js';
-import { nextLoopTurn } from '../../../io/natives.js';
+import { nextLoopTurn, realNowMs } from '../../../io/natives.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { pipelineOn } from '../../operator.js';
 import { keysOfSlot, migrateKeys } from './node-commands.js';
@@ -20,6 +20,8 @@ const GROUP_SIZE = 16;
 const EMPTY_GROUP_SIZE = 4096;
 /** Keys that one MIGRATE takes, as in redis-cli. */
 const BATCH = 10;
+/** Real time to wait for real servers to learn of a new owner by gossip. */
+const GOSSIP_MS = 2000;
 
 /**
  * Moves slots in groups: each command of a slot's move is sent for all slots of a group at once, so that a node saves its
@@ -39,7 +41,14 @@ export async function moveSlots(owner: SlotMoveOwner, moves: readonly PlannedMov
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
     const slots = candidates.slice(0, Math.min(end < 0 ? candidates.length : end, mostOf(isEmpty)));
     owner.assertRunning();
-    await (isEmpty ? moveEmptyGroup : moveGroup)(owner, from, to, slots);
+    if (!isEmpty) await moveGroup(owner, from, to, slots);
+    else
+      await (from.instance.builtIn === null ? moveEmptyGroupOnServers : moveEmptyGroup)(
+        owner,
+        from,
+        to,
+        slots,
+      );
     first += slots.length;
     await nextLoopTurn();
   }
@@ -77,6 +86,44 @@ async function moveEmptyGroup(
   to: TestNode,
   slots: readonly number[],
 ): Promise<void> {
+  await claim(owner, from, to, slots);
+  await tellOthers(owner, from, to, slots);
+}
+
+/** On real servers, clients can write between any two commands. The source holds their writes until it knows the new owner. */
+async function moveEmptyGroupOnServers(
+  owner: SlotMoveOwner,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
+  const moved = new Set<number>();
+  await from.instance.whileWritesPaused?.(async () => {
+    const filled = await from.instance.filledSlots(slots);
+    const empty = slots.filter((slot) => !filled.has(slot));
+    const last = empty.at(-1);
+    if (last === undefined) return;
+    // Without a higher epoch, the source's next heartbeat would take the ranges back.
+    await pipelineOn(to, owner.pump, [['CLUSTER', 'BUMPEPOCH']]);
+    await claim(owner, from, to, empty);
+    const isUnaware = ({ state, instance }: TestNode): boolean =>
+      state === 'running' && instance.node.cluster?.state.slots.ownerOf(last)?.id !== to.id;
+    for (const endMs = realNowMs() + GOSSIP_MS; owner.nodes.some(isUnaware) && realNowMs() < endMs; )
+      await owner.deliverDue();
+    for (const slot of empty) moved.add(slot);
+  });
+  await tellOthers(owner, from, to, [...moved]);
+  const rest = slots.filter((slot) => !moved.has(slot));
+  for (let first = 0; first < rest.length; first += GROUP_SIZE)
+    await moveGroup(owner, from, to, rest.slice(first, first + GROUP_SIZE));
+}
+
+async function claim(
+  owner: SlotMoveOwner,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
   const last = slots.slice(-1);
   const ranges = rangesOf(slots.slice(0, -1)).flat();
   await setSlots(owner, to, last, 'IMPORTING', from);
@@ -88,7 +135,6 @@ async function moveEmptyGroup(
   }
   await setSlots(owner, to, last, 'NODE', to);
   await owner.deliverDue();
-  await tellOthers(owner, from, to, slots);
 }
 
 /** Of ascending slots. */
@@ -113,8 +159,12 @@ async function tellOthers(
     // Who has just lost its last slot is a replica by now.
     if (node.state !== 'running' || node.role !== 'master') continue;
     const known = node.instance.node.cluster?.state.slots;
-    const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id);
-    if (news.length > 0) await setSlots(owner, node, news, 'NODE', to);
+    const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
+    if (news.length === 0) continue;
+    await setSlots(owner, node, news, 'NODE', to).catch((error: unknown) => {
+      // A real server can become one while these commands run.
+      if (node.role === 'master') throw error;
+    });
   }
 }
 
