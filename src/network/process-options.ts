@@ -21,6 +21,8 @@ export interface NodeProcessOptions {
   readonly config: Readonly<Record<string, ConfigValue | undefined>> | (() => readonly ConfigLine[]);
   /** What CONFIG REWRITE writes; left out: a file in the storage, which the next start reads. */
   readonly configFile?: ConfigFile | null;
+  /** `config` decides whom it replicates, whatever CONFIG REWRITE has saved. */
+  readonly hasAssignedRole?: boolean;
   readonly storage: NodeStorage;
   /** Its first life begins as a member of a cluster that is formed. */
   readonly born?: BornState | undefined;
@@ -41,11 +43,12 @@ export function configFileFor({ configFile, storage }: NodeProcessOptions): Conf
 
 /** The configuration for the next start. */
 export function readConfig(options: NodeProcessOptions): Config {
-  const { config, version } = options;
+  const { config, version, hasAssignedRole } = options;
   if (typeof config === 'function') return new Config(config(), version);
   const rewritten = configFileFor(options)?.read() ?? null;
   if (rewritten === null) return new Config(config, version);
   // CONFIG REWRITE wrote all users to the file, so an initial user that is missing there was deleted.
   const given = linesOf(config).filter(({ name }) => name !== 'user');
-  return new Config([...given, ...parseConfigFile(rewritten)], version);
+  const saved = parseConfigFile(rewritten).filter(({ name }) => !(hasAssignedRole && name === 'replicaof'));
+  return new Config([...given, ...saved], version);
 }

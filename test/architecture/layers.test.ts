@@ -26,6 +26,7 @@ it.each([
   ['src/testkit/a.ts', `export * from '../index.js';`],
   ['src/hooks/a.ts', `export * from '../testkit/any.js';`],
   ['src/start/a.ts', `export * from '../../scripts/any.js';`],
+  ['src/testkit/a.ts', `export * from '../backends/process/any.js';`],
   ['src/unknown/a.ts', ''],
 ])('%s may not contain: %s', (path, code) => {
   expect(forbiddenImports(path, code)).toHaveLength(1);

@@ -52,6 +52,11 @@ function layerOf(path: string): string {
   return path.replace(/^src\//, '').replace(/[/.].*/, '');
 }
 
+/** The shared parts and the topologies see only the interface of a backend. */
+function bypassesBackend(layer: string, target: string): boolean {
+  return ['testkit', 'topologies'].includes(layer) && /^src\/backends\/(?!backend\.js$)/.test(target);
+}
+
 /** The imports of a file that point to a layer it may not use. `path` is relative to the repository. */
 export function forbiddenImports(path: string, code: string): string[] {
   const layer = layerOf(path);
@@ -59,6 +64,6 @@ export function forbiddenImports(path: string, code: string): string[] {
   if (allowed === undefined) return [`${path} is in no known layer`];
   return [...code.matchAll(/\b(?:from |import |import\(\s*|require\(\s*)'(\.[^']*)'/g)]
     .map(([, source = '']) => posix.join(posix.dirname(path), source))
-    .filter((target) => ![layer, ...allowed].includes(layerOf(target)))
+    .filter((target) => ![layer, ...allowed].includes(layerOf(target)) || bypassesBackend(layer, target))
     .map((target) => `${path} imports ${target}`);
 }

@@ -86,6 +86,7 @@ describe('startServer()', () => {
 
   it('holds the replication stream when a filter names no scope', async () => {
     const server = await serverFor({ replicas: 1 });
+    expect(() => server.holdMessages({ type: 'PING' })).toThrow('no cluster bus');
     server.holdMessages();
     await server.primary.command('SET', 'a', 1);
     await server.advance(10);
@@ -140,6 +141,22 @@ describe('server.failover()', () => {
     demoted.resume();
     await server.waitFor('ok');
     expect(demoted.master).toBe(promoted);
+  });
+
+  it('runs overlapping calls in turn', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.replicas[0]?.lag('2s');
+    await server.primary.command('SET', 'a', 1);
+    const [first, second] = await Promise.all([server.failover(), server.failover()]);
+    expect([second.demoted, second.promoted]).toEqual([first.promoted, first.demoted]);
+  });
+
+  it('outlasts a role that CONFIG REWRITE has saved', async () => {
+    const server = await serverFor({ replicas: 1 });
+    await server.replicas[0]?.command('CONFIG', 'REWRITE');
+    const { promoted } = await server.failover();
+    await promoted.restart();
+    expect(promoted.role).toBe('master');
   });
 
   it('is not needed after the command FAILOVER', async () => {

@@ -125,6 +125,7 @@ export class BuiltInBackend implements Backend {
         version: plan.version ?? this.version,
         storage: plan.disk instanceof MemoryStorage ? plan.disk : this.#newDisk(plan),
         born: plan.born,
+        hasAssignedRole: plan.replicaOf !== undefined,
         scripting: scriptingHostOf(this.pump),
         config: {
           ...NOTHING_SAVED,

@@ -51,7 +51,6 @@ export interface ClientsOwner {
   readonly nodes: readonly TestNode[];
   /** By its id, `host:port` or port. */
   node(which: string | number): TestNode;
-  assertRunning(): void;
   waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
@@ -73,7 +72,6 @@ export class Clients {
   }
 
   inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
-    this.#owner.assertRunning();
     return this.faults.inject(null, fault, filter);
   }
 
@@ -140,7 +138,6 @@ export class Clients {
   }
 
   record(options: RecordOptions): Disposable {
-    this.#owner.assertRunning();
     if (options.commands === undefined && options.messages === undefined)
       invalid('record()', 'needs commands or messages, as in { commands: true }');
     const ends: (() => void)[] = [];

@@ -30,7 +30,6 @@ export interface PushesOwner {
   readonly pump: RealTimePump;
   readonly nodes: readonly TestNode[];
   readonly clients: ClientFaults;
-  assertRunning(): void;
 }
 
 interface Connection {
@@ -50,7 +49,6 @@ export class Pushes {
 
   push(nodes: readonly TestNode[], message: PushMessage, filter: ConnectionFilter = {}): number {
     const call = 'push()';
-    this.#owner.assertRunning();
     const chosen = this.#connections(call, nodes, filter);
     const isNotice = !Array.isArray(message);
     const push = new PushReply(this.#itemsOf(message));
@@ -74,14 +72,12 @@ export class Pushes {
 
   resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter = {}): number {
     const call = 'resetConnections()';
-    this.#owner.assertRunning();
     const chosen = this.#connections(call, nodes, filter);
     this.#each(chosen, (session) => session.endWith('reset'));
     return chosen.length;
   }
 
   offerMaintenanceNotices(): ClientFault {
-    this.#owner.assertRunning();
     return this.#owner.clients.inject(
       null,
       { handler: (call) => this.#answerOf(call) },

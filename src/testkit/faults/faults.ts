@@ -53,7 +53,6 @@ export class Faults {
   }
 
   heal(): void {
-    this.#owner.assertRunning();
     this.book.disposeAll();
   }
 

@@ -2,6 +2,7 @@
 
 import { invalid } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
+import { RedisTestClusterError } from '../../base/error.js';
 import type { FrameInfo } from '../../network/network.js';
 import type { HitOptions, MessageFilterOf } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
@@ -118,10 +119,19 @@ export function describeFilter(filter: MessageFilter & HitOptions): string {
     .join(' ');
 }
 
+const REPLICATION_TYPES = ['STREAM', 'CONNECT', 'ACCEPT', 'CLOSE'];
+
 /** Nodes without cluster mode have no bus, so a filter means their replication streams. */
 export function withDefaultScope<Filter extends MessageFilter>(
   filter: Filter,
   [first]: readonly TestNode[],
 ): Filter {
-  return first?.busPort === 0 ? { ...filter, scope: filter.scope ?? 'replication' } : filter;
+  if (first?.busPort !== 0) return filter;
+  const scope = filter.scope ?? 'replication';
+  const canMatch = listOf(filter.type ?? 'STREAM').some((type) => REPLICATION_TYPES.includes(type));
+  if (canMatch && listOf(scope).includes('replication')) return { ...filter, scope };
+  throw new RedisTestClusterError(
+    'UNSUPPORTED',
+    'a standalone server has no cluster bus. Omit scope and type to match its replication streams.',
+  );
 }

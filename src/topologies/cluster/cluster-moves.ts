@@ -13,6 +13,7 @@ import type {
 import type { ClientFaults } from '../../testkit/faults/client-faults.js';
 import type { LinkFaults } from '../../testkit/faults/link-faults.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Time } from '../../testkit/time/time.js';
 import { AtomicMove } from './moves/atomic-move.js';
 import { Failover, type FailoverResult } from './moves/failover.js';
 import { planFailover } from './moves/failover-plan.js';
@@ -33,24 +34,11 @@ export interface MovesOwner {
   readonly nodes: readonly TestNode[];
   readonly links: LinkFaults;
   readonly clients: ClientFaults;
-  readonly time: MovesTime;
+  readonly time: Pick<Time, 'now' | 'settle' | 'advance' | 'runUntil' | 'waitFor' | 'waitInRealTime'>;
   assertRunning(): void;
   nodeForSlot(slot: number): TestNode;
   /** Resolves when the move before this one has come to its end for all nodes. */
   untilCalm(): Promise<void>;
-}
-
-/** The time that moves take. */
-export interface MovesTime {
-  now(): number;
-  settle(): Promise<void>;
-  advance(durationMs: number): Promise<void>;
-  runUntil(condition: () => boolean, options: { readonly limit: number }): Promise<boolean>;
-  waitFor(
-    condition: () => boolean,
-    options: { readonly what: string; readonly timeout: number },
-  ): Promise<number>;
-  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
 }
 
 export class ClusterMoves {
@@ -111,20 +99,7 @@ export class ClusterMoves {
 
   async failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
     await this.#owner.untilCalm();
-    const { pump, nodes, links, clients, time } = this.#owner;
-    const plan = planFailover(target, options);
-    return await new Failover(
-      {
-        pump,
-        nodes,
-        links,
-        clients,
-        now: () => time.now(),
-        waitUntil: (condition, what, limitMs) => time.waitFor(condition, { what, timeout: limitMs }),
-        waitInRealTime: (condition, what, timeoutMs) => time.waitInRealTime(condition, what, timeoutMs),
-      },
-      plan,
-    ).run();
+    return await new Failover(this.#owner, planFailover(target, options)).run();
   }
 
   #endsOf(

@@ -30,6 +30,8 @@ export class Server extends Deployment {
 
   /** @internal */
   declare readonly parts: Kit<StandaloneTopology>;
+  /** Overlapping failovers run one after the other. */
+  #lastFailover: Promise<unknown> = Promise.resolve();
 
   /** @internal */
   constructor(foundation: Foundation, services: Services) {
@@ -65,7 +67,9 @@ export class Server extends Deployment {
    * const { promoted } = await server.failover({ mode: 'crash' });
    */
   failover(options: ServerFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
-    return failOver(this.parts, options);
+    const result = this.#lastFailover.then(() => failOver(this.parts, options));
+    this.#lastFailover = result.catch(() => undefined);
+    return result;
   }
 
   /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */

@@ -6,6 +6,7 @@ import type { ClientFault } from '../../../testkit/faults/client-fault.js';
 import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
 import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import type { Time } from '../../../testkit/time/time.js';
 import { runOn } from '../../operator.js';
 import { electableAtMs, followsWell } from './calm.js';
 import type { FailoverPlan } from './failover-plan.js';
@@ -19,9 +20,7 @@ export interface FailoverOwner {
   readonly nodes: readonly TestNode[];
   readonly links: LinkFaults;
   readonly clients: ClientFaults;
-  now(): number;
-  waitUntil(condition: () => boolean, what: string, limitMs: number): Promise<number>;
-  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
+  readonly time: Pick<Time, 'now' | 'waitFor' | 'waitInRealTime'>;
 }
 
 /** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
@@ -49,7 +48,7 @@ export class Failover {
     const { after, master, mode, oldMaster } = this.#plan;
     await this.#untilElectable();
     const waiting = after === null ? null : await this.#waitForCommands(after);
-    const startedAtMs = this.#owner.now();
+    const startedAtMs = this.#owner.time.now();
     const restore = await this.#keepOthersOut();
     try {
       await this.#begin();
@@ -67,7 +66,7 @@ export class Failover {
     return {
       promoted: this.#promoted as TestNode,
       demoted: master,
-      ms: this.#owner.now() - startedAtMs,
+      ms: this.#owner.time.now() - startedAtMs,
       partition: this.#partition,
     };
   }
@@ -84,7 +83,7 @@ export class Failover {
       { after: commands, ...(command === undefined ? {} : { command }) },
     );
     try {
-      await this.#owner.waitInRealTime(
+      await this.#owner.time.waitInRealTime(
         () => seen() >= commands && master.instance.hasAnswered,
         () => `${commands} command(s) at ${master.name} before its failover, saw ${seen()}`,
         limitMs,
@@ -132,7 +131,7 @@ export class Failover {
 
   async #ask(candidate: TestNode): Promise<void> {
     const { mode } = this.#plan;
-    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#owner.now();
+    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#owner.time.now();
     const word = mode === 'graceful' ? [] : [mode.toUpperCase()];
     await runOn(candidate, this.#owner.pump, 'CLUSTER', 'FAILOVER', ...word);
   }
@@ -144,10 +143,10 @@ export class Failover {
     if (mode === 'takeover') return;
     const atMs = Math.max(0, ...this.#candidates.map((node) => electableAtMs(node, master, nodes)));
     const isReady = (): boolean =>
-      this.#owner.now() >= atMs &&
+      this.#owner.time.now() >= atMs &&
       (mode !== 'graceful' || links.isCutting || this.#candidates.every((node) => followsWell(node, master)));
     if (isReady()) return;
-    await this.#owner.waitUntil(isReady, `${master.name} to be ready for a failover`, this.#limitMs);
+    await this.#waitUntil(isReady, `${master.name} to be ready for a failover`);
   }
 
   /** Redis gives up after 5 seconds, and nobody tries again by himself. */
@@ -158,7 +157,7 @@ export class Failover {
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
     // A real server does not report a manual failover in progress, and asking again restarts it.
-    if (this.#askedAtMs > 0 && this.#owner.now() < this.#askedAtMs + REAL_RETRY_MS) return;
+    if (this.#askedAtMs > 0 && this.#owner.time.now() < this.#askedAtMs + REAL_RETRY_MS) return;
     this.#isAsking = true;
     const done = (): void => {
       this.#isAsking = false;
@@ -168,27 +167,22 @@ export class Failover {
 
   async #untilPromoted(): Promise<void> {
     const { master, mode } = this.#plan;
-    await this.#owner.waitUntil(
-      () => {
-        this.#promoted =
-          this.#candidates.find((node) => node.state === 'running' && node.role === 'master') ?? null;
-        if (this.#promoted === null) this.#askAgain();
-        return this.#promoted !== null;
-      },
-      `the ${mode} failover of ${master.name}`,
-      this.#limitMs,
-    );
+    await this.#waitUntil(() => {
+      this.#promoted =
+        this.#candidates.find((node) => node.state === 'running' && node.role === 'master') ?? null;
+      if (this.#promoted === null) this.#askAgain();
+      return this.#promoted !== null;
+    }, `the ${mode} failover of ${master.name}`);
   }
 
   /** Who is cut off cannot see it; that is everybody who has not heard of it within the node timeout. */
   async #untilSeen(): Promise<void> {
     const { master, oldMaster } = this.#plan;
-    const patienceEndsAtMs = this.#owner.now() + this.#nodeTimeoutMs;
+    const patienceEndsAtMs = this.#owner.time.now() + this.#nodeTimeoutMs;
     const demotedWell = (): boolean => oldMaster !== 'replica' || master.role === 'replica';
-    await this.#owner.waitUntil(
-      () => demotedWell() && (this.#isSeenByAll() || this.#owner.now() >= patienceEndsAtMs),
+    await this.#waitUntil(
+      () => demotedWell() && (this.#isSeenByAll() || this.#owner.time.now() >= patienceEndsAtMs),
       `all nodes to see the failover of ${master.name}`,
-      this.#limitMs,
     );
   }
 
@@ -206,6 +200,10 @@ export class Failover {
         seen.slots.snapshot().equals(own.slots.snapshot())
       );
     });
+  }
+
+  #waitUntil(condition: () => boolean, what: string): Promise<number> {
+    return this.#owner.time.waitFor(condition, { what, timeout: this.#limitMs });
   }
 
   get #limitMs(): number {
