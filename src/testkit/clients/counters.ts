@@ -84,7 +84,7 @@ function countWord(counts: Map<string, CommandCount>, word: string, nameOf: () =
 export class Counters {
   readonly #parts: () => readonly ClientCounters[];
 
-  /** @internal */
+  /** @hidden */
   constructor(parts: () => readonly ClientCounters[]) {
     this.#parts = parts;
   }

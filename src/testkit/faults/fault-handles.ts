@@ -11,7 +11,7 @@ export class HealableFault<Hit> extends Fault<Hit> {
 
 /** A fault that can hold messages, commands or replies. */
 export class HoldingFault<Hit, Held> extends Fault<Hit> {
-  /** @internal */
+  /** @hidden */
   holding: () => readonly Held[] = () => [];
 
   /** What it holds now, oldest first. */

@@ -32,7 +32,7 @@ export class Fault<Hit = unknown> implements Disposable {
   readonly #log = new BoundedLog<Hit>({ entries: 10_000, bytes: 8_000_000, truncate: truncateFields });
   #active = true;
 
-  /** @internal `end` removes the fault and is called once. */
+  /** @hidden `end` removes the fault and is called once. */
   constructor(book: FaultRegistry, description: string, end: () => void) {
     this.#book = book;
     this.description = description;
@@ -79,7 +79,7 @@ export class Fault<Hit = unknown> implements Disposable {
     this.dispose();
   }
 
-  /** @internal Records a hit. */
+  /** @hidden Records a hit. */
   count(hit: Hit): void {
     this.#hits++;
     this.#log.add(hit);

@@ -45,7 +45,7 @@ export class SlotMove implements AsyncDisposable {
   /** Steps are taken one after the other, whoever asks for them. */
   #work: Promise<void> = Promise.resolve();
 
-  /** @internal `batch` is the number of keys per MIGRATE. */
+  /** @hidden `batch` is the number of keys per MIGRATE. */
   constructor(owner: SlotMoveOwner, slot: number, source: TestNode, target: TestNode, batch: number) {
     this.#owner = owner;
     this.slot = slot;
@@ -80,7 +80,7 @@ export class SlotMove implements AsyncDisposable {
     return this.#keysOf(this.source).length;
   }
 
-  /** @internal The first step. */
+  /** @hidden The first step. */
   async begin(): Promise<void> {
     await this.#setSlot(this.target, 'IMPORTING', this.source);
     await this.#owner.deliverDue();
