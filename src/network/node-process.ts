@@ -1,5 +1,6 @@
 /** The process a node lives in: it can be started, killed, paused and restarted, and keeps its address and its disk meanwhile. */
 
+import { RedisTestClusterError } from '../base/error.js';
 import type { BusLink } from '../cluster/bus/bus-link.js';
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { ToldAddresses } from '../cluster/describe/endpoint.js';
@@ -174,7 +175,7 @@ export class NodeProcess implements NodeHost {
 
   /** The running node. Throws when the process is stopped. */
   get node(): Node {
-    if (this.#node === null) throw new Error(`${this.name} is not running`);
+    if (this.#node === null) throw new RedisTestClusterError('STOPPED', `${this.name} is not running`);
     return this.#node;
   }
 

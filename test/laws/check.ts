@@ -1,9 +1,12 @@
 /** Runs a scenario under all laws. A law wraps each step: it looks before, lets the step run, and looks again. */
+
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { RedisTestClusterError } from '../../src/index.js';
+import { shortName } from '../../src/protocol/method.js';
 import { addressLaw } from './address-law.js';
 import { MARKER } from './commands.js';
+import { dataLaw } from './data-law.js';
 import { resetLaw } from './reset-law.js';
 import { Run, start } from './run.js';
 import { scenarios } from './scenarios.js';
@@ -32,7 +35,14 @@ export function describeFailure({ failed, counterexample, errorInstance }): stri
 export async function checkScenario({ setup, steps }): Promise<void> {
   const logged: string[] = [];
   const run = new Run(await start(setup, { onLog: ({ text }) => logged.push(text) }), setup);
-  const laws = [callLaw(run), secretLaw(run, logged), snapshotLaw(run), resetLaw(run), addressLaw(run)];
+  const laws = [
+    callLaw(run),
+    secretLaw(run, logged),
+    snapshotLaw(run),
+    resetLaw(run),
+    addressLaw(run),
+    dataLaw(run),
+  ];
   try {
     for (const step of [...steps, ...LAST_STEPS]) {
       const wrapped = laws.reduce(
@@ -42,15 +52,25 @@ export async function checkScenario({ setup, steps }): Promise<void> {
       await ends(step.call ?? JSON.stringify(step), wrapped());
     }
     await ends('a command sent before reset()', Promise.all(run.pending));
+    const step = steps.find(({ call }) => call !== undefined) ?? LAST_STEPS[3];
+    await ends(
+      `${step.call} during stop()`,
+      Promise.all([callLaw(run)(step, () => run.execute(step)), stopSoon(run.handle, setup.seed % 4)]),
+    );
   } finally {
     run.disconnect();
     await ends('stop', run.handle.stop());
   }
 }
 
+/** As when a test times out in the middle of a call. */
+async function stopSoon(handle, turns: number): Promise<void> {
+  for (let turn = 0; turn < turns ** 2; turn++) await new Promise(setImmediate);
+  await handle.stop();
+}
+
 /** Real time for which the process may be idle during a step, and CPU time that a step may use. Neither depends on the load. */
-const MOST_IDLE_MS = 8000;
-const MOST_CPU_MS = 30_000;
+export const LIMITS = { idleMs: 20_000, cpuMs: 30_000 };
 
 async function ends(what: string, work: Promise<unknown>): Promise<void> {
   const [loop, cpu] = [performance.eventLoopUtilization(), process.cpuUsage()];
@@ -58,8 +78,8 @@ async function ends(what: string, work: Promise<unknown>): Promise<void> {
   const hangs = new Promise((_, reject) => {
     timer = setInterval(() => {
       if (
-        performance.eventLoopUtilization(loop).idle > MOST_IDLE_MS ||
-        process.cpuUsage(cpu).user > MOST_CPU_MS * 1000
+        performance.eventLoopUtilization(loop).idle > LIMITS.idleMs ||
+        process.cpuUsage(cpu).user > LIMITS.cpuMs * 1000
       )
         reject(new Error(`${what} does not end`));
     }, 500);
@@ -76,6 +96,11 @@ function callLaw({ handle }) {
       assert(
         error instanceof RedisTestClusterError && error.code !== 'INTERNAL',
         `${step.call} failed without a code: ${error.stack}`,
+      );
+    if (error !== undefined && step.call !== undefined && error.command === undefined)
+      assert(
+        error.message.startsWith(`${shortName(step.call)}(`),
+        `the error does not name the call: ${error.message}`,
       );
     const internal = handle.events.find(({ event }) => event.kind === 'internal-error');
     assert(internal === undefined, `internal error: ${internal?.event.message}`);

@@ -47,13 +47,12 @@ const READS = {
   array: ['ARGET K 5', 'ARGET K 100000'],
 };
 
-export const wordsOf = (line: string, key: string) =>
-  line.split(' ').map((word) => (word === 'K' ? key : word));
+const wordsOf = (line: string, key: string) => line.split(' ').map((word) => (word === 'K' ? key : word));
 
 export const library = (name: string) =>
   `#!lua name=${name}\nredis.register_function('${name}', function() return 1 end)`;
 
-export const ownerOf = (handle, key: string) => handle.parts.nodes.nodeForKey(key);
+const ownerOf = (handle, key: string) => handle.parts.nodes.nodeForKey(key);
 
 /** Runs `work` on a new connection. Error replies are returned as errors. */
 export async function connected(handle, node, work) {

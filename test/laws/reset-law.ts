@@ -28,7 +28,7 @@ const QUESTIONS = [
 const BY_TIME = new RegExp(
   [
     'uptime|_time|lru_clock|seconds|instantaneous_|eventloop_|io_thread_\\d|used_cpu',
-    'offset|repl_backlog_histlen|^slave\\d|total_net_|_processed|_(ping|replconf)$',
+    'offset|repl_backlog_histlen|^slave\\d|total_net_|processing_events|avg_pipeline_|_processed|_(ping|replconf)$',
     'cluster_stats_(messages_(p[io]ng_)?(sent|received)|bytes)',
     '^used_memory(?!_lua|_vm|_scripts|_functions)|^allocator_|^mem_|client_recent_|reply_buffer_',
   ].join('|'),
@@ -37,6 +37,7 @@ const BY_TIME = new RegExp(
 const fresh = new Map();
 
 export function resetLaw(run) {
+  let hasKeptClients = false;
   return async (step, next) => {
     if (step.call !== 'reset') return await next();
     // Odd steps reset with the clients connected. What these have subscribed to or wait for stays, so that is not compared.
@@ -48,10 +49,15 @@ export function resetLaw(run) {
     assert.equal(run.handle.problem('ok'), null);
     // As `await using` would, at the end of a test that called reset().
     for (const move of run.moves) await move[Symbol.asyncDispose]();
+    hasKeptClients ||= keepsClients;
     if (keepsClients) return outcome;
     const [actual, expected] = [await observe(run.handle), await observeFresh(run.setup)];
-    const differences = [...actual].filter((line) => !expected.has(line)).map((line) => `+ ${line}`);
-    differences.push(...[...expected].filter((line) => !actual.has(line)).map((line) => `- ${line}`));
+    // Clients that stayed have used up ids.
+    const onlyIn = (one, other, sign) =>
+      [...one]
+        .filter((line) => !other.has(line) && !(hasKeptClients && line.includes('CLIENT ID')))
+        .map((line) => `${sign} ${line}`);
+    const differences = [...onlyIn(actual, expected, '+'), ...onlyIn(expected, actual, '-')];
     assert(
       differences.length === 0,
       `reset() left a trace:\n${differences.map((line) => line.slice(0, 300)).join('\n')}`,

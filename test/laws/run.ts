@@ -1,5 +1,5 @@
 /** Starts a deployment and executes the steps of a scenario on it. The laws are checked elsewhere. */
-import { startCluster, startServer } from '../../src/index.js';
+import { slotForKey, startCluster, startServer } from '../../src/index.js';
 import { argumentsOf, shortName } from '../../src/protocol/method.js';
 import { methodOf } from '../../src/protocol/methods/index.js';
 import { encodeRequest } from '../../src/resp/request-encoder.js';
@@ -93,6 +93,14 @@ export class Run {
     return {
       node: () => pick(nodes, n),
       master,
+      otherMaster: () =>
+        pick(
+          this.handle.masters.filter(
+            ({ slots }) =>
+              !slots.some(([first, last]) => first <= slotForKey(value.key) && slotForKey(value.key) <= last),
+          ),
+          n,
+        ) ?? nodes[0],
       weights: () => new Map([[master(), 1 + n / 100]]),
       snapshot: () =>
         pick(this.snapshots, n) ?? { format: 'redis-test-cluster snapshot 1', keys: [], functions: null },

@@ -15,6 +15,8 @@ const WEIGHTS = {
   advance: 16,
   failover: 16,
   migrateSlot: 24,
+  'move.continue': 12,
+  'move.abort': 8,
   addNode: 12,
   'node.kill': 12,
   'node.restart': 8,
@@ -30,44 +32,47 @@ const PAUSES = [
 ];
 
 /** The declared methods that the handles of this topology have in process. */
-export function methodNames(topology): string[] {
+function methodNames(topology): string[] {
   return Object.keys(METHODS).filter((name) => {
     const method = methodOf(name, topology);
     return (method.only ?? 'process') === 'process' && (method.topology ?? topology) === topology;
   });
 }
 
-function callOf(name: string, topology) {
-  let params = arbitraryOf(signatureOf(methodOf(name, topology)).schema);
-  // It takes exactly one of the two.
-  if (name === 'migrateSlot')
-    params = params.map(({ slot, key = 'a', ...rest }) => ({
-      ...(slot === undefined ? { key } : { slot }),
-      ...rest,
+/** Arguments that fit the schema are mostly refused by these methods. Three calls in four get plausible ones instead. */
+const PLAUSIBLE = {
+  migrateSlot: ({ key = 'a' }, n) => ({ key, to: { $: 'otherMaster', n, key }, ...PAUSES[n] }),
+  failover: ({ after: _, ...params }) => params,
+  addNode: ({ replicaOf }, n) => (replicaOf ? { replicaOf: { $: 'master', n } } : {}),
+};
+
+function callOf(call: string, topology) {
+  return fc
+    .tuple(arbitraryOf(signatureOf(methodOf(call, topology)).schema), fc.nat(7), fc.nat(3))
+    .map(([params, on, choice]) => ({
+      call,
+      on,
+      params: choice < 3 ? (PLAUSIBLE[call]?.(params, on) ?? params) : params,
     }));
-  // Mostly paused at a point that exists, so that other steps meet a migration in progress.
-  if (name === 'migrateSlot')
-    params = fc
-      .tuple(params, fc.constantFrom({}, ...PAUSES))
-      .map(([{ batch, how, ...rest }, pause]) => ({ ...rest, ...(pause.pauseAt ? pause : { batch, how }) }));
-  return fc.record({ call: fc.constant(name), on: fc.nat(7), params });
 }
 
-const write = fc.record({
-  write: fc.constantFrom(...Object.keys(WRITES)),
-  tag: fc.constantFrom(...TAGS),
-  db: fc.constantFrom(0, 0, 0, 3),
-  hasTtl: fc.boolean(),
-});
+const writeOf = (writes: string[]) =>
+  fc.record({
+    write: fc.constantFrom(...writes),
+    tag: fc.constantFrom(...TAGS),
+    db: fc.constantFrom(0, 0, 0, 3),
+    hasTtl: fc.boolean(),
+  });
 
-function stepsOf(topology, methods: string[] | undefined) {
+function stepsOf(topology, { methods, commands, writes }) {
+  const write = writeOf(writes);
   const calls = methodNames(topology)
     .filter((name) => methods?.includes(name) ?? true)
     .map((name) => ({
       weight: methods ? 1 : (WEIGHTS[name] ?? (methodOf(name, topology).effect === 'none' ? 1 : 4)),
       arbitrary: callOf(name, topology),
     }));
-  const send = fc.record({ send: fc.constantFrom(...WITH_STATE, ...WITH_SECRETS), on: fc.nat(7) });
+  const send = fc.record({ send: fc.constantFrom(...commands), on: fc.nat(7) });
   const step = fc.oneof(
     { weight: 3, arbitrary: write },
     { weight: 5, arbitrary: send },
@@ -82,11 +87,13 @@ function stepsOf(topology, methods: string[] | undefined) {
 }
 
 /**
- * @param options `methods`: draw only these. Any other option replaces the values of that field of the setup.
+ * @param options `methods`, `commands`, `writes`: draw only these. Any other option replaces the values of that field of the setup.
  */
 export function scenarios({
   topology = ['cluster', 'cluster', 'cluster', 'standalone'],
   methods = undefined,
+  commands = [...WITH_STATE, ...WITH_SECRETS],
+  writes = Object.keys(WRITES),
   ...fixed
 } = {}) {
   const values = {
@@ -104,7 +111,7 @@ export function scenarios({
     ...topology.map((kind) =>
       fc.record({
         setup: fc.record({ topology: fc.constant(kind), seed: fc.nat(999), ...fields }),
-        steps: stepsOf(kind, methods),
+        steps: stepsOf(kind, { methods, commands, writes }),
       }),
     ),
   );

@@ -45,6 +45,7 @@ export class BuiltInBackend implements Backend {
   readonly #connector: TcpConnector;
   #ports: NodePorts[] = [];
   #processes: BuiltInProcess[] = [];
+  #isClosed = false;
 
   constructor(options: BuiltInOptions, observer: NodeObserver) {
     this.#options = options;
@@ -67,6 +68,8 @@ export class BuiltInBackend implements Backend {
     );
     const opened = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     this.#ports.push(...opened.sort((one, other) => one.port - other.port));
+    // stop() came while the ports were being opened.
+    if (this.#isClosed) await Promise.all(opened.map((ports) => ports.giveBack()));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     const plans = plan(opened.map(({ host, port, busPort }) => ({ ip: host, port, busPort })));
     return opened.map((ports, index) => this.#createProcess(ports, plans[index] ?? {}));
@@ -82,6 +85,7 @@ export class BuiltInBackend implements Backend {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.network.forgetConnections();
     for (const process of this.#processes) process.kill();
     this.pump.stop();

@@ -29,6 +29,7 @@ export interface LifeOwner {
 export class Lifecycle {
   readonly #owner: LifeOwner;
   #stopping: Promise<void> | null = null;
+  #resetting: Promise<void> | null = null;
   #baseline: Baseline | null = null;
   readonly #endings: (() => Promise<void>)[] = [];
 
@@ -54,7 +55,15 @@ export class Lifecycle {
     this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#owner);
   }
 
-  async reset(): Promise<void> {
+  /** Calls that overlap share one reset. */
+  reset(): Promise<void> {
+    this.#resetting ??= this.#reset().finally(() => {
+      this.#resetting = null;
+    });
+    return this.#resetting;
+  }
+
+  async #reset(): Promise<void> {
     const baseline = this.#baseline;
     if (baseline === null) return;
     this.#owner.endFaults();

@@ -1,25 +1,34 @@
 /** Waits for the reply to a command of the test kit's own, which a node may hold back: CLIENT PAUSE, DEBUG SLEEP, a slow link. */
 import type { Instance } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { nextLoopTurn } from '../../io/natives.js';
+import { nextLoopTurn, startRealTimer } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import { TimeControl } from './time-control.js';
 
 /** Twice the timeout of MIGRATE. */
 const LIMIT_MS = 120_000;
+/** With a flowing clock the test gets this much real time to end the delay itself. */
+const PATIENCE_MS = 5000;
 
-/** Fast-forwards a clock that would not get there otherwise. @throws RedisTestClusterError TIMEOUT */
+/** Fast-forwards until the reply arrives. @throws RedisTestClusterError TIMEOUT */
 export async function awaitReply<Reply>(
   { builtIn, name }: Instance,
   pump: RealTimePump,
   reply: Promise<Reply>,
 ): Promise<Reply> {
-  if (builtIn === null || pump.mode === 'flowing') return await reply;
+  if (builtIn === null) return await reply;
   let isDone = false;
   const end = (): void => {
     isDone = true;
   };
-  await Promise.race([reply.then(end, end), nextLoopTurn()]);
+  const done = reply.then(end, end);
+  await Promise.race([done, nextLoopTurn()]);
+  if (!isDone && pump.mode === 'flowing') {
+    await new Promise<void>((resolve) => {
+      const timer = startRealTimer(PATIENCE_MS, resolve);
+      void done.then(() => timer.cancel()).then(resolve);
+    });
+  }
   const hasArrived = async (): Promise<boolean> => {
     await nextLoopTurn();
     return isDone;

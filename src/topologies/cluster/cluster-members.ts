@@ -143,7 +143,7 @@ export class ClusterMembers {
     const from =
       options.from === undefined
         ? this.#running('master').filter((master) => master !== to)
-        : listOf(options.from).map((node) => checkMaster(call, 'from', node));
+        : [...new Set(listOf(options.from))].map((node) => checkMaster(call, 'from', node));
     if (from.includes(to)) invalid(call, `from and to are both ${to.name}`);
     const available = from.reduce((sum, node) => sum + slotsOf(node).length, 0);
     const { slots } = options;

@@ -60,7 +60,7 @@ describe('2. views that are stale or partial', () => {
     expect(await rejection(stale.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
   });
 
-  it('a map with holes: both clients find the slots that it does not have', async () => {
+  it('a slot missing from the map: ioredis finds its master, node-redis throws a TypeError', async () => {
     const cluster = await start({ replicas: 0 });
     const full = (await cluster.nodes[0]!.command('CLUSTER', 'SLOTS')) as CommandReply[];
     cluster.inject({ handler: () => full.slice(1) }, { command: 'CLUSTER SLOTS' });
@@ -68,7 +68,8 @@ describe('2. views that are stale or partial', () => {
     const client = await nodeRedis(cluster);
     expect(await redis.set(key, 1)).toBe('OK');
     expect(await client.set(keyForSlot(16_383), 1)).toBe('OK');
-    expect(cluster.counters.redirects.moved).toBeGreaterThanOrEqual(0);
+    await expect(client.set(key, 2)).rejects.toThrow(TypeError);
+    expect(await cluster.nodeForSlot(0).command('GET', key)).toBe('1');
   });
 
   it('a master of the minority tells an old map for as long as it is cut off', async () => {

@@ -9,7 +9,7 @@ import {
   versionOfPayload,
 } from '../../../rdb/dump-payload.js';
 import { RdbFormatError } from '../../../rdb/rdb-format-error.js';
-import type { ValueLimits } from '../../../rdb/value-codec.js';
+import { RDB_TYPE, type ValueLimits } from '../../../rdb/value-codec.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../../releases/releases.js';
 import { type ReleaseTrait, since } from '../../../releases/since.js';
 
@@ -37,6 +37,7 @@ export function isIntact(payload: Uint8Array): boolean {
 /** @returns null if it is malformed, or of a type that only real servers have. */
 export function decode(payload: Uint8Array, limits: ValueLimits): StoredValue | null {
   try {
+    if (payload[0] === RDB_TYPE.string) return readDumpPayload(payload, limits);
     return readDumpPayload(payload, {
       ...limits,
       arraySliceSize: limits.arraySliceSize ?? 4096,
