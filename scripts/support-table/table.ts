@@ -11,6 +11,20 @@ export type Compared = Readonly<Record<string, readonly string[]>>;
 export const SUPPORT_PATH = 'docs/support.md';
 export const COMPARED_PATH = 'test/parity/compared.json';
 
+/** Each has a row in the known differences of docs/releases.md. */
+const PARTIAL = new Set([
+  'argrep',
+  'arinfo',
+  'clusterscan',
+  'debug',
+  'lolwut',
+  'memory|stats',
+  'memory|usage',
+  'module|load',
+  'module|loadex',
+  'script|debug',
+]);
+
 interface Row {
   readonly name: string;
   readonly group: string;
@@ -29,22 +43,28 @@ export function supportTable(compared: Compared): string {
     group,
     ...columns.map((column) => {
       if (!versions.has(column.version)) return '';
+      if (PARTIAL.has(name)) return 'partly';
       return column.compared.has(name) ? 'same' : 'yes';
     }),
   ]);
   return [
-    '# Commands',
+    '# Supported commands',
     '',
     '<!-- Made by `npm run support:generate` from the declarations and from what `npm run parity` compared. -->',
     '',
-    `${rows.length} commands and subcommands. A release has those with \`yes\` or \`same\`; \`same\`: \`npm run parity\` compared the`,
-    'replies with those of the real server and found no difference.',
+    `The table lists ${rows.length} commands and subcommands. An empty cell means that the release does not have the command.`,
+    '',
+    '- `same`: implemented, and `npm run parity` found no difference from the real server.',
+    '- `yes`: implemented, but not compared reply by reply.',
+    '- `partly`: implemented with a limit of its own.',
+    '',
+    'The [known differences](releases.md#known-differences) describe these limits, and those that apply to all commands.',
     '',
     ...table([['Command', 'Group', ...columns.map(({ title }) => title)], ...lines]),
     '',
     '## Directives without effect',
     '',
-    'These are checked, told by CONFIG GET and written by CONFIG REWRITE as in the release, and change nothing else.',
+    'These directives are validated, returned by `CONFIG GET` and saved by `CONFIG REWRITE`, but have no other effect.',
     '',
     ...IDLE_DIRECTIVES.map(([why, names]) => `- ${why}: \`${names.replaceAll(' ', '`, `')}\`.`),
     '',

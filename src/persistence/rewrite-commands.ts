@@ -13,6 +13,7 @@ import { bulkOfValue } from '../keyspace/values/string-value.js';
 import { createDumpPayload } from '../rdb/dump-payload.js';
 import type { WritableDatabase } from '../rdb/write-rdb.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
+import { inValkey } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';
@@ -75,7 +76,8 @@ function commandsOf(
   if (value instanceof ListValue) return inBatches(['RPUSH', key], elementsOf(value));
   if (value instanceof SetValue) return inBatches(['SADD', key], value.members());
   if (value instanceof SortedSetValue) return inBatches(['ZADD', key], scoresOf(value, doubles), 2);
-  if (value instanceof HashValue) return hashCommands(key, value);
+  if (value instanceof HashValue)
+    return (inValkey(doubles) ? hashCommandsOfValkey : hashCommands)(key, value);
   if (value instanceof StreamValue) return streamCommands(key, value);
   if (isStringValue(value)) return [argvOf(['SET', key, bulkOfValue(value)])];
   if (value.type === 'array') return arrayCommands(key, value);
@@ -134,6 +136,16 @@ function* hashCommands(key: ByteString, hash: HashValue): Generator<readonly Byt
     const atMs = hash.expiryOf(field);
     if (atMs !== null) yield ['HPEXPIREAT', key, String(atMs), 'FIELDS', '1', field];
   }
+}
+
+function* hashCommandsOfValkey(key: ByteString, hash: HashValue): Generator<readonly ByteString[]> {
+  const persistent: ByteString[] = [];
+  for (const [field, value] of hash.entries()) {
+    const atMs = hash.expiryOf(field);
+    if (atMs === null) persistent.push(field, value);
+    else yield ['HSETEX', key, 'PXAT', String(atMs), 'FIELDS', '1', field, value];
+  }
+  yield* inBatches(['HMSET', key], persistent, 2);
 }
 
 function* streamCommands(key: ByteString, stream: StreamValue): Generator<readonly ByteString[]> {
