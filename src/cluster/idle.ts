@@ -1,6 +1,7 @@
 /** Stretches of time in which a node does nothing for its cluster but exchange heartbeats, and what remembers when they came. */
 
 import { shifted, startOfSecond } from '../time/seconds.js';
+import { sparesReceiver } from './bus/gossip.js';
 import type { ClusterState } from './cluster-state.js';
 import { pingIntervalMs } from './cron-deadline.js';
 import { isWitness } from './failover/failure-reports.js';
@@ -50,7 +51,8 @@ function spreadHeartbeats(state: ClusterState): void {
   const nowMs = host.nowMs();
   const oldestMs = Math.max(1, Math.min(pingIntervalMs(state), nodes.size * PONG_AGE_PER_NODE_MS));
   // A node learns its own pong time from gossip, in whole seconds.
-  state.myself.pongReceivedMs = startOfSecond(state.seconds(nowMs), host.secondPhaseMs ?? 0);
+  if (nodes.size > 1 && !sparesReceiver(state.version))
+    state.myself.pongReceivedMs = startOfSecond(state.seconds(nowMs), host.secondPhaseMs ?? 0);
   for (const node of nodes.list) {
     if (node.hasFlag(GIVEN_UP | NodeFlag.MYSELF)) continue;
     node.pongReceivedMs = nowMs - timing.below(oldestMs);

@@ -25,7 +25,7 @@ import { openWideIntegers } from './wide-integers.js';
 /** Scripts between two steps of garbage collection, and the size of a step. */
 const COLLECTION_PERIOD = 50;
 
-const deprecatesNothing = until({ redis: '8.0.0', valkey: '8.0.0' });
+const deprecatesNothing = until({ redis: '7.4.0', valkey: '8.0.0' });
 
 export interface EnvironmentOptions {
   readonly version: RedisVersion;

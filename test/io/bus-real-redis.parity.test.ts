@@ -3,10 +3,12 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { sendsOnRequest } from '../../src/cluster/bus/extensions.js';
 import type { BusMessage } from '../../src/cluster/bus/message.js';
 import { NodeFlag } from '../../src/cluster/membership/node-flags.js';
 import { SlotSet } from '../../src/cluster/slots/slot-bitmap.js';
 import { encodeMessage } from '../../src/cluster/wire/encode-message.js';
+import { HeaderOffset, MessageFlag } from '../../src/cluster/wire/packet-layout.js';
 import { BusListener } from '../../src/io/bus-listener.js';
 import type { BusTcpLink } from '../../src/io/bus-tcp-link.js';
 import type { RedisVersion } from '../../src/releases/releases.js';
@@ -71,7 +73,9 @@ describeParity('a real redis-server on the cluster bus', () => {
       port: real.port,
       busPort: real.port + 10_000,
       flags: NodeFlag.MASTER | NodeFlag.MYSELF,
-      extensions: { hostname: 'host-a.example', ...(version === '7.2' && { nodename: 'nameA' }) },
+      extensions: sendsOnRequest(version)
+        ? {}
+        : { hostname: 'host-a.example', ...(version === '7.2' && { nodename: 'nameA' }) },
     });
     expect((await met).slots.ranges).toEqual([
       [0, 9],
@@ -165,6 +169,9 @@ describeParity('a real redis-server on the cluster bus', () => {
     ]);
     expect(received.some(({ message }) => 'gossip' in message && message.gossip.length > 0)).toBe(true);
     for (const { packet, message } of received) {
+      // Newer servers set this flag in every packet; only that of heartbeats is decoded.
+      if (sendsOnRequest(version) && !('gossip' in message))
+        packet[HeaderOffset.MESSAGE_FLAGS]! &= ~MessageFlag.EXTENSIONS;
       expect(Buffer.from(encodeMessage(message, version)).toString('hex'), message.type).toBe(
         packet.toString('hex'),
       );

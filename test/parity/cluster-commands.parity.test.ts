@@ -20,7 +20,7 @@ const NOBODY = 'f'.repeat(40);
 const NODE_TIMEOUT_MS = 500;
 
 /** The keys of a slot are in a hash table, whose order is another in each process. */
-const keepsKeysUnordered = since({ redis: '8.0.0', valkey: '8.0.0' });
+const keepsKeysUnordered = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 /** Calls on a new node that knows nobody. `ME` stands for the node's own id. */
 const ALONE = [

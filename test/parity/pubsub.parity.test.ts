@@ -4,7 +4,7 @@ import { since } from '../../src/releases/since.js';
 import { describeParity } from '../support/real-redis.js';
 import { Transcript } from './transcript.js';
 
-const keepsChannelsUnordered = since({ redis: '8.0.0', valkey: '8.0.0' });
+const keepsChannelsUnordered = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 describeParity('pub/sub', () => {
   for (const s of ['sub', 'sub3']) {

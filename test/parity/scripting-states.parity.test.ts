@@ -121,7 +121,7 @@ describeParity('scripts', () => {
       ['EVAL', fill, 0],
       ['EVAL', fill, 0],
       ['EVAL', read, 0],
-      ['EVAL', `redis.call("DEL", "key1", "key2", "key3", "key4", "key5") ${read}`, 0],
+      ['EVAL', `redis.call("DEL", "key1", "key2", "key3", "key4", "key5", "key6", "key7") ${read}`, 0],
       ['EVAL', `${fill} + 1`, 0],
       ['EVAL', `redis.call("DEL", "nosuch") ${fill}`, 0],
       ['EVAL', `return redis.call("APPEND", "key1", "x")`, 0],

@@ -8,8 +8,8 @@ import { type Call, callsOf, Pair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 /** How large a table is depends on how it has grown, and on what the server has had time to move. */
-const growsAtLeisure = since({ redis: '8.0.0', valkey: '8.0.0' });
-const hasMoreToDebug = since({ redis: '8.0.0', valkey: '8.0.0' });
+const growsAtLeisure = since({ redis: '7.4.0', valkey: '8.0.0' });
+const hasMoreToDebug = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 describeParity('server commands', () => {
   describe.each([2, 3] as const)('in RESP%i', (protocol) => {

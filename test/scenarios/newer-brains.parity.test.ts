@@ -108,6 +108,6 @@ function compareWith(path: string): void {
 
   it('newer replicas end the subscriptions of the shard that they leave', async () => {
     const { seen, version } = await both(channelsAfterMove);
-    expect(seen).toEqual(version.startsWith('7.') ? [keyForSlot(7)] : []);
+    expect(seen).toEqual(['7.0', '7.2'].includes(version) ? [keyForSlot(7)] : []);
   });
 }

@@ -57,6 +57,7 @@ async function expectThere(replica: Member, key: string): Promise<void> {
 describe.each<[name: string, version: RedisVersion]>([
   ['valkey-server-9.1', 'valkey-9.1'],
   ['redis-server-8.6', '8.6'],
+  ['redis-server-8.8', '8.8'],
 ])('a cluster with a real %s', (name, version) => {
   const neighbour = serverOf(name);
 

@@ -14,7 +14,7 @@ import type { PingExtensions, PingMessage } from './message.js';
 
 const knowsHostnameOnly = until('7.2');
 /** Extensions go to nodes that have shown that they take them; the others learn that this one does. */
-export const sendsOnRequest = since({ redis: '8.0.0', valkey: '8.0.0' });
+export const sendsOnRequest = since({ redis: '7.4.0', valkey: '8.0.0' });
 /** What the other end takes is known of the link, before anybody knows who is there. */
 const remembersLinks = since({ valkey: '9.0.0' });
 const sendsClientPorts = since({ valkey: '9.0.0' });

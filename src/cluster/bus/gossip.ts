@@ -11,7 +11,7 @@ const GOSSIP_MIN_ENTRIES = 3;
 const GOSSIP_TRIES_PER_ENTRY = 3;
 
 /** From there on nobody is told about himself. */
-const sparesReceiver = since({ redis: '7.4.0', valkey: '8.0.0' });
+export const sparesReceiver = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 /** A tenth of the known nodes, at least three, picked at random, then every node that is possibly failing. */
 export function chooseGossip(state: ClusterState, receiver: ClusterNode | null = null): Gossip {

@@ -11,7 +11,7 @@ import { oneKey } from '../key-specs.js';
 import { bytesOf, fromEitherEnd, parseUnit, stringForRead } from './bitmap-lookup.js';
 
 /** Since then all arguments are looked at before the key. */
-const checksArgumentsFirst = since({ redis: '8.0.0', valkey: '8.0.0' });
+const checksArgumentsFirst = since({ redis: '7.4.0', valkey: '8.0.0' });
 const needsNoEnd = since({ valkey: '8.0.0' });
 
 function runBitcount(context: CommandContext, argv: readonly ByteString[]): Reply {

@@ -107,7 +107,7 @@ const SUBCOMMANDS: Readonly<Partial<Record<string, DebugSubcommand>>> = {
   },
   slotmigration: { counts: [4], holds: since({ valkey: '9.0.0' }), run: switchMigrations },
   clusterlink: { counts: [5], run: killClusterLink },
-  'dict-resizing': { counts: [3], holds: since({ redis: '8.0.0', valkey: '8.0.0' }), run: accept },
+  'dict-resizing': { counts: [3], holds: since({ redis: '7.4.0', valkey: '8.0.0' }), run: accept },
   'client-enforce-reply-list': { counts: [3], holds: since({ valkey: '8.1.0' }), run: accept },
   'hashtable-can-abort-shrink': { counts: [3], holds: since({ valkey: '9.1.0' }), run: accept },
   'reply-copy-avoidance': { counts: [3], holds: since({ redis: '8.6.0' }), run: accept },

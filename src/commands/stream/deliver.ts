@@ -14,7 +14,7 @@ const ahead = { ...PLAIN_COUNTING, looksBack: true };
 export const countingOf = perRelease<StreamCounting>(
   PLAIN_COUNTING,
   [since({ valkey: '8.1.0' }), { ...ahead, remembersDeleted: true, startsAtFirst: true }],
-  [since({ redis: '8.0.0' }), { ...ahead, startsAtFirst: true, goesByLength: true }],
+  [since({ redis: '7.4.0' }), { ...ahead, startsAtFirst: true, goesByLength: true }],
 );
 
 /** The place of the work: what is replicated names it. */

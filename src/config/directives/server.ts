@@ -66,10 +66,10 @@ export const SERVER_DIRECTIVES = directiveTable({
     yesNo(false, {
       hidden: true,
       protected: true,
-      since: { redis: '8.0', valkey: '8.0' },
+      since: { redis: '7.4', valkey: '8.0' },
       renamed: { to: 'lua-enable-insecure-api', since: { valkey: '8.0' } },
     }),
-    [inRedis, yesNo(false, { hidden: true, immutable: true, since: { redis: '8.0' } })],
+    [inRedis, yesNo(false, { hidden: true, immutable: true, since: { redis: '7.4' } })],
   ),
   'use-exit-on-panic': yesNo(false, { hidden: true }),
   'always-show-logo': yesNo(false, { immutable: true }),

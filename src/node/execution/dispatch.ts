@@ -83,7 +83,7 @@ const queuesNothingWithoutMemory = until({ redis: '7.4.0', valkey: '8.0.0' });
 const publishesInExec = since({ valkey: '8.0.0' });
 
 /** A thread empties the database meanwhile. */
-const flushesApart = since({ redis: '8.0.0' });
+const flushesApart = since({ redis: '7.4.0' });
 
 /** The client has its reply when all else is done. */
 function answersLater(version: RedisVersion, command: KnownCommand, argv: readonly ByteString[]): boolean {

@@ -37,7 +37,7 @@ import { routedKeysOf } from '../execution/routed-keys.js';
 import { slotOfQueue } from '../execution/slot-of-command.js';
 import type { ScriptingHost } from '../ports.js';
 
-const tellsReasons = allOf(since({ redis: '8.0.0', valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
+const tellsReasons = allOf(since({ redis: '7.4.0', valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
 
 /** Real time that a script has before others get a turn. */
 const TURN_MS = 20;

@@ -18,6 +18,8 @@ export interface Form {
 const UNREACHABLE = [
   // They need a second server, or an LFU policy: see migrate.parity.test.ts and generic.parity.test.ts.
   /^(MIGRATE|OBJECT FREQ)/,
+  // The reply is 0 on fresh keys, and whenever nothing is added.
+  /^(OBJECT IDLETIME|GEOADD XX without CH)$/,
   // The ID would come from the clock of each server: see newer-commands.parity.test.ts and stream.parity.test.ts.
   /^XADD (\*|IDMP)/,
 ];

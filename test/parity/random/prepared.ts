@@ -40,6 +40,7 @@ const PREPARED: Partial<Record<CommandGroup, Prepared>> = {
       'xreadgroup id': '> > 0',
       'stream-id': '1',
       lastid: '3',
+      'xtrim count': '0 9',
       threshold: '0 2 9',
       milliseconds: '1',
       ms: '7000000',

@@ -8,7 +8,7 @@ import { helpReply } from '../../help.js';
 
 /** Accepted, for suites that turn them. */
 const SWITCHES = [
-  ['DICT-RESIZING', since({ redis: '8.0.0', valkey: '8.0.0' })],
+  ['DICT-RESIZING', since({ redis: '7.4.0', valkey: '8.0.0' })],
   ['CLIENT-ENFORCE-REPLY-LIST', since({ valkey: '8.1.0' })],
   ['HASHTABLE-CAN-ABORT-SHRINK', since({ valkey: '9.1.0' })],
   ['REPLY-COPY-AVOIDANCE', since({ redis: '8.6.0' })],

@@ -21,7 +21,7 @@ import { dictSlots } from '../../../structures/allocation-size.js';
 import type { CommandContext } from '../../context.js';
 
 const alwaysTellsChains = until('7.2');
-const hidesEmptyTables = since({ redis: '8.0.0', valkey: '8.0.0' });
+const hidesEmptyTables = since({ redis: '7.4.0', valkey: '8.0.0' });
 const hasBuckets = since({ valkey: '8.1.0' });
 const tellsOfRehashing = since({ valkey: '9.1.0' });
 const ENTRIES_OF_BUCKET = 7;
