@@ -8,6 +8,10 @@ import { DEFAULT_VERSION } from './releases/releases.js';
 
 async function main([verb, ...args]: readonly string[]): Promise<number> {
   if (verb === 'server') return await server(args);
+  if (verb === 'explore') {
+    const { exploreCommand } = await import('./command-line/explore.js');
+    return await exploreCommand(args);
+  }
   if (verb === undefined) return await help(2);
   if (verb === '--version' && args.length === 0) {
     const { packageVersion } = await import('./io/package-files.js');

@@ -16,6 +16,22 @@ export {
 export type { Duration } from './base/duration.js';
 export type { LimitOptions } from './base/limit.js';
 export { type SharedCluster, type ShareOptions, shareCluster } from './control/rpc/control-server.js';
+export { ExplorationFailure } from './explore/exploration-failure.js';
+export { explore } from './explore/explore.js';
+export type { ExploreFaultKind } from './explore/schedule.js';
+export type {
+  ExploreContext,
+  ExploreCoverage,
+  ExploreOptions,
+  ExploreResult,
+  ExploreServerContext,
+  ExploreServerOptions,
+  ExploreSettings,
+  Finding,
+  FindingCause,
+  FindingFault,
+  ScenarioTools,
+} from './explore/types.js';
 export type { NodeEvent } from './node/ports.js';
 export { ADDRESS_VARIABLE } from './protocol/address.js';
 export type { AttachPermission } from './protocol/capabilities.js';

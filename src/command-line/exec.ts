@@ -1,7 +1,9 @@
 /** Runs the command of `--exec` with the cluster in its environment. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants } from 'node:os';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { isatty } from 'node:tty';
 import { seedsOf } from '../control/control-methods.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
@@ -23,6 +25,16 @@ export function environmentOf(
       cluster.parts.topology.kind === 'cluster' ? cluster.nodes.map(({ name }) => name).join(',') : undefined,
     REDIS_TEST_CLUSTER_CONTROL: control,
   };
+}
+
+/** @returns the path of a temporary file with the CA certificate; undefined without TLS. */
+export function writeCaFile({ tls }: Deployment, defer: (cleanup: () => void) => void): string | undefined {
+  if (tls === null) return undefined;
+  const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-ca-'));
+  defer(() => rmSync(folder, { recursive: true, force: true }));
+  const file = join(folder, 'ca.pem');
+  writeFileSync(file, tls.ca);
+  return file;
 }
 
 /** `user:password@` of the default user or, if that is disabled, of the first enabled user with a plain-text password. */

@@ -12,7 +12,7 @@ import type { AcceptedHazard } from '../protocol/types/hazards.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import { isList, readInput } from './call-arguments.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
-import { flagOf, showStray, splitArguments } from './flags.js';
+import { type Arguments, flagOf, showStray, splitArguments } from './flags.js';
 
 export interface StartArguments {
   readonly cluster: ClusterOptions;
@@ -58,9 +58,7 @@ export function startFlags(): Entries {
 export function parseStartArguments(args: readonly string[]): StartArguments {
   const entries = startFlags();
   const { words, flags } = splitArguments('start', args, entries);
-  const values = Object.fromEntries(
-    [...flags].map(([name, texts]) => [name, valueFrom(name, entries[name] as Schema, texts)]),
-  );
+  const values = flagValues('start', entries, flags);
   for (const [index, { text: word }] of words.entries()) {
     const name = (values['standalone'] === true ? [] : ['masters', 'replicas'])[index];
     const got = `got ${showStray(word, args)}`;
@@ -102,12 +100,22 @@ export function parseStartArguments(args: readonly string[]): StartArguments {
   } as StartArguments;
 }
 
-function valueFrom(name: string, schema: Schema, texts: readonly string[]): unknown {
+export function flagValues(
+  command: string,
+  entries: Entries,
+  flags: Arguments['flags'],
+): Record<string, unknown> {
+  return Object.fromEntries(
+    [...flags].map(([name, texts]) => [name, valueFrom(command, name, entries[name] as Schema, texts)]),
+  );
+}
+
+function valueFrom(command: string, name: string, schema: Schema, texts: readonly string[]): unknown {
   if (name === 'config') return directivesOf(texts);
   if (name === 'files') return Object.fromEntries(texts.map(fileOf));
   // The last value wins, so that a script's defaults can be overridden.
-  const value = fromTexts('start', flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));
-  checkValue('start', schema, value, flagOf(name));
+  const value = fromTexts(command, flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));
+  checkValue(command, schema, value, flagOf(name));
   return value;
 }
 

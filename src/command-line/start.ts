@@ -1,16 +1,13 @@
 /** `redis-test-cluster start`: a cluster that runs until it is no longer wanted. */
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { seedsOf } from '../control/control-methods.js';
 import { hazardTable } from '../protocol/hazard-report.js';
 import { startCluster } from '../start/start-cluster.js';
 import { startServer } from '../start/start-server.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { Endings } from './ends.js';
-import { environmentOf, exec } from './exec.js';
+import { environmentOf, exec, writeCaFile } from './exec.js';
 import { announceRunning } from './running-clusters.js';
 import { parseStartArguments, type StartArguments } from './start-arguments.js';
 
@@ -52,13 +49,7 @@ async function serve(
     endings.onEnding(() => resolve());
   });
   if (control !== undefined) cleanups.push(announceRunning(control));
-  let caFile: string | undefined;
-  if (cluster.tls !== null) {
-    const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-ca-'));
-    cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
-    caFile = join(folder, 'ca.pem');
-    writeFileSync(caFile, cluster.tls.ca);
-  }
+  const caFile = writeCaFile(cluster, (cleanup) => cleanups.push(cleanup));
   if (given.exec !== null) {
     const environment = {
       ...environmentOf(cluster, control ?? '', given.cluster.config),

@@ -28,6 +28,7 @@ export function usage(): string {
   redis-test-cluster <method> [arguments]        Control one that was started with --control: advance 15s,
                                                  kill 7001, failover 7000, command 7000 GET key, stop, ...
   redis-test-cluster methods                     List the methods. <method> --help describes one.
+  redis-test-cluster explore --exec <command>    Run a test under every fault. See explore --help.
   redis-test-cluster server [redis.conf | -] [--directive value ...]
                                                  Run one node with the arguments of redis-server.
                                                  REDIS_TEST_CLUSTER_VERSION selects the release.
@@ -54,7 +55,7 @@ export function helpOf(command: string, endpoint: Endpoint): string {
   return `${usageOf(command, endpoint)}\n\n${endpoint.summary}\n\n${options}`;
 }
 
-function table(entries: Entries, showsTypes: boolean): string {
+export function table(entries: Entries, showsTypes: boolean): string {
   const rows = Object.entries(entries).map(([name, schema]) => {
     const hasChoices = wordsOf(schema).length > 0 || name === 'version';
     const values = (showsTypes || hasChoices) && !isSwitch(schema) ? `Takes ${valuesOf(schema)}.` : '';

@@ -39,6 +39,7 @@ export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from '
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
 export type { UseServerOptions } from './use-server.js';
+export { exploreTest } from './vitest-explore.js';
 
 declare module 'vitest' {
   // biome-ignore lint/suspicious/noExplicitAny: vitest declares it with this parameter.

@@ -3,7 +3,7 @@
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { ClientHost } from '../network/client-link.js';
-import { ClientLink } from '../network/client-link.js';
+import { type ClientInput, ClientLink } from '../network/client-link.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import { certificateNamesOf } from './certificate-names.js';
 import { watchForHanging } from './hanging-clients.js';
@@ -122,7 +122,7 @@ export class ClientListener {
     const { values } = process.node.config;
     const keepAliveS = values['tcp-keepalive'];
     if (keepAliveS > 0) socket.setKeepAlive(true, keepAliveS * 1000);
-    let link: ClientLink | null = null;
+    let link: ClientInput | null = null;
     const output = new PiecedOutput(socket);
     this.#pump.input(() => {
       link = ClientLink.accept(process, {

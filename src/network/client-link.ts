@@ -41,6 +41,19 @@ export interface ClientHost {
   deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
 }
 
+/** Receives what a client does. */
+export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'>;
+
+/** Steps between a new client and the node `host:port`, which it reaches through `connect`. */
+type ClientTap = (
+  node: string,
+  client: ClientTransport,
+  connect: (transport: ClientTransport) => ClientInput,
+) => ClientInput;
+
+/** Set by explore(), for the networks that it controls. */
+export const clientTaps = new WeakMap<Network, ClientTap>();
+
 export class ClientLink implements ClientConnection {
   readonly remoteAddress: string;
   readonly localAddress: string;
@@ -56,7 +69,7 @@ export class ClientLink implements ClientConnection {
    * Takes in a client, within an input of the cluster.
    * @returns null when it was sent away: the transport is closed then.
    */
-  static accept(process: ClientHost, transport: ClientTransport): ClientLink | null {
+  static accept(process: ClientHost, transport: ClientTransport): ClientInput | null {
     const { remoteAddress } = transport;
     const gate = process.isPeer(remoteAddress) ? null : process.gate;
     const welcome = process.isRunning ? (gate?.onConnect(remoteAddress) ?? 'accept') : 'reset';
@@ -64,7 +77,9 @@ export class ClientLink implements ClientConnection {
       transport.reset();
       return null;
     }
-    return new ClientLink(process, transport, welcome === 'accept');
+    const connect = (through: ClientTransport): ClientLink =>
+      new ClientLink(process, through, welcome === 'accept');
+    return clientTaps.get(process.network)?.(process.name, transport, connect) ?? connect(transport);
   }
 
   private constructor(process: ClientHost, transport: ClientTransport, isWelcome: boolean) {

@@ -1,5 +1,6 @@
 /** The page at a control address; and, with a recorded cluster in it, the report of a failure. */
 import { render } from 'preact';
+import { ExplorationPage, explorationIn } from './exploration/exploration-page.js';
 import { httpSource } from './http-source.js';
 import { App } from './parts/app.js';
 import { Failure } from './parts/failure.js';
@@ -7,7 +8,11 @@ import { recordedIn, recordedSource } from './recorded-source.js';
 import { begin } from './store.js';
 
 const recorded = recordedIn(document);
-if (recorded === null) {
+const exploration = explorationIn(document);
+if (exploration !== null) {
+  document.title = exploration.headline;
+  render(<ExplorationPage {...exploration} />, document.body);
+} else if (recorded === null) {
   begin(httpSource(new URLSearchParams(location.search).get('token') ?? ''));
   render(<App />, document.body);
 } else {

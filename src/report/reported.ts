@@ -49,13 +49,18 @@ export async function writeReport(cluster: ShownCluster, failure: string): Promi
   return await reportOf(handle, String(failure));
 }
 
+/** @returns null if neither the option nor the environment asks for reports. */
+export function reportFolderOf(option: string | null): string | null {
+  return (option ?? variable(VARIABLE)) || null;
+}
+
 async function reportOf(
   cluster: Deployment,
   failure: string,
   details: ReportDetails = {},
 ): Promise<string | null> {
-  const folder = cluster.parts.reportFolder ?? variable(VARIABLE) ?? '';
-  if (folder === '') return null;
+  const folder = reportFolderOf(cluster.parts.reportFolder);
+  if (folder === null) return null;
   const { writePage } = await import('./write-page.js');
   return await writePage(folder, cluster, failure, details);
 }

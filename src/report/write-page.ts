@@ -6,6 +6,7 @@ import { redactText } from '../base/secrets.js';
 import { packageFile } from '../io/package-files.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type ApiEvent, apiEvent } from './api-event.js';
+import { writePageFile } from './page-file.js';
 import { type Picture, pictureOf } from './picture.js';
 
 /** What the page finds in the file. */
@@ -24,9 +25,7 @@ export interface Recorded {
 
 /** Commands that a report keeps. */
 const MOST_COMMANDS = 500;
-const PLACE = '<!--data-->';
 const PLAYGROUND = 'playground.html';
-let written = 0;
 /** Folders in which this process has put the playground. */
 const withPlayground = new Set<string>();
 
@@ -37,8 +36,6 @@ export async function writePage(
   failure: string,
   { repeat, run }: ReportDetails,
 ): Promise<string | null> {
-  const page = packageFile('dist', 'page', 'index.html');
-  if (page === null) return null;
   let last = 0;
   const numbering = { show: () => ++last, numberOf: () => ++last };
   const target = resolve(folder);
@@ -50,14 +47,7 @@ export async function writePage(
     picture: await pictureOf(cluster, numbering, MOST_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
   };
-  // Users' text stays text: no tag can begin in it.
-  const json = JSON.stringify(recorded).replaceAll('<', '\\u003c');
-  const file = join(target, `failure-${process.pid}-${++written}-seed-${cluster.seed}.html`);
-  writeFileSync(
-    file,
-    page.replace(PLACE, () => `<script type="application/json" id="recorded">${json}</script>`),
-  );
-  return file;
+  return writePageFile(target, 'failure', cluster.seed, recorded);
 }
 
 /** One for all reports of a folder: they stay together, wherever a CI keeps them. */

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream';
 import type { Instance } from '../../backends/backend.js';
 import { nextLoopTurn } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import { ClientLink } from '../../network/client-link.js';
+import { type ClientInput, ClientLink } from '../../network/client-link.js';
 import type { ByteString } from '../../resp/byte-string.js';
 
 /** Where the connections of this process seem to come from. */
@@ -19,7 +19,7 @@ export class MemorySocket extends Duplex {
   connecting = true;
   readonly #pump: RealTimePump;
   readonly #node: { readonly instance: Instance };
-  #link: ClientLink | null = null;
+  #link: ClientInput | null = null;
   #toldEnd = false;
 
   /** It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED. */

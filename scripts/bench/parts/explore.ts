@@ -1,0 +1,35 @@
+/** explore() of ten commands under the default faults: the whole call, and the CPU time of a run including its client. */
+import { runChild } from '../child-process.js';
+import type { Explored } from '../children/explore.js';
+import { ms, msWithCpu, type Row } from '../report.js';
+
+const AIM_MS = 5000;
+const AIM_RUN_CPU_MS = 25;
+
+export async function benchExplore(): Promise<Row[]> {
+  const [first, , later] = await runChild<[Explored, Explored, Explored]>('explore', [1, 3]);
+  const [overlapping] = await runChild<[Explored]>('explore', [8, 1]);
+  return [
+    ...rowsOf('first in a process', first),
+    ...rowsOf('third in a process', later),
+    ...rowsOf('first, concurrency 8', overlapping),
+  ];
+}
+
+function rowsOf(how: string, { runs, ...cost }: Explored): Row[] {
+  const perRunMs = cost.cpuMs / runs;
+  return [
+    {
+      what: `explore() of 10 commands, ${how}`,
+      ours: msWithCpu(cost),
+      aim: `<= ${AIM_MS} ms`,
+      isMet: cost.wallMs <= AIM_MS,
+    },
+    {
+      what: `  CPU time for each of ${runs} runs`,
+      ours: ms(perRunMs),
+      aim: `<= ${AIM_RUN_CPU_MS} ms`,
+      isMet: perRunMs <= AIM_RUN_CPU_MS,
+    },
+  ];
+}

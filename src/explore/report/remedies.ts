@@ -1,0 +1,47 @@
+/** The usual fix for each cause. */
+import type { FindingCause } from '../types.js';
+import type { Diagnosis } from './diagnose.js';
+
+const REMEDIES: Readonly<Record<FindingCause, string>> = {
+  'ran-twice':
+    'Make the write idempotent: give the operation an id, and check and record it in the same script as the write.',
+  'retry-saw-own-write':
+    'A retry can find the effect of its own first attempt. Write a unique token, and after a refusal check whether the stored token is yours.',
+  'lost-result':
+    'Keep an item in Redis until it is processed: LMOVE it to a processing list, and check that list before taking the next one.',
+  'lost-watch':
+    'WATCH ends with its connection. Start again from WATCH after a reconnect or redirect, or compare and write in one script.',
+  'lost-message':
+    'Pub/Sub drops messages while a subscriber reconnects. Use a stream, or reload the state after resubscribing.',
+  'lost-write':
+    'Replication is asynchronous. Follow the write with WAIT on the same connection and repeat it if that fails, or keep the source of truth elsewhere.',
+  'missing-script':
+    'The script cache is per node and can be emptied at any time. On NOSCRIPT, send the script with EVAL.',
+  race: 'Make the read and the write that depends on it atomic: use a single command, a script, or WATCH with MULTI.',
+  'stale-read':
+    'Read from the master when you need your own write, or check a version and fall back to the master.',
+  stalled:
+    'A key can expire between any two commands. Check that you still hold a lease in the same script as the write or the release.',
+  'error-reply':
+    'This error is temporary and the command did not run. Retry it with backoff, through a cluster client that follows redirects.',
+  'connection-error':
+    'After a connection error a command may or may not have run. Check every result, also inside a pipeline, make the operation idempotent, and retry it with the same id.',
+  hang: 'Set a command timeout and retry. If the code only recovers slowly, raise runTimeout or use fake timers.',
+  'unhandled-error': "Await or catch every command, and add an 'error' listener to every client.",
+  unknown:
+    'No known pattern matches. Replay the schedule and compare what your code received with the replies above.',
+};
+
+export function remedyFor({ cause, subject: { name, keys, errorCode } }: Diagnosis): string {
+  if (cause === 'lost-result' && name === 'XREADGROUP')
+    return "The entries are still pending. Also read the consumer's pending entries (XREADGROUP with id 0), or claim them with XAUTOCLAIM.";
+  if (cause === 'ran-twice' && keys.some((key) => /^bull:.*:id$/.test(key)))
+    return 'Give the job a jobId: BullMQ ignores a second job with the same id.';
+  if (cause === 'ran-twice' && name.endsWith('PUBLISH'))
+    return 'Give each message an id, and let subscribers ignore ids that they have seen.';
+  if (cause === 'error-reply' && (errorCode === 'READONLY' || errorCode === 'UNBLOCKED'))
+    return `The connection leads to a former master. Reconnect and retry on ${errorCode} (with ioredis: reconnectOnError).`;
+  if (cause === 'error-reply' && errorCode === 'EXECABORT')
+    return 'None of the transaction ran. Retry all of it on the current master.';
+  return REMEDIES[cause];
+}

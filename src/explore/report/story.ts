@@ -1,0 +1,123 @@
+/** Picks the steps of a run that explain its failure. The message prints them, and the HTML report draws them. */
+import type { ExploreFaultKind } from '../schedule.js';
+import { type Exchange, isExchange, type Note, type Phase, type Run, sharesKey } from '../trace.js';
+import { subjectOf } from './diagnose.js';
+
+export interface CommandStep extends Pick<Exchange, 'text' | 'node' | 'reply' | 'lost' | 'isOnReplica'> {
+  /** Numbered in the order in which the story mentions them. */
+  readonly connection: number;
+  readonly phase: Phase;
+  readonly isError: boolean;
+  readonly isResent: boolean;
+  /** The fault hit a transaction after its commands had been answered with QUEUED. */
+  readonly isPartial: boolean;
+  readonly fault: ExploreFaultKind | null;
+}
+
+export type Step = CommandStep | Note | { readonly omitted: number };
+
+/** @param most the number of steps, unless the faults alone need more. */
+export function stepsOf(run: Run, subject: Exchange | null, most: number): Step[] {
+  const faults = new Map(run.triggered.map(({ fault, exchange }) => [subjectOf(run, exchange), fault.kind]));
+  const focus = [...faults.keys(), ...(subject === null ? [] : [subject])];
+  const entries = withoutNoise(run, focus);
+  const shown = mostRelevant(entries, focus, most);
+  const connections = new Map<number, number>();
+  const unanswered = new Map<string, Exchange>();
+  const steps: Step[] = [];
+  let omitted = 0;
+  for (const entry of entries) {
+    if (shown.has(entry) && omitted > 0 && steps.length > 0) steps.push({ omitted });
+    omitted = shown.has(entry) ? 0 : omitted + 1;
+    if (!isExchange(entry)) {
+      steps.push(entry);
+      continue;
+    }
+    const { text, node, reply, lost, phase, fingerprint, isOnReplica, errorCode } = entry;
+    const earlier = unanswered.get(fingerprint);
+    const isResent =
+      earlier?.phase === phase && (earlier.lost === null || earlier.connection !== entry.connection);
+    if (lost !== null || errorCode !== null) unanswered.set(fingerprint, entry);
+    else unanswered.delete(fingerprint);
+    if (!shown.has(entry)) continue;
+    const connection = connections.get(entry.connection) ?? connections.size + 1;
+    connections.set(entry.connection, connection);
+    steps.push({
+      text,
+      node,
+      reply,
+      lost,
+      phase,
+      isOnReplica,
+      connection,
+      isResent,
+      isPartial: entry.name === 'EXEC' && run.triggered.some(({ exchange }) => exchange === entry),
+      isError: errorCode !== null,
+      fault: faults.get(entry) ?? null,
+    });
+  }
+  return steps;
+}
+
+/** A transaction is shown as its EXEC. Redirects of a client that merely tried a random node are left out. */
+function withoutNoise({ entries }: Run, focus: readonly Exchange[]): (Exchange | Note)[] {
+  const misrouted = new Set<number>();
+  return entries.filter((entry) => {
+    if (!isExchange(entry) || focus.includes(entry)) return true;
+    const { name, role, errorCode, id, connection } = entry;
+    if (errorCode === 'MOVED' && role === 'queued') misrouted.add(connection);
+    if (name === 'MULTI' || role === 'housekeeping') return false;
+    if (role === 'queued') return errorCode !== null && focus.some((one) => one.connection === connection);
+    return !((misrouted.delete(connection) || errorCode === 'MOVED') && id === null);
+  });
+}
+
+/** Closest to the faults first. Retries and commands on the same keys count as much closer. */
+function mostRelevant(
+  entries: readonly (Exchange | Note)[],
+  focus: readonly Exchange[],
+  most: number,
+): Set<Exchange | Note> {
+  const places = focus.length === 0 ? [entries.length] : focus.map((one) => entries.indexOf(one));
+  const ranked = entries.map((entry, index) => {
+    if (!isExchange(entry)) return { entry, distance: 0 };
+    const distance = Math.min(...places.map((place) => Math.abs(place - index)));
+    const isRelated =
+      focus.length === 0 ||
+      focus.some((one) => one.fingerprint === entry.fingerprint || sharesKey(one, entry));
+    if (isRelated) return { entry, distance };
+    return {
+      entry,
+      distance: entry.phase === 'before' ? Number.POSITIVE_INFINITY : distance + entries.length,
+    };
+  });
+  ranked.sort((one, other) => one.distance - other.distance);
+  return new Set(
+    ranked
+      .filter(({ distance }, rank) => distance === 0 || (rank < most && Number.isFinite(distance)))
+      .map(({ entry }) => entry),
+  );
+}
+
+export function storyLines(steps: readonly Step[], namesConnections: boolean): string[] {
+  return steps.map((step, index) => {
+    if ('omitted' in step) return `(${step.omitted} more)`;
+    if ('note' in step) return `! ${step.note}`;
+    const who = namesConnections ? `connection ${step.connection}: ` : '';
+    const when = { before: 'setup: ', during: who, after: 'afterwards: ' }[step.phase];
+    const previous = steps.slice(0, index).findLast((other) => 'text' in other);
+    const isObvious = previous?.text === step.text;
+    const what = step.isResent ? `the client sends ${isObvious ? 'it' : step.text} again` : step.text;
+    return `${step.lost !== null || step.fault === 'reorder' ? '! ' : ''}${when}${what} ${outcomeOf(step)}`;
+  });
+}
+
+function outcomeOf({ lost, reply, fault, isOnReplica, isError, isPartial }: CommandStep): string {
+  if (lost === 'request' && isPartial) return '-> QUEUED, but the connection closes before EXEC runs';
+  if (lost === 'request') return '-> request lost: the connection closes before it runs';
+  if (reply === null) return '-> no reply yet';
+  if (lost === 'reply')
+    return `-> ${reply}, but the reply${isPartial ? ' to EXEC' : ''} is lost${fault === 'lost-reply' ? ': the connection closes' : ''}`;
+  if (fault === 'reorder') return `-> ${reply} (sent earlier, but delayed)`;
+  return `-> ${reply}${isOnReplica && !isError ? ' (from a replica)' : ''}`;
+}

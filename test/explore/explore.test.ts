@@ -1,0 +1,372 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { inspect } from 'node:util';
+import { Redis } from 'ioredis';
+import { describe, expect, it, vi } from 'vitest';
+import { Progress } from '../../src/explore/report/progress.js';
+import { type ExploreContext, type ExploreServerContext, explore } from '../../src/index.js';
+import { APPLICATIONS } from './applications.js';
+import { failureOf, ioredis } from './support.js';
+
+const ON_SERVER = { standalone: true, faults: ['lost-reply'] } as const;
+
+/** A scenario on a standalone server, with a client that reconnects at once. */
+function scenarioOf<T>(
+  action: (redis: Redis) => Promise<T>,
+  check: (redis: Redis, result: T) => unknown = () => undefined,
+  options = {},
+) {
+  return async ({ server, withFaults, defer }: ExploreServerContext) => {
+    const redis = new Redis(server.url, { retryStrategy: () => 0, ...options }).on('error', () => undefined);
+    defer(() => redis.disconnect());
+    await check(redis, await withFaults(() => action(redis)));
+  };
+}
+
+const counter = scenarioOf(
+  (redis) => redis.incr('n'),
+  async (redis) => assert.ok((await redis.get('n')) === '1', 'charged twice'),
+);
+const fourWrites = async (redis: Redis) => {
+  for (const key of 'abcd') await redis.set(key, 1);
+};
+
+describe('findings', () => {
+  it('tells the story once for all faults with the same cause', async () => {
+    const failure = await failureOf(
+      explore({ standalone: true, replicas: 1, faults: ['lost-request', 'lost-reply', 'crash'] }, counter),
+    );
+    expect(failure).toMatchObject({ code: 'EXPLORATION_FAILED', reason: 'findings' });
+    expect(failure.findings).toMatchObject([
+      {
+        faults: [{ kind: 'lost-reply', command: 'INCR', keys: ['n'] }],
+        error: { message: 'charged twice' },
+        schedules: 2,
+      },
+    ]);
+    expect(failure.message).toMatchInlineSnapshot(`
+      "explore() found 1 problem.
+
+      1. INCR n ran twice (lost-reply; also crash)
+         ! INCR n -> 1, but the reply is lost: the connection closes
+           the client sends it again -> 2
+           afterwards: GET n -> "2"
+         AssertionError: charged twice
+         Remedy: Make the write idempotent: give the operation an id, and check and record it in the same script as the write.
+         Replay: { replay: 'lost-reply@INCR.j12f1t.1:1' }
+
+      Covered 3 of 3 fault schedules for 1 command in 7 runs."
+    `);
+  });
+
+  it('replays a stored string in a single run', async () => {
+    const failure = await failureOf(
+      explore({ standalone: true, replay: 'lost-reply@INCR.j12f1t.1:1' }, counter),
+    );
+    expect(failure).toMatchObject({ runs: 1, findings: [{ cause: 'ran-twice' }] });
+  });
+
+  it.each(APPLICATIONS.filter(({ name }) => /lease|cache|replica|EVALSHA/.test(name)))(
+    'finds the broken $name and passes the corrected one',
+    async ({ scenario, fault, cause }) => {
+      const { findings } = await failureOf(
+        explore({ faults: [fault] }, (context) => scenario(context, false)),
+      );
+      expect(findings).toMatchObject([{ cause, faults: [{ kind: fault }] }]);
+      const { coverage } = await explore({ faults: [fault] }, (context) => scenario(context, true));
+      expect(coverage.complete).toBe(true);
+    },
+  );
+
+  it('needs depth 2 to break code that survives one retry', async () => {
+    const scenario = scenarioOf(
+      async (redis) => [await redis.set('a', 1), await redis.incr('n')],
+      (_, [, n]) => assert.ok(Number(n) < 3),
+    );
+    await explore(ON_SERVER, scenario);
+    const { findings } = await failureOf(explore({ ...ON_SERVER, depth: 3 }, scenario));
+    expect(findings).toMatchObject([{ faults: [{ command: 'INCR' }, { command: 'INCR' }] }]);
+  });
+
+  it('runs the rest of a pipeline whose replies are lost, and names the command that matters', async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.pipeline().set('a', 1).incr('n').exec(),
+      async (redis) => assert.equal(await redis.get('n'), '1'),
+    );
+    const { findings } = await failureOf(explore(ON_SERVER, scenario));
+    expect(findings).toMatchObject([{ title: 'INCR n ran twice', faults: [{ command: 'SET' }] }]);
+  });
+
+  it('finds a hang, and still cleans up', async () => {
+    const clients: Redis[] = [];
+    const scenario = scenarioOf((redis) => {
+      clients.push(redis);
+      return redis.rpush('jobs', 'a').then(async (length) => length === 1 || (await redis.blpop('never', 0)));
+    });
+    const { findings } = await failureOf(explore({ ...ON_SERVER, runTimeout: '1s' }, scenario));
+    expect(findings[0]?.error).toMatchObject({ code: 'TIMEOUT' });
+    expect(findings[0]?.story.at(-1)).toBe('BLPOP never 0 -> no reply yet');
+    await expect.poll(() => clients.every(({ status }) => status === 'end')).toBe(true);
+  });
+
+  it('finds an unhandled rejection without failing the test runner', async () => {
+    const { emit } = process;
+    const scenario = scenarioOf(async (redis) => {
+      if ((await redis.incr('n')) > 1) void Promise.reject(new Error('forgotten'));
+    });
+    const { findings } = await failureOf(explore(ON_SERVER, scenario));
+    expect(findings).toMatchObject([{ cause: 'unhandled-error', error: { message: 'forgotten' } }]);
+    expect(process.emit).toBe(emit);
+  });
+
+  it('prints no password, and keeps values on their line', async () => {
+    const password = 'marker-secret';
+    const scenario = scenarioOf(
+      async (redis) => {
+        await redis.acl('SETUSER', 'ada', '>marker-other');
+        if ((await redis.rpush('a\nb', password)) > 1) throw new Error(`${password} marker-other \x07`);
+      },
+      undefined,
+      { password },
+    );
+    const failure = await failureOf(explore({ ...ON_SERVER, config: { requirepass: password } }, scenario));
+    expect(inspect([failure, { ...failure.findings[0], error: null }], { depth: 9 })).not.toMatch(
+      /marker|\x07/,
+    );
+    expect(failure.message).toContain('RPUSH a\\nb (redacted) ran twice');
+  });
+});
+
+describe('faults on a cluster', () => {
+  it.each([
+    ['migration', ['ASK', 'MOVED', 'TRYAGAIN']],
+    ['failover', ['MOVED']],
+    ['cluster-down', ['CLUSTERDOWN']],
+    ['crash', ['Connection']],
+  ] as const)('%s shows a client %j, and heals without losing data', async (kind, expected) => {
+    const seen: unknown[] = [];
+    await explore({ faults: [kind], clock: 'manual' }, async ({ cluster, withFaults, defer }) => {
+      const redis = new Redis({ ...cluster.nodeForKey('k').address, retryStrategy: null });
+      defer(() => redis.disconnect());
+      const startMs = cluster.now();
+      await redis.mset('{k}1', 'a', '{k}2', 'b');
+      await withFaults(() =>
+        redis.mget('{k}1', '{k}2').catch(({ message }) => seen.push(message.split(' ')[0])),
+      );
+      expect([cluster.problem('ok'), cluster.faults, cluster.replicas.length]).toEqual([null, [], 3]);
+      if (kind !== 'cluster-down') expect(cluster.now() - startMs).toBeLessThan(300);
+      expect(await cluster.nodeForKey('k').command('MGET', '{k}1', '{k}2')).toEqual(['a', 'b']);
+    });
+    expect(seen.sort()).toEqual(expected);
+  });
+
+  it('loses an acknowledged write only on request', async () => {
+    const scenario = async (context: ExploreContext) => {
+      await context.withFaults(() => ioredis(context).set('k', 'v'));
+      assert.equal(await context.cluster.nodeForKey('k').command('GET', 'k'), 'v');
+    };
+    expect((await explore(scenario)).coverage).toMatchObject({ covered: 6, complete: true });
+    const { findings } = await failureOf(explore({ faults: ['lost-write'] }, scenario));
+    expect(findings).toMatchObject([{ title: 'SET k v was acknowledged and then lost' }]);
+  });
+});
+
+describe('no false blame', () => {
+  it.each([
+    ['always fails', () => true, 'fails without faults'],
+    ['shares state', (run: number) => run > 1, 'shares state'],
+    ['starts failing later', (run: number) => run > 2, 'shares state'],
+    ['is flaky', (run: number) => run % 3 === 0, 'flaky'],
+  ])('reports a scenario that %s as that', async (_, fails, text) => {
+    let run = 0;
+    const failure = await failureOf(
+      explore(
+        ON_SERVER,
+        scenarioOf(
+          (redis) => redis.get('a'),
+          () => assert.ok(!fails(++run)),
+        ),
+      ),
+    );
+    expect(failure).toMatchObject({
+      reason: 'fails-without-faults',
+      findings: [],
+      message: expect.stringContaining(text),
+    });
+  });
+
+  it('lists a failure that does not repeat as unconfirmed', async () => {
+    let run = 0;
+    const result = await explore(
+      ON_SERVER,
+      scenarioOf(
+        (redis) => redis.get('a'),
+        () => assert.ok(++run !== 3),
+      ),
+    );
+    expect(result.unconfirmed).toHaveLength(1);
+    expect(result.summary).toContain('1 failure did not repeat');
+  });
+
+  it('reports a scenario without commands as that', async () => {
+    const failure = await failureOf(
+      explore(
+        ON_SERVER,
+        scenarioOf(
+          (redis) => redis.ping(),
+          (redis) => redis.get('a'),
+        ),
+      ),
+    );
+    expect(failure).toMatchObject({
+      reason: 'no-commands',
+      message: expect.stringContaining('Wrap the code'),
+    });
+  });
+
+  it.each([
+    ['CLIENT REPLY SKIP\r\nINCR n\r\nINCR n\r\n', ':2\r\n'],
+    ['INCR n\r\n*x\r\n', ':1\r\n-ERR Protocol error: invalid multibulk length\r\n'],
+    [
+      'SUBSCRIBE a b\r\nQUIT\r\n',
+      '*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nb\r\n:2\r\n+OK\r\n',
+    ],
+  ])('passes %j on unchanged', async (request, expected) => {
+    let replies = '';
+    await explore({ ...ON_SERVER, maxRuns: 1 }, ({ server, withFaults }) =>
+      withFaults(() => {
+        const socket = connect(server.port, server.host).on('data', (chunk) => {
+          replies += chunk;
+        });
+        return once(socket.end(`GET a\r\n${request}`), 'close');
+      }),
+    );
+    expect(replies).toBe(`$-1\r\n${expected}`);
+  });
+});
+
+describe('coverage', () => {
+  it('recognizes a command in spite of random keys, timestamps and polling', async () => {
+    let polls = 5;
+    const scenario = scenarioOf(
+      async (redis) => {
+        for (let round = polls++; round > 0; round--) await redis.get('poll');
+        await redis.hincrby('stats', 'calls', 1);
+        await redis.hincrby(`seen:${Date.now()}`, 'calls', 1);
+        return redis.hincrby(randomBytes(9).toString('base64url'), String(Date.now()), 1);
+      },
+      (_, count) => assert.equal(count, 1),
+    );
+    const { coverage, findings } = await failureOf(explore(ON_SERVER, scenario));
+    expect(coverage).toMatchObject({ covered: 6, equivalent: 3, complete: true });
+    expect(findings).toMatchObject([{ cause: 'ran-twice' }]);
+  });
+
+  it('does not count a fault that never triggered', async () => {
+    let run = 0;
+    const { coverage } = await explore(
+      ON_SERVER,
+      scenarioOf((redis) => (++run > 2 ? redis.getdel('a') : redis.get('a'))),
+    );
+    expect(coverage).toMatchObject({ schedules: 1, covered: 0, notTriggered: 1, complete: false });
+  });
+
+  it('samples by seed beyond maxRuns', async () => {
+    const sample = async (seed: number) => {
+      const doubled: unknown[] = [];
+      const result = await explore(
+        { ...ON_SERVER, seed, maxRuns: 4 },
+        scenarioOf(async (redis) => {
+          for (const key of 'abcdefgh') if ((await redis.incr(key)) > 1) doubled.push(key);
+        }),
+      );
+      expect(result).toMatchObject({ runs: 4, coverage: { covered: 2, notRun: 6, complete: false } });
+      return doubled;
+    };
+    const first = await sample(1);
+    expect(await sample(1)).toEqual(first);
+    expect(await sample(2)).not.toEqual(first);
+  });
+
+  it('says when the timeout ended the search', async () => {
+    expect((await explore({ ...ON_SERVER, timeout: 1 }, scenarioOf(fourWrites))).summary).toContain(
+      'Stopped by timeout (0.001 s) with 4 left',
+    );
+  });
+});
+
+describe('options', () => {
+  it('overlaps runs on request', async () => {
+    let started = 0;
+    const meeting = new EventTarget();
+    const { coverage } = await explore(
+      { ...ON_SERVER, concurrency: 4 },
+      scenarioOf(fourWrites, async () => {
+        if (++started === 6) meeting.dispatchEvent(new Event('full'));
+        else if (started > 2) await once(meeting, 'full');
+      }),
+    );
+    expect([started, coverage.covered]).toEqual([6, 4]);
+  });
+
+  it('drives fake timers together with the nodes', async ({ onTestFinished }) => {
+    vi.useFakeTimers({ now: new Date('2030-01-01') });
+    onTestFinished(() => void vi.useRealTimers());
+    const ttls: unknown[] = [];
+    await explore(
+      ON_SERVER,
+      scenarioOf(
+        (redis) => redis.set('a', 1, 'PXAT', Date.now() + 60_000),
+        async (redis) => ttls.push(await redis.ttl('a')),
+        { retryStrategy: () => 8000 },
+      ),
+    );
+    expect(ttls).toEqual([60, 60, 52]);
+  });
+
+  it('stops at an abort signal, after cleaning up', async () => {
+    const controller = new AbortController();
+    const order: unknown[] = [];
+    await expect(
+      explore({ ...ON_SERVER, signal: controller.signal }, ({ defer }) => {
+        defer(() => order.push(1));
+        defer(() => order.push(2));
+        return new Promise(() => controller.abort(new Error('enough')));
+      }),
+    ).rejects.toThrow('enough');
+    expect(order).toEqual([2, 1]);
+  });
+
+  it.each([
+    [{ fault: [] }, /unknown option.*faults/],
+    [{ faults: ['lost-replay'] }, /did you mean.*lost-reply/i],
+    [{ depth: 0 }, /depth must be/],
+    [{ runTimeout: 0 }, /greater than 0/],
+    [{ replay: 'lost-reply@INCR' }, /complete replay string/],
+    [{ replicas: 0, faults: ['failover'] }, /needs replicas/],
+    [{ standalone: true, faults: ['migration'] }, /at least 2 masters/],
+    [{ standalone: true, masters: 3 }, /masters/],
+    [{ concurrency: 2, timers: { tick() {} } }, /cannot share fake timers/],
+    [{ engine: 'redis-server' }, /needs built-in nodes/],
+  ])('refuses %j before any run', async (options, message) => {
+    const scenario = vi.fn();
+    await expect(explore(options as never, scenario)).rejects.toMatchObject({
+      code: 'engine' in options ? 'UNSUPPORTED' : 'INVALID_ARGUMENT',
+      message: expect.stringMatching(message),
+    });
+    expect(scenario).not.toHaveBeenCalled();
+  });
+
+  it('shows progress only on a terminal, and only after a second', () => {
+    const written: unknown[] = [];
+    for (const isTTY of [true, false]) {
+      let now = 0;
+      const progress = new Progress(undefined, { isTTY, write: (text) => written.push(text) }, () => now);
+      for (now of [500, 1000, 1001]) progress.update(7, { schedules: 20, notRun: 16 }, 1);
+      progress.clear();
+    }
+    expect(written).toEqual(['\r\x1b[Kexplore: run 7, 4 of 20 schedules, 1 possible problem', '\r\x1b[K']);
+  });
+});
