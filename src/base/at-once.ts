@@ -1,4 +1,4 @@
-/** Functions of tests that are asked in the middle of a node's work, where nobody can wait for an answer. */
+/** Callbacks that run inside a node, which cannot await them. */
 import { types } from 'node:util';
 import { invalid, show } from './arguments.js';
 

@@ -72,6 +72,8 @@ function valuesOf(schema: Schema): string {
   const others = forms
     .filter((form) => !objects.includes(form))
     .map((form) => {
+      if (form.item !== undefined && expectationOf(form).startsWith('a pair'))
+        return `two values separated by a comma${forms.includes(form.item) ? '' : `, each ${valuesOf(form.item)}`}`;
       if (form.item?.type === 'unknown') return 'the items of an array';
       if (form.item !== undefined)
         return forms.includes(form.item)

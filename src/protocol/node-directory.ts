@@ -1,6 +1,5 @@
 /** How to find the node that is meant, among those of this process and those of another one. */
 
-import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { slotForKey } from '../../fixtures/keys.js';
 import { escaped, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -55,12 +54,6 @@ export class NodeDirectory<Node extends ListedNode> {
 
   /** Of several that claim a slot, the one with the greatest config epoch. */
   nodeForSlot(slot: number): Node {
-    if (!Number.isInteger(slot) || slot < 0 || slot >= SLOT_COUNT) {
-      throw new RedisTestClusterError(
-        'INVALID_SLOT',
-        `a hash slot is an integer from 0 to 16383, got ${slot}`,
-      );
-    }
     let owner: Node | undefined;
     let ownerEpoch = -1;
     for (const node of this.nodes) {

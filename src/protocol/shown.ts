@@ -18,7 +18,7 @@ export interface NodeSummary {
 }
 
 export abstract class ShownNode {
-  /** Where clients reach it; with `port` what toEqual() compares. */
+  /** The host for clients. toEqual() compares nodes by `host` and `port`. */
   declare readonly host: string;
   /** The port for clients. */
   declare readonly port: number;
@@ -38,7 +38,7 @@ export abstract class ShownNode {
     });
   }
 
-  /** What it is, in few words: `127.0.0.1:7000 (master)`. Assertion libraries cut what is longer than 40 letters. */
+  /** A short description: `127.0.0.1:7000 (master)`. Assertion libraries truncate after 40 characters. */
   toString(): string {
     return `${this.name} (${this.role}${this.state === 'running' ? '' : `, ${this.state}`})`;
   }
@@ -64,7 +64,7 @@ export abstract class ShownCluster {
   abstract get seed(): number;
   abstract get nodes(): readonly ShownNode[];
 
-  /** What it is, in words, a line for each node: `127.0.0.1:7000  master of 0-5460`. */
+  /** One line for each node: `127.0.0.1:7000  master of 0-5460`. */
   toString(): string {
     const { seed, nodes } = this.toJSON();
     return [`Cluster (seed ${seed})`, ...nodes.map(describeNode)].join('\n');

@@ -2,7 +2,7 @@
 import type { ConnectionCounts, RedirectCounts } from '../protocol/types/clients.js';
 import type { Call } from './forward.js';
 
-/** As Counters, but everything has to be awaited. */
+/** The Counters of another process. Every value must be awaited. */
 export class RemoteCounters {
   readonly #call: Call;
   readonly #node: object | undefined;

@@ -42,6 +42,7 @@ export type RemoteInFlightMessage = InFlightMessageOf<RemoteNode, Promise<void>>
 export interface RemoteHandle extends AsyncDisposable {
   /** Ends it. A second call does nothing. */
   dispose(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** A Fault in another process. Its counters must be awaited. */

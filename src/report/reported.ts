@@ -2,7 +2,9 @@
 
 import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
-import type { ShownCluster } from '../protocol/shown.js';
+import type { RemoteCluster } from '../remote/remote-cluster.js';
+import type { RemoteDeployment } from '../remote/remote-deployment.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { ReportDetails } from './write-page.js';
 
@@ -40,13 +42,13 @@ export async function report(cluster: Deployment, error: Error, details?: Report
  * @example
  * const file = await writeReport(cluster, 'the cart was empty');
  */
-export async function writeReport(cluster: ShownCluster, failure: string): Promise<string | null> {
-  const handle = cluster as
-    | Deployment
-    | (ShownCluster & { writeReport(failure: string): Promise<string | null> });
-  if ('writeReport' in handle) return await handle.writeReport(String(failure));
-  handle.parts.running.assertRunning();
-  return await reportOf(handle, String(failure));
+export async function writeReport(
+  cluster: Cluster | RemoteCluster | Deployment | RemoteDeployment,
+  failure: string,
+): Promise<string | null> {
+  if ('writeReport' in cluster) return await cluster.writeReport(String(failure));
+  cluster.parts.running.assertRunning();
+  return await reportOf(cluster, String(failure));
 }
 
 /** @returns null if neither the option nor the environment asks for reports. */

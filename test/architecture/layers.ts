@@ -27,10 +27,10 @@ const core = {
 /** The synchronous folders, which have no IO, real time or randomness. */
 export const CORE = Object.keys(core);
 
-const belowKit = ['base', 'fixtures', ...CORE, 'io', 'protocol'];
+const belowKit = ['base', 'fixtures', ...CORE, 'io', 'protocol', 'remote'];
 /** Each of these may import those before it. */
 const kit = ['backends', 'testkit', 'topologies', 'report', 'control', 'start', 'simulation', 'explore'];
-const library = [...belowKit, ...kit, 'remote'];
+const library = [...belowKit, ...kit];
 
 const ALLOWED: Record<string, readonly string[]> = {
   base: [],

@@ -111,6 +111,10 @@ export type Checked = [
   None<Problems<Of<'node'>, kit.TestNode, kit.RemoteNode>>,
   None<Problems<Of<'fault'>, kit.ClientFault, kit.RemoteClientFault>>,
   None<Problems<Of<'move'>, kit.SlotMove, kit.RemoteSlotMove>>,
+  // Results can be annotated with the types of the cluster in process.
+  None<Exclude<Returned<kit.RemoteCluster['delayMessages']>, kit.RemoteFault<kit.Message>>>,
+  None<Exclude<Returned<kit.RemoteCluster['whenCommand']>, readonly kit.Remote<kit.CommandCall>[]>>,
+  None<Exclude<kit.RemoteFault<kit.Message>, Returned<kit.RemoteCluster['delayMessages']>>>,
   // @ts-expect-error: an option without a declaration is noticed.
   None<Mismatch<'restart', RestartWithExtra, All['node.restart']>>,
   // @ts-expect-error: so is a method without one.
