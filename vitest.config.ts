@@ -1,4 +1,4 @@
-// The name or folder of a test file decides which npm script runs it, and how. See "Tests" in src/README.md.
+// The name or folder of a test file decides which npm script runs it, and how. See test/README.md.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';

@@ -20,6 +20,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundle } from '../../scripts/build/bundle.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
+import { examplesIn, isCompleteTest, USED_BY_EXAMPLES } from './examples.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
@@ -337,18 +338,8 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 
   it('does what the examples of the manual do, as far as types can tell', () => {
-    linkPackages(['vitest', 'ioredis', 'redis', 'bullmq'], project, root);
-    const pages = [
-      'README.md',
-      ...readdirSync(join(root, 'docs'))
-        .filter((name) => name.endsWith('.md'))
-        .map((name) => `docs/${name}`),
-    ];
-    const examples = pages.flatMap((page) =>
-      [...readFileSync(join(root, page), 'utf8').matchAll(/^```ts\n(.*?)^```/gms)].map(
-        ([, code = '']) => code,
-      ),
-    );
+    linkPackages(USED_BY_EXAMPLES, project, root);
+    const examples = examplesIn(root, 'ts').map(({ code }) => code);
     expect(examples.length).toBeGreaterThan(10);
     // Each is a module of its own; what it takes for known is global.
     const files = examples.map((code, index) => {
@@ -359,20 +350,42 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(typeErrors('--skipLibCheck', 'known.d.ts', ...files)).toBe('');
   });
 
-  it('has a README whose tests pass as they stand', () => {
-    const tests = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^```ts\n(.*?)^```/gms)];
-    const { stdout, stderr } = runProject(
+  it('has a manual whose vitest examples pass as they stand', { timeout: 120_000 }, () => {
+    const tests = examplesIn(root, 'ts').filter(isCompleteTest);
+    expect(tests.length).toBeGreaterThan(35);
+    const success = new RegExp(`Test Files +${tests.length} passed`);
+    const files = Object.fromEntries(tests.map(({ name, code }) => [`${name}.test.ts`, code]));
+    const command = [
+      'node_modules/vitest/vitest.mjs',
+      'run',
+      '--no-isolate',
+      '--testTimeout=30000',
+      '--reporter=default',
+    ];
+    const { status, stdout, stderr } = runProject(
+      { name: 'manual', needs: USED_BY_EXAMPLES, files, command, success },
+      project,
+      root,
+    );
+    expect(stdout + stderr).toMatch(success);
+    expect(status, stderr).toBe(0);
+  });
+
+  it('has a Jest example that passes as it stands', () => {
+    const example = examplesIn(root, 'js').find(({ name }) => name.startsWith('getting-started'))!;
+    const success = /Tests: +1 passed/;
+    const { stderr } = runProject(
       {
-        name: 'README',
-        needs: ['vitest', 'ioredis', 'redis'],
-        files: Object.fromEntries(tests.map(([, code = ''], index) => [`readme-${index}.test.ts`, code])),
-        command: ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default'],
-        success: /Tests.* 2 passed/,
+        name: 'manual for Jest',
+        needs: ['jest', 'ioredis'],
+        files: { 'example.test.js': example.code },
+        command: ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'],
+        success,
       },
       project,
       root,
     );
-    expect(stdout + stderr).toMatch(/Tests.* 2 passed/);
+    expect(stderr).toMatch(success);
   });
 
   it('has a command that tells how it is used', () => {

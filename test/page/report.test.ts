@@ -36,7 +36,7 @@ describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
       offline: true,
     });
     await page.getByText(`waited 1000 ms of virtual time for ${what}`).waitFor();
-    await page.getByText('await startCluster({ seed: 42 })').waitFor();
+    await page.locator('.repeat', { hasText: /^await startCluster\(.*seed: 42/ }).waitFor();
     await page.locator('.timeline li', { hasText: 'process ended' }).waitFor();
     await page.getByRole('tab', { name: 'Clients' }).click();
     await page.getByText('PING "<img src=x onerror=alert(2)>"').waitFor();
