@@ -31,5 +31,6 @@ export function startChunks(roots) {
     name,
     test: (/** @type {string} */ id) => uses.every((use) => reached[use]?.has(id)),
   }));
-  return { plugin, groups };
+  // Otherwise it stays in the command line's entry point, and whatever imports it runs the program.
+  return { plugin, groups: [...groups, { name: 'command-line-error', test: /command-line-error/ }] };
 }

@@ -101,7 +101,7 @@ class TypeWriter {
       if (fallback !== undefined) this.write(path, fallback, inner);
     } else if (!isObject)
       add(type.flags & ts.TypeFlags.BooleanLiteral ? 'boolean' : checker.typeToString(type));
-    else if (checker.isTupleType(type) || (isForeign(type.symbol) && type.symbol.name !== '__type')) {
+    else if (checker.isTupleType(type) || (isForeign(type.symbol) && !type.symbol.name.startsWith('__'))) {
       add(type.symbol?.name ?? 'tuple');
       const count = reference.target?.typeParameters?.length ?? 0;
       const given =
@@ -121,6 +121,9 @@ class TypeWriter {
     const own = this.names.get(type);
     const isRecorded = (/** @type {string} */ name) => this.recorded.has(`type ${path}: ${name}`);
     if (own !== undefined && (isRecursive || isRecorded(own))) return [own];
+    // A type that has since become generic.
+    const generic = this.names.get(/** @type {ts.TypeReference} */ (type).target);
+    if (generic !== undefined && isRecorded(generic)) return [generic];
     // A recorded name still holds if a parameter accepts at least that type, or a result offers at least that type.
     const isInput = (path.match(/\(\d+\)/g) ?? []).length % 2 === 1;
     const holds = (/** @type {ts.Type} */ named) => {

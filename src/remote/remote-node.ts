@@ -43,6 +43,7 @@ export interface RemoteHandle extends AsyncDisposable {
   /** Ends it. A second call does nothing. */
   dispose(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** A Fault in another process. Its counters must be awaited. */
