@@ -191,7 +191,8 @@ export async function bindPort<Bound>(
       return await bind(port);
     } catch (error) {
       if (wanted === null) await giveBackPort(port);
-      if (wanted !== null || attempt === ATTEMPTS || !isTaken(error)) throw portError(host, port, error);
+      if (wanted !== null || attempt === ATTEMPTS || !isUnavailable(error))
+        throw portError(host, port, error);
     }
   }
 }
