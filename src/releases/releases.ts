@@ -34,10 +34,6 @@ export function releaseOf(version: RedisVersion): Release {
   return RELEASES[version];
 }
 
-export function isRedisVersion(name: unknown): name is RedisVersion {
-  return REDIS_VERSIONS.includes(name as RedisVersion);
-}
-
 /** What a family calls itself and its masters, in replies, errors and log lines. */
 export interface FamilyWords {
   /** `redis`, `valkey` */

@@ -32,7 +32,7 @@ const PAUSES = [
 ];
 
 /** The declared methods that the handles of this topology have in process. */
-function methodNames(topology): string[] {
+export function methodNames(topology): string[] {
   return Object.keys(METHODS).filter((name) => {
     const method = methodOf(name, topology);
     return (method.only ?? 'process') === 'process' && (method.topology ?? topology) === topology;

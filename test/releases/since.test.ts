@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { compatibleNumberOf, isRedisVersion, REDIS_VERSIONS } from '../../src/releases/releases.js';
+import { readVersion } from '../../src/releases/read-version.js';
+import { compatibleNumberOf, REDIS_VERSIONS } from '../../src/releases/releases.js';
 import {
   allOf,
   firstNumberFor,
@@ -100,7 +101,7 @@ it('Valkey tells clients that it has the commands of Redis 7.2.4', () => {
 });
 
 it('a version is one of those names', () => {
-  expect(isRedisVersion('valkey-9.1')).toBe(true);
-  expect(isRedisVersion('9.1')).toBe(false);
-  expect(isRedisVersion(undefined)).toBe(false);
+  expect(readVersion('valkey-9.1')).toBe('valkey-9.1');
+  expect(readVersion('9.1')).toBeUndefined();
+  expect(readVersion(undefined)).toBeUndefined();
 });

@@ -64,7 +64,7 @@ describe('a node whose clock jumps', () => {
   it('refuses what is no duration', async () => {
     const cluster = await startScenario();
     for (const by of ['soon', '--1h', Number.NaN, '1h -5m'])
-      expect(() => cluster.nodes[0]?.jumpClock(by)).toThrow('jumpClock(by) must be milliseconds');
+      expect(() => cluster.nodes[0]?.jumpClock(by)).toThrow('jumpClock(): by must be milliseconds');
   });
 });
 

@@ -182,7 +182,7 @@ describe('waits', () => {
       (c) => c.addNode(c.masters[0] as never),
       'got an object (TestNode); valid options',
     ],
-    ['no cluster to share', () => shareCluster(undefined as never), 'as startCluster() gives it'],
+    ['no cluster to share', () => shareCluster(undefined as never), 'as startCluster() returns it'],
     ['nothing to record', async (c) => void (await c.record({})), 'needs commands or messages'],
     ['a time in seconds', (c) => c.advanceTo(1_900_000_000), 'looks like seconds'],
   ])('refuse %s', async (_what, run, words) => {

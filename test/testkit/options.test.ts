@@ -123,7 +123,7 @@ describe('config', () => {
     await expect(start).rejects.toMatchObject(
       failure(
         'START_FAILED',
-        /^the replica \S+ is refused by its master \S+: .*; the directives masteruser and masterauth must name a user/,
+        /^startCluster\(\): the replica \S+ is refused by its master \S+: .*; the directives masteruser and masterauth must name a user/,
       ),
     );
   });

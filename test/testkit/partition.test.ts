@@ -159,7 +159,7 @@ describe('flush()', () => {
     const [node] = cluster.masters;
     node!.pause();
     await expect(cluster.flush()).rejects.toMatchObject(
-      failure('COMMAND_FAILED', `${node!.name} is paused; resume() it before flush()`),
+      failure('COMMAND_FAILED', `${node!.name} is paused; resume() it first`),
     );
     node!.resume();
     await node!.command('CONFIG', 'SET', 'min-replicas-to-write', 5);

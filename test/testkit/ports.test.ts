@@ -76,7 +76,7 @@ describe('the ports of a cluster', () => {
     const first = await freePorts(6);
     await takePort(first + 4);
     await expect(startCluster({ port: first })).rejects.toMatchObject(
-      failure('PORT_IN_USE', `127.0.0.1:${first + 4} (or its bus port) is in use by another process`),
+      failure('PORT_IN_USE', `127.0.0.1:${first + 4} (or its bus port) is already in use`),
     );
     const ports = [0, 1, 2, 3, 5].flatMap((index) => [first + index, first + index + 10_000]);
     expect(await Promise.all(ports.map((port) => isListening(port)))).not.toContain(true);
