@@ -1,6 +1,7 @@
-/** attachCluster(): the handle on a cluster that somebody else runs. */
+/** attachCluster(): a handle for a cluster that is already running. */
 
 import { whileAwake } from '../backends/process/while-awake.js';
+import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
@@ -8,24 +9,27 @@ import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './at
 import { observerOf, SERVICES } from './launch.js';
 
 /**
- * The handle of any cluster on one that runs already: in Docker, in Kubernetes, in a cloud. Clients that are given its `seeds` go
- * through this process, so that `inject()`, `counters` and `whenCommand()` work; whoever knows the real addresses goes on as before.
+ * Returns a handle for a cluster that is already running, for example in Docker, in Kubernetes or at a cloud provider. Clients that
+ * use its `seeds` connect through this process, so `inject()`, `counters` and `whenCommand()` work for them.
  *
- * It reads and writes keys, and leaves the cluster as it is otherwise, unless `allow` says what may happen to it. `stop()` ends the
- * handle and not the cluster. New nodes are found by themselves.
+ * Anything beyond reading and writing keys needs a permission in `allow`. New nodes are discovered automatically. `stop()` closes
+ * the handle and leaves the cluster running.
  *
- * @param seeds some of its nodes: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }`.
- * @throws RedisTestClusterError INVALID_ARGUMENT; START_FAILED when no seed answers as a node of a cluster. Calls that are not
- *   allowed are refused with NOT_ALLOWED, what nobody can do from here with UNSUPPORTED.
+ * @param seeds one or more of its nodes: `'host:port'`, `'rediss://user:password@host:port'` or `{ host, port }`.
+ * @throws RedisTestClusterError INVALID_ARGUMENT; START_FAILED if no node can be reached, or the release is older than Redis 7.0.
  * @example
  * await using cluster = await attachCluster('redis.staging:6379', { password, allow: ['failover'] });
  * const redis = new Redis.Cluster(cluster.seeds, { redisOptions: { password } });
  * await cluster.failover(cluster.nodeForKey('cart'));
  */
-export async function attachCluster(
+export function attachCluster(
   seeds: ClusterSeed | readonly ClusterSeed[],
   options: AttachOptions = {},
 ): Promise<Cluster> {
+  return tracedAsync('attachCluster()', attachCluster, () => attach(seeds, options));
+}
+
+async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: AttachOptions): Promise<Cluster> {
   assertSocketsCanWork('attachCluster()');
   const resolved = resolveAttachOptions(seeds, options);
   const { AttachedBackend } = await import('../backends/attached/attached-backend.js');
@@ -45,6 +49,10 @@ export async function attachCluster(
         onAdded: (instance) => parts.addNode(instance),
         onRemoved: (instance) => parts.topology.members.drop(instance),
       });
+      if (resolved.hazards) {
+        const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');
+        parts.clients.recordHazards(new HazardDetector(cluster.nodes, 1));
+      }
       await parts.life.rememberBaseline();
       parts.clients.reset();
       parts.events.beginTimeline();

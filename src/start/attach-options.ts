@@ -1,5 +1,6 @@
-/** What attachCluster() is given, checked. */
+/** The options of attachCluster(), and their validation. */
 
+import { unescape as unescapeUrl } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
@@ -10,11 +11,11 @@ import type { AttachPermission } from '../protocol/capabilities.js';
 import type { AddressMap } from '../protocol/types/nodes.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
 
-/** Where a cluster is found: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }`, `{ url }`, or several of these. */
+/** The address of a node: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }` or `{ url }`. */
 export type ClusterSeed =
   | string
   | {
-      /** Name or address. */
+      /** Host name or IP address. */
       readonly host: string;
       /** Port for clients. */
       readonly port: number;
@@ -25,15 +26,15 @@ export type ClusterSeed =
     };
 
 export interface AttachOptions {
-  /** An ACL user for what the handle itself asks. Clients log in by themselves. */
+  /** The ACL user for the handle's own commands. Clients log in separately. */
   readonly username?: string;
-  /** Of `username`, or of the default user. */
+  /** The password of `username`, or of the default user. */
   readonly password?: string;
-  /** The nodes speak TLS: true, or what `tls.connect()` of Node.js takes: `{ ca, cert, key, servername }`. */
+  /** Connect with TLS: true, or options for `tls.connect()` such as `{ ca, cert, key, servername }`. */
   readonly tls?: boolean | ConnectionOptions;
   /**
-   * Where the nodes are for this process, by the `host:port` that they announce: as for clients, when the cluster is behind a NAT,
-   * in Docker or in Kubernetes.
+   * Maps the `host:port` that a node announces to an address that this process can reach, like ioredis's `natMap`.
+   * Use it when the cluster is behind a NAT, in Docker or in Kubernetes.
    * @example
    * await attachCluster('localhost:7000', { natMap: { '10.0.0.1:6379': { host: 'localhost', port: 7000 } } });
    */
@@ -41,19 +42,22 @@ export interface AttachOptions {
     | AddressMap
     | ((announced: string) => { readonly host: string; readonly port: number } | null);
   /**
-   * What may happen to the cluster by this handle: see AttachPermission. Default: nothing but reads and writes of keys.
+   * What the handle and its clients may do besides reading and writing keys. See {@link AttachPermission}. Default: nothing.
    * @example
    * await attachCluster('localhost:7000', { allow: ['flush', 'failover'] });
    */
   readonly allow?: readonly AttachPermission[];
-  /** Address of this machine at which clients find the nodes. Default 127.0.0.1. */
+  /** The local address on which the handle listens for clients. Default 127.0.0.1. */
   readonly host?: string;
-  /** Gets a line when a node comes, goes or does not answer. */
+  /** Receives a log line when a node disconnects or cannot be reached. */
   readonly onLog?: LogListener;
+  /** Records what clients do for `clusterHazards()`. Default false. */
+  readonly hazards?: boolean;
 }
 
 export interface ResolvedAttachOptions extends AttachSettings {
   readonly onLog: LogListener | null;
+  readonly hazards: boolean;
 }
 
 export function resolveAttachOptions(
@@ -68,6 +72,7 @@ export function resolveAttachOptions(
     'allow',
     'host',
     'onLog',
+    'hazards',
   ]);
   const list = Array.isArray(seeds) ? seeds : [seeds];
   if (list.length === 0) fail("needs an address, such as 'localhost:7000'");
@@ -76,16 +81,18 @@ export function resolveAttachOptions(
   const username = options.username ?? first?.username ?? '';
   const password = options.password ?? first?.password ?? '';
   for (const [name, value] of Object.entries({ username, password }))
-    if (typeof value !== 'string') fail(`${name} must be a text`);
+    if (typeof value !== 'string') fail(`${name} must be a string`);
   if (username !== '' && password === '') fail(`the user ${username} needs a password`);
   const {
     tls = found.some(({ isSecure }) => isSecure),
     natMap = {},
     allow = [],
+    hazards = false,
     host = '127.0.0.1',
   } = options;
+  if (typeof hazards !== 'boolean') fail(`hazards must be true or false, got ${show(hazards)}`);
   if (typeof tls !== 'boolean' && (typeof tls !== 'object' || tls === null))
-    fail(`tls must be true or what tls.connect() takes, got ${show(tls)}`);
+    fail(`tls must be true or options for tls.connect(), got ${show(tls)}`);
   if (typeof natMap !== 'function' && (typeof natMap !== 'object' || natMap === null))
     fail(
       `natMap must be an object such as { '10.0.0.1:6379': { host, port } } or a function, got ${show(natMap)}`,
@@ -98,6 +105,7 @@ export function resolveAttachOptions(
       const key = `${announced.host}:${announced.port}`;
       return (typeof natMap === 'function' ? natMap(key) : natMap[key]) ?? announced;
     },
+    hazards,
     allowed: permissionsOf(allow),
     host,
     onLog: options.onLog ?? logListenerOfEnvironment(),
@@ -119,7 +127,7 @@ function seedOf(seed: unknown): Seed {
     if (typeof given.host === 'string' && Number.isInteger(port) && port > 0 && port < 65_536)
       return { host: given.host, port, username: '', password: '', isSecure: false };
   }
-  return fail(`a seed is a text such as 'localhost:7000' or { host, port }, got ${show(seed)}`);
+  return fail(`a seed must be a string such as 'localhost:7000' or { host, port }, got ${show(seed)}`);
 }
 
 function seedOfText(text: string): Seed {
@@ -129,13 +137,13 @@ function seedOfText(text: string): Seed {
     url = new URL(hasScheme ? text : `redis://${text}`);
   } catch {
     // The text may have a password.
-    return fail("a seed must be a text such as 'localhost:7000' or 'redis://user:password@host:7000'");
+    return fail("a seed must be a string such as 'localhost:7000' or 'redis://user:password@host:7000'");
   }
   return {
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port: url.port === '' ? 6379 : Number(url.port),
-    username: decodeURIComponent(url.username),
-    password: decodeURIComponent(url.password),
+    username: unescapeUrl(url.username),
+    password: unescapeUrl(url.password),
     isSecure: url.protocol === 'rediss:',
   };
 }

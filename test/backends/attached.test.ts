@@ -55,3 +55,18 @@ it('redirects to the relay of a node that has only just joined', async () => {
   await theirs.migrateSlot({ key: 'b', to: await theirs.addNode() });
   expect(await exchange(first, inline('GET b'))).toBe(`-MOVED 3300 ${cluster.nodes[1]?.name}\r\n`);
 });
+
+it('ages only the keys that its user may write', async () => {
+  const theirs = await startFor({ masters: 1, replicas: 0, config: { user: 'app on >secret ~app:* +@all' } });
+  const real = theirs.nodeForSlot(0);
+  for (const key of ['other', 'app:key']) await real.command('SET', key, 1, 'EX', 600);
+  const cluster = await attach(theirs.seeds, { username: 'app', password: 'secret', allow: ['expire'] });
+  await cluster.advance('1h');
+  expect(await real.command('KEYS', '*')).toEqual(['other']);
+});
+
+it('reports hazards', async () => {
+  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds, { hazards: true });
+  await exchange(cluster.nodeForSlot(0), inline('MGET a b'));
+  expect(cluster.clusterHazards()).toMatchObject([{ kind: 'cross-slot', command: 'MGET' }]);
+});

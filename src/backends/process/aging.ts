@@ -13,7 +13,7 @@ const BATCH = 500;
 const CATCH_UP_MS = 1000;
 
 /**
- * ARGV: milliseconds, '1' if hash fields can have TTLs, then keys.
+ * ARGV: milliseconds, '1' if hash fields can have TTLs, then keys. Keys that the user may not write are skipped.
  * Returns { key, deadline, fields that remain or -1 for the whole key } for everything that is about to expire.
  */
 const AGE = `
@@ -43,8 +43,7 @@ local function agePending(key)
     end
   end
 end
-for index = 3, #ARGV do
-  local key = ARGV[index]
+local function age(key)
   local kind = redis.call('TYPE', key).ok
   if kind == 'stream' then agePending(key) elseif kind == 'hash' and hasFieldTtls then ageFields(key) end
   local at = redis.call('PEXPIRETIME', key)
@@ -55,6 +54,9 @@ for index = 3, #ARGV do
     redis.call('PEXPIRE', key, ${LAST_TTL_MS})
     due[#due + 1] = { key, at, -1 }
   end
+end
+for index = 3, #ARGV do
+  if redis.acl_check_cmd('PEXPIRE', ARGV[index], '1') then age(ARGV[index]) end
 end
 return due
 `;

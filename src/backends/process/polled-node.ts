@@ -53,7 +53,7 @@ export class PolledNode implements NodeView {
     const clusterHost = readOnlyHost(host.version, host.config.values);
     this.#clusterHost = nodesConf === null ? null : clusterHost;
     const state = nodesConf === null ? null : readNodesConf(nodesConf, clusterHost);
-    this.view = { state, info: '', keys: new Map(), migrations: [] };
+    this.view = { state, source: '', info: '', keys: new Map(), migrations: [] };
     const family = migrationFamilyOf(host.version);
     this.slotMigrations = family && {
       family,
@@ -112,7 +112,7 @@ export class PolledNode implements NodeView {
   }
 
   async #poll({ control, onUnreachable }: Polling): Promise<void> {
-    const look = (): Promise<ServerView | Error> => lookAt(control, this.#clusterHost);
+    const look = (): Promise<ServerView | Error> => lookAt(control, this.#clusterHost, this.view);
     // The second attempt is on a new connection.
     const view = await look()
       .catch(look)

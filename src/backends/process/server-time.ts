@@ -11,6 +11,7 @@ import { pause, whileAwake } from './while-awake.js';
 /** Real time between two looks at the servers of somebody who waits: less often the longer he does. */
 const FIRST_LOOK_MS = 10;
 const LAST_LOOK_MS = 40;
+const LONGEST_REST_MS = 500;
 const GROWTH = 1.1;
 /** The longest that advance() waits in real time. */
 const LONGEST_WAIT_MS = 10_000;
@@ -111,11 +112,14 @@ export class ServerTime implements BackendTime {
   ): Promise<boolean> {
     const endMs = realNowMs() + limitMs;
     for (let lookMs = FIRST_LOOK_MS; ; lookMs = Math.min(lookMs * GROWTH, LAST_LOOK_MS)) {
+      const startMs = realNowMs();
       await this.settle();
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
-      await whileAwake(() => pause(lookMs));
-      await timers?.advance(Math.round(lookMs));
+      // On a busy machine, polling must leave this process time to relay the heartbeats.
+      const restMs = Math.min(3 * (realNowMs() - startMs), LONGEST_REST_MS);
+      await whileAwake(() => pause(Math.max(lookMs, restMs)));
+      await timers?.advance(Math.round(realNowMs() - startMs));
     }
   }
 

@@ -13,6 +13,8 @@ import { type ListedMigration, listMigrations } from './server-migrations.js';
 export interface ServerView {
   /** Null without cluster mode. */
   readonly state: ClusterState | null;
+  /** What `state` was read from, without what changes with every heartbeat. */
+  readonly source: string;
   /** INFO replication and INFO keyspace. */
   readonly info: string;
   /** The keys of the slots that are migrating from or to this node. */
@@ -23,7 +25,11 @@ export interface ServerView {
 const MOST_KEYS = '1000000';
 
 /** @param host null without cluster mode. @returns the server's error if it refuses. Rejects if the connection fails. */
-export async function lookAt(server: ServerCommands, host: ClusterHost | null): Promise<ServerView | Error> {
+export async function lookAt(
+  server: ServerCommands,
+  host: ClusterHost | null,
+  last: ServerView,
+): Promise<ServerView | Error> {
   const [migrations, ...replies] = await Promise.all([
     host?.version === undefined ? [] : listMigrations(server, host.version),
     server.run('INFO', 'replication', 'keyspace'),
@@ -34,12 +40,16 @@ export async function lookAt(server: ServerCommands, host: ClusterHost | null): 
   const refusal = replies.slice(0, 3).find((reply) => reply instanceof Error);
   if (refusal !== undefined) return refusal;
   const info = String(replies[0]);
-  const state = host === null ? null : stateOf(replies.slice(1), host);
+  const source = replies
+    .slice(1)
+    .join()
+    .replace(/ \d+ \d+(?= \d+ (?:dis)?connected)|^cluster_stats_.*/gm, '');
+  const state = host === null || source === last.source ? last.state : stateOf(replies.slice(1), host);
   const open = state === null ? [] : [...state.slots.migratingTo, ...state.slots.importingFrom];
   const keys = await Promise.all(
     open.map(async ([slot]) => [slot, await keysOf(server, slot, info)] as const),
   );
-  return { state, info, migrations, keys: new Map(keys) };
+  return { state, source, info, migrations, keys: new Map(keys) };
 }
 
 /** The databases that have keys, according to INFO. */

@@ -97,6 +97,7 @@ export class ClusterMembers {
       this.#owner.pump.input(() => instance.start());
       if (node.zone !== zone && zone)
         invalid(call, 'zone conflicts with availability-zone in config. Use the option zones instead.');
+      if (instance.settled !== undefined) await instance.settled();
       this.#owner.assignAddress(node);
     } catch (error) {
       await node.kill();
