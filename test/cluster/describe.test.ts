@@ -162,10 +162,10 @@ describe('CLUSTER SHARDS', () => {
     // The replica took over: it leads the old master now.
     other.replicaOf = replica;
     other.flags = NodeFlag.REPLICA;
-    other.ownReplicas.length = 0;
+    other.replicas = [];
     replica.replicaOf = null;
     replica.flags = NodeFlag.MASTER;
-    replica.ownReplicas.push(other);
+    replica.replicas = [other];
     state.slots.unassign(9);
     assignRange(state, replica, 9, 9);
     const order = (audience: ClusterAudience) =>

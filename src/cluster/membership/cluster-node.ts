@@ -30,7 +30,8 @@ export class ClusterNode {
   #description: NodeDescription;
   configEpoch = 0;
   #slots = SlotBitmap.EMPTY;
-  #replicas: ClusterNode[] | null = null;
+  /** This node's replicas in the order in which they were learned; replica-list.ts changes them. */
+  replicas = NO_REPLICAS;
   /** The master of this node; null for masters and for replicas whose master is unknown. */
   replicaOf: ClusterNode | null = null;
   replicationOffset = 0;
@@ -110,16 +111,6 @@ export class ClusterNode {
   get ownSlots(): SlotBitmap {
     if (this.#slots.isShared) this.#slots = this.#slots.copy();
     return this.#slots;
-  }
-
-  /** This node's replicas in the order in which they were learned; replica-list.ts changes them. */
-  get replicas(): readonly ClusterNode[] {
-    return this.#replicas ?? NO_REPLICAS;
-  }
-
-  get ownReplicas(): ClusterNode[] {
-    this.#replicas ??= [];
-    return this.#replicas;
   }
 
   get link(): BusLink | null {

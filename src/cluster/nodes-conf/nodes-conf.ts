@@ -20,20 +20,45 @@ export function writeNodesConf(state: ClusterState, version: RedisVersion = DEFA
 /** The same of what the node knows now. @returns what makes the text, whenever it is wanted. */
 export function nodesConfOf(state: ClusterState, version: RedisVersion = DEFAULT_VERSION): () => string {
   const lines: NodeLine[] = [];
-  for (const node of state.nodes.list) if (!node.inHandshake) lines.push(lineOf(state, node));
+  const times = new Float64Array(2 * state.nodes.size);
+  for (const node of state.nodes.list) {
+    if (node.inHandshake) continue;
+    times[2 * lines.length] = node.pingSentMs;
+    times[2 * lines.length + 1] = node.pongReceivedMs;
+    lines.push(shared(lineOf(state, node)));
+  }
   const { currentEpoch, lastVoteEpoch } = state;
   const tls = state.host.config['tls-cluster'];
   const tellsClientFields = keepsClientEndpoints(state.version);
   return () => {
     let text = '';
-    for (const line of lines) {
+    for (const [index, line] of lines.entries()) {
+      const [pingSentMs = 0, pongReceivedMs = 0] = times.subarray(2 * index, 2 * index + 2);
       const address = keepsAuxiliaryFields(version)
         ? addressWithAuxiliaryFields(line.description, tellsClientFields)
         : plainAddress(line.description, tls);
-      text += `${textOfLine(line, address)}\n`;
+      text += `${textOfLine({ ...line, pingSentMs, pongReceivedMs }, address)}\n`;
     }
     return `${text}vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}\n`;
   };
+}
+
+const lastLines = new WeakMap<NodeDescription, NodeLine>();
+
+/** A line that is equal but for its times. A thousand nodes keep a million lines, and nearly all of them agree. */
+function shared(line: NodeLine): NodeLine {
+  const last = lastLines.get(line.description);
+  const isSame =
+    last?.id === line.id &&
+    last.flags === line.flags &&
+    last.masterId === line.masterId &&
+    last.epoch === line.epoch &&
+    last.isConnected === line.isConnected &&
+    last.slots === line.slots &&
+    last.openSlots === line.openSlots;
+  if (isSame) return last;
+  lastLines.set(line.description, line);
+  return line;
 }
 
 /** The TLS port is written even when there is none. */

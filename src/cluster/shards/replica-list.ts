@@ -16,7 +16,8 @@ export function listedReplicas(master: ClusterNode, version: RedisVersion): read
 /** Also makes the master one that replicas of other masters may migrate to. */
 export function addReplica(master: ClusterNode, replica: ClusterNode): void {
   if (master.replicas.includes(replica)) return;
-  master.ownReplicas.push(replica);
+  // push() would reserve room for 17, in each of half a million views.
+  master.replicas = master.replicas.concat([replica]);
   master.watcher?.onNodeChanged(master);
   master.flags |= NodeFlag.MIGRATE_TO;
 }
@@ -24,7 +25,7 @@ export function addReplica(master: ClusterNode, replica: ClusterNode): void {
 export function removeReplica(master: ClusterNode, replica: ClusterNode): void {
   const index = master.replicas.indexOf(replica);
   if (index === -1) return;
-  master.ownReplicas.splice(index, 1);
+  master.replicas = master.replicas.filter((other) => other !== replica);
   master.watcher?.onNodeChanged(master);
   if (master.replicas.length === 0) master.flags &= ~NodeFlag.MIGRATE_TO;
 }

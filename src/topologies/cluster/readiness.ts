@@ -24,39 +24,53 @@ export function convergenceProblem(nodes: readonly TestNode[]): string | null {
   return null;
 }
 
-/** What keeps the cluster from being ok, in words; null when nothing does: every running node says ok, every slot is served by a running master, all agree on who serves what, every running replica is in sync and known as such. A paused node answers nobody, so it counts as one that does not run. */
+/** A wait asks after every instant. In a cluster larger than this, the node that was not ready last time is checked first. */
+const FEW_NODES = 32;
+const lastUnready = new WeakMap<readonly TestNode[], number>();
+
+/**
+ * Why the cluster is not ok; null when every running node says ok, every slot has a running master, all nodes agree on roles and
+ * slots, and every running replica is in sync and listed. A paused node counts as not running.
+ */
 export function readinessProblem(nodes: readonly TestNode[]): string | null {
-  const running = nodes.filter(({ state }) => state === 'running');
-  const symptom = symptomOf(running);
+  const symptom = symptomOf(nodes);
   if (symptom === null) return null;
-  const known = running[0]?.instance.node.cluster?.state.nodes;
+  const known = nodes.find(({ state }) => state === 'running')?.instance.node.cluster?.state.nodes;
   const down = nodes.find((node) => node.state !== 'running' && (known?.get(node.id)?.slots.count ?? 0) > 0);
   return down === undefined
     ? symptom
     : `master ${down.name} is ${down.state} and has not been replaced; ${symptom}`;
 }
 
-function symptomOf(running: readonly TestNode[]): string | null {
+function symptomOf(nodes: readonly TestNode[]): string | null {
+  const first = nodes.length > FEW_NODES ? (lastUnready.get(nodes) ?? 0) : 0;
   let served = 0;
-  for (const node of running) {
-    const { cluster, replication } = node.instance.node;
-    if (cluster === null) continue;
-    const { state } = cluster;
-    if (!state.ok) return `${node.name} says cluster_state:fail`;
-    const { myself } = state;
-    if (myself.isMaster) {
-      served += myself.slots.count;
-      continue;
+  for (let checked = 0; checked < nodes.length; checked++) {
+    const index = (first + checked) % nodes.length;
+    const node = nodes[index] as TestNode;
+    const state = node.state === 'running' ? node.instance.node.cluster?.state : undefined;
+    if (state === undefined) continue;
+    const problem = problemOf(node, state);
+    if (problem !== null) {
+      lastUnready.set(nodes, index);
+      return problem;
     }
-    if (!replication.isMasterLinkUp()) return `${node.name} is not in sync with its master`;
-    const master = node.master;
-    if (master?.isRunning === true && !isOnline(master, node))
-      return `${master.name} does not count ${node.name} as online`;
-    if (master?.isRunning === true && !listsReplica(master, myself))
-      return `${master.name} does not list ${node.name} in CLUSTER SLOTS yet`;
+    if (state.myself.isMaster) served += state.myself.slots.count;
   }
   if (served < SLOT_COUNT) return `${SLOT_COUNT - served} slots have no running master`;
-  return disagreement(running);
+  return disagreement(nodes.filter(({ state }) => state === 'running'));
+}
+
+function problemOf(node: TestNode, { ok, myself }: ClusterState): string | null {
+  if (!ok) return `${node.name} says cluster_state:fail`;
+  if (myself.isMaster) return null;
+  if (!node.instance.node.replication.isMasterLinkUp()) return `${node.name} is not in sync with its master`;
+  const { master } = node;
+  if (master?.isRunning !== true) return null;
+  if (!isOnline(master, node)) return `${master.name} does not count ${node.name} as online`;
+  return listsReplica(master, myself)
+    ? null
+    : `${master.name} does not list ${node.name} in CLUSTER SLOTS yet`;
 }
 
 /** Every running node lists every running replica in CLUSTER SLOTS. In a big cluster that comes late: gossip spares nodes most of the direct pings, and offsets travel with pings only. */
