@@ -1,4 +1,5 @@
 /** checkDeterminism(): the same seed gives the same run, event for event. */
+import { tracedAsync } from '../base/call-site.js';
 import { runPlan, type Workload } from './simulate.js';
 import { SimulationFailure } from './simulation-failure.js';
 import { planRuns, type RunPlan, type SimulateOptions, type SimulationRun } from './simulation-options.js';
@@ -7,18 +8,19 @@ import { planRuns, type RunPlan, type SimulateOptions, type SimulationRun } from
 const SHOWN_BEFORE = 5;
 
 /**
- * Runs each seed twice and compares everything that happened, line by line: events with their virtual times, faults,
- * writes, and who owns what in the end. What a workload does must come from `sim.random` and virtual time alone.
- * @throws SimulationFailure with the invariant `determinism` and the first difference; or as simulate().
+ * Runs each seed twice and compares the records: events with their virtual times, faults, commands and the final slot owners.
+ * A workload passes if it depends only on `sim.random` and virtual time.
+ * @throws SimulationFailure with the invariant `determinism` and the first difference; anything that simulate() throws.
  * @example
  * await checkDeterminism({ seeds: [7], masters: 3, replicas: 1 });
  */
-export async function checkDeterminism(
+export function checkDeterminism(
   options: SimulateOptions = {},
   workload?: Workload,
 ): Promise<SimulationRun[]> {
+  return tracedAsync('checkDeterminism()', checkDeterminism, async () => {
   const runs: SimulationRun[] = [];
-  for (const plan of planRuns(options)) {
+  for (const plan of planRuns(options, workload !== undefined)) {
     const first = await runPlan(plan, workload);
     const second = await runPlan(plan, workload);
     compare(plan, first.record, second.record);
@@ -26,6 +28,7 @@ export async function checkDeterminism(
     options.onRun?.(first.run);
   }
   return runs;
+});
 }
 
 function compare(plan: RunPlan, first: readonly string[], second: readonly string[]): void {
@@ -33,8 +36,8 @@ function compare(plan: RunPlan, first: readonly string[], second: readonly strin
   for (let index = 0; index < length; index++) {
     if (first[index] === second[index]) continue;
     const before = first.slice(Math.max(0, index - SHOWN_BEFORE), index).join('\n');
-    const story = `the same until\n${before}\nthen the first run has\n${first[index] ?? 'ended'}\nand the second\n${second[index] ?? 'ended'}`;
-    const text = `two runs differ from line ${index + 1} of their records on`;
+    const story = `both runs have\n${before}\nthen the first run has\n${first[index] ?? 'ended'}\nand the second\n${second[index] ?? 'ended'}`;
+    const text = `two runs first differ at line ${index + 1} of their records`;
     throw new SimulationFailure(plan, [{ invariant: 'determinism', atMs: 0, text }], story);
   }
 }

@@ -134,7 +134,7 @@ export class RandomFaults {
   async #suspend(): Promise<void> {
     const running = this.#cluster.nodes.filter(({ state }) => state === 'running');
     const durationMs = 1 + this.#random.below(LONGEST_SUSPENSION_MS);
-    this.#watcher.note(`all sleep for ${durationMs} ms`);
+    this.#watcher.note(`pause all nodes for ${durationMs} ms`);
     for (const node of running) node.pause();
     await this.#cluster.advance(durationMs);
     for (const node of running) node.resume();
@@ -191,14 +191,14 @@ export class RandomFaults {
       (other) => other === node || (other !== spared && this.#random.below(3) === 0),
     );
     const oneWay = this.#random.below(ONE_WAY_OF) === 0;
-    this.#watcher.note(`cut off ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
+    this.#watcher.note(`partition ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
     this.#cuts.add(this.#cluster.partition(group, { oneWay }));
   }
 
   #healOne(): void {
     const [cut] = this.#cuts;
     if (cut === undefined) return;
-    this.#watcher.note('heal a cut');
+    this.#watcher.note('heal a partition');
     this.#cuts.delete(cut);
     cut.heal();
   }
@@ -217,7 +217,7 @@ export class RandomFaults {
   #spoilMessages(kind: 'delay' | 'drop'): void {
     const [old] = this.#slow;
     if (old !== undefined) {
-      this.#watcher.note('messages are as before');
+      this.#watcher.note('end a message fault');
       this.#slow.delete(old);
       old.dispose();
       return;
@@ -225,11 +225,11 @@ export class RandomFaults {
     const from = pick(this.#cluster.nodes, this.#random);
     if (kind === 'delay') {
       const max = 1 + this.#random.below(LONGEST_DELAY_MS);
-      this.#watcher.note(`messages of ${from.name} take up to ${max} ms`);
+      this.#watcher.note(`delay messages from ${from.name} by up to ${max} ms`);
       this.#slow.add(this.#cluster.delayMessages({ min: 0, max }, { from }));
     } else {
       const percent = 1 + this.#random.below(MOST_LOST);
-      this.#watcher.note(`${percent} of 100 messages of ${from.name} get lost`);
+      this.#watcher.note(`drop ${percent}% of the messages from ${from.name}`);
       this.#slow.add(this.#cluster.dropMessages({ from, probability: percent / 100 }));
     }
   }

@@ -79,7 +79,7 @@ export class ReplacedNodes {
     for (const member of members) {
       for (const [id, newcomer] of this.#watched.formerIds) {
         if (stateOf(member).nodes.get(id)?.port)
-          return { invariant: 'L10', text: `${member.name} still takes ${newcomer.name} for ${id}` };
+          return { invariant: 'L10', text: `${member.name} still mistakes ${newcomer.name} for ${id}` };
       }
     }
     return null;

@@ -1,5 +1,6 @@
 /** A client of a simulated cluster, without sockets: it follows redirections, and virtual time passes while it waits. */
 
+import { redactArguments } from '../base/secrets.js';
 import { checkOptions } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -14,11 +15,11 @@ const FOLLOWED_REDIRECTS = 5;
 const DEFAULT_TIMEOUT_MS = 10_000;
 
 export interface SimulationClientOptions {
-  /** Virtual time after which it gives up on an answer; default 10 s. */
+  /** Virtual time to wait for a reply. Default '10s'. */
   readonly timeout?: Duration;
   /**
-   * Virtual time for which it tries again, beginning at any node, what was not executed because a node does not serve at the
-   * moment: CLUSTERDOWN, TRYAGAIN, LOADING, MASTERDOWN, too many redirections, a node that is dead. Default: not at all.
+   * Virtual time for which to retry after CLUSTERDOWN, TRYAGAIN, LOADING, MASTERDOWN, too many redirects or a dead node.
+   * Default: no retries.
    */
   readonly retryFor?: Duration;
 }
@@ -53,13 +54,13 @@ export class SimulationClient {
   }
 
   /**
-   * Runs a command: begins at any running node, follows MOVED and ASK. It has one connection to each node, which keeps its
-   * state; while a blocking command waits there, what it sends next waits too. Other clients do not.
-   * @throws RedisTestClusterError COMMAND_FAILED with Redis's text; STOPPED when no node runs; TIMEOUT when no answer comes
-   *   in time: then it ends that connection.
+   * Sends a command to a random running node, and follows MOVED and ASK. The client keeps one connection to each node, so a
+   * blocking command delays its later commands to that node.
+   * @throws RedisTestClusterError COMMAND_FAILED with Redis's error; STOPPED when no node is running; TIMEOUT when no reply
+   *   arrives in time, which closes the connection.
    */
   async command(...args: readonly CommandArgument[]): Promise<CommandReply> {
-    const sent = `${this.#name} ${args.map(String).join(' ')}`;
+    const sent = `${this.#name} ${redactArguments(args.map(String)).join(' ')}`;
     try {
       const reply = await this.#commandWithRetries(args);
       this.#owner.record(`${sent} -> ${JSON.stringify(reply)}`);

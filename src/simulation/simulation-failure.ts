@@ -3,7 +3,7 @@ import { RedisTestClusterError } from '../base/error.js';
 import type { Violation } from './invariants/violations.js';
 import { type RunPlan, repeatLine } from './simulation-options.js';
 
-/** An invariant did not hold in a run of simulate(). The message has the seed, the virtual time, the last events, and how to repeat it. */
+/** A run of simulate() violated an invariant. The message has the seed, the last events and the call that repeats the run. */
 export class SimulationFailure extends RedisTestClusterError {
   readonly seed: number;
   /** The name of the first invariant that was broken: `S1`, `L4`...; `workload` when your own function threw. */

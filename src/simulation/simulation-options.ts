@@ -5,14 +5,19 @@ import { type Duration, toMilliseconds } from '../base/duration.js';
 import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
+import { hasSecrets } from '../start/repeat-line.js';
 import { Random } from '../time/random.js';
 
 /**
- * What may happen to the cluster: `crash` kills nodes and starts them again, with the data they had or without, `pause` stops
- * and continues them, `suspend` stops all of them for some seconds, `partition` cuts groups off (also one way) and heals,
- * `reconnect` breaks the connections of a node, `failover` sends CLUSTER FAILOVER, also with FORCE and TAKEOVER, `migrate`
- * moves slots, `config` changes directives, `delay` and `drop` slow down and lose messages of the bus, `clock` sets the clock of
- * one node forward or back, `identity` lets a node come back without its nodes.conf.
+ * The faults that a simulation injects.
+ *
+ * - `crash`: kills a node, and restarts it with or without its data.
+ * - `pause`: pauses and resumes a node. `suspend`: pauses all nodes for a few seconds.
+ * - `partition`: partitions the network, in one or both directions. `reconnect`: breaks a node's connections.
+ * - `failover`: sends CLUSTER FAILOVER, also with FORCE or TAKEOVER.
+ * - `migrate`: migrates slots. `config`: changes directives.
+ * - `delay`, `drop`: delays or drops cluster bus messages.
+ * - `clock`: sets a node's clock forward or back. `identity`: restarts a node without its nodes.conf.
  */
 export type FaultKind =
   | 'crash'
@@ -48,7 +53,7 @@ export type CountOrRange = number | readonly [least: number, most: number];
 
 export interface SimulateOptions {
   /**
-   * How many seeds, from 1 on; or which. Default 10. With REDIS_SIM_SEED in the environment only that one is run.
+   * A number of seeds starting at 1, an array, or a range. Default 10. The variable REDIS_SIM_SEED overrides it.
    * @example
    * await simulate({ seeds: 100 });
    * await simulate({ seeds: [7, 42] });
@@ -58,36 +63,36 @@ export interface SimulateOptions {
     | number
     | readonly number[]
     | {
-        /** The first one. */
+        /** The first seed. */
         readonly from: number;
-        /** How many. */
+        /** The number of seeds. */
         readonly count: number;
       };
   /**
-   * Default 3.
+   * The number of masters, 3 to 50. Default 3.
    * @example
    * await simulate({ masters: [3, 5], replicas: [0, 2] });
    */
   readonly masters?: CountOrRange;
-  /** Of each master; default 1. */
+  /** Replicas per master, 0 to 10. Default 1. */
   readonly replicas?: CountOrRange;
-  /** Faults of the default workload. Default 14. */
+  /** How often the default workload starts or ends a fault. Default 14. */
   readonly steps?: number;
-  /** Which faults there may be; default all but `clock` and `identity`, after which a cluster may need more of an operator. */
+  /** The faults to draw from. Default: all except `clock` and `identity`, which can need an operator's repair. */
   readonly faults?: readonly FaultKind[];
   /** cluster-node-timeout, default '2s'. */
   readonly nodeTimeout?: Duration;
-  /** Virtual time in which the cluster has to be well again when all faults are over. Default '120s'. */
+  /** Virtual time within which the cluster must converge after the last fault. Default '120s'. */
   readonly bound?: Duration;
-  /** Anything else of the clusters. With `bus: 'tcp'` there are sockets, and a seed does not give the very same run again. */
+  /** Further cluster options. `bus: 'tcp'` opens sockets, so a seed no longer repeats a run exactly. */
   readonly cluster?: Pick<ClusterOptions, 'version' | 'config' | 'bus'>;
-  /** A folder for pages about runs that fail, as the option `report` of startCluster(). */
+  /** A directory for HTML reports of failed runs. */
   readonly report?: string;
-  /** Is told of each run that held. */
+  /** Called after each run that passed. */
   readonly onRun?: (run: SimulationRun) => void;
 }
 
-/** What one seed did. */
+/** The summary of one run. */
 export interface SimulationRun {
   readonly seed: number;
   readonly masters: number;
@@ -102,6 +107,8 @@ export interface SimulationRun {
 
 /** One seed with everything decided. */
 export interface RunPlan {
+  /** A function of the test drives the run. */
+  readonly hasWorkload?: boolean;
   readonly seed: number;
   readonly masters: number;
   readonly replicas: number;
@@ -132,7 +139,7 @@ const MOST_MASTERS = 50;
 const MOST_REPLICAS = 10;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function planRuns(options: SimulateOptions): RunPlan[] {
+export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan[] {
   checkOptions('simulate()', options, OPTIONS);
   const masters = range('masters', options.masters ?? 3, FEWEST_MASTERS, MOST_MASTERS);
   const replicas = range('replicas', options.replicas ?? 1, 0, MOST_REPLICAS);
@@ -141,6 +148,7 @@ export function planRuns(options: SimulateOptions): RunPlan[] {
   if (unknown !== undefined || faults.length === 0)
     fail(`faults must be some of ${FAULT_KINDS.join(', ')}, got ${unknown ?? 'none'}`);
   const shared = {
+    hasWorkload,
     steps: integer('steps', options.steps ?? 14, 0, 100_000),
     faults,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
@@ -174,9 +182,9 @@ export function repeatingOptions(plan: RunPlan): SimulateOptions {
 /** The call that repeats a run. */
 export function repeatLine(plan: RunPlan): string {
   const parts = Object.entries(repeatingOptions(plan)).map(
-    ([name, value]) => `${name}: ${JSON.stringify(value)}`,
+    ([name, value]) => name === 'cluster' && hasSecrets(plan.cluster.config) ? 'cluster: options.cluster' : `${name}: ${JSON.stringify(value)}`,
   );
-  return `simulate({ ${parts.join(', ')} })   (or ${SEED_VARIABLE}=${plan.seed} and the test as it is)`;
+  return `simulate({ ${parts.join(', ')} }${plan.hasWorkload === true ? ', workload' : ''}) // or run the test with ${SEED_VARIABLE}=${plan.seed}`;
 }
 
 function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {

@@ -52,7 +52,7 @@ const SHOWN_CALLS = 20;
 export class Simulation {
   readonly seed: number;
   readonly cluster: Cluster;
-  /** Randomness of this seed for the workload, apart from that of the nodes: `below(n)`, `fraction()`. */
+  /** A seeded generator for the workload, separate from that of the nodes: `below(n)`, `fraction()`. */
   readonly random: Random;
   /** A client without sockets that follows redirections and lets virtual time pass while it waits; see newClient() for more. */
   readonly client: SimulationClient;
@@ -134,8 +134,8 @@ export class Simulation {
   }
 
   /**
-   * One random fault begins or ends, then some seconds pass.
-   * @param round is done every now and then in that time, at most 200 ms apart; by default some clients write.
+   * Starts or ends one random fault, then advances by a few seconds.
+   * @param round called at least every 200 ms during that time. Default: `actSome()`.
    */
   async step(round: () => void = () => this.actSome()): Promise<void> {
     this.#faultCount++;
@@ -159,7 +159,7 @@ export class Simulation {
   }
 
   /**
-   * One more client, with connections of its own: for those that wait for each other.
+   * Creates another client with its own connections, for example to send blocking commands.
    * @throws RedisTestClusterError INVALID_ARGUMENT
    * @example
    * const worker = sim.newClient({ timeout: '1m' });
@@ -177,28 +177,28 @@ export class Simulation {
     return new SimulationClient(owner, `client ${++this.#clientCount}`, options);
   }
 
-  /** One client writes a key of its own at any node and follows redirections. What it is told is checked, and what becomes of the write. */
+  /** Writes a new key through a random node, following redirects. The invariants check the replies and track the write. */
   write(): void {
     this.#clients.write();
   }
 
-  /** Some clients write at once. */
+  /** Calls `write()` three times. */
   writeSome(): void {
     for (let client = 0; client < CLIENTS_OF_ROUND; client++) this.write();
   }
 
-  /** Some clients do something: write, also in transactions, read, wait for lists, listen to shard channels. */
+  /** Starts three random client actions: a write, a transaction, a read, a blocking pop or a shard subscription. */
   actSome(): void {
     for (let client = 0; client < CLIENTS_OF_ROUND; client++) this.#clients.act();
   }
 
-  /** Moves virtual time on and checks the invariants after every instant at which something happened. */
+  /** Advances virtual time, and checks the invariants after every instant. */
   async advance(duration: Duration): Promise<void> {
     const untilMs = this.cluster.now() + toMilliseconds(duration, 'advance(duration)');
     await this.#runUntil(() => this.cluster.now() >= untilMs, untilMs - this.cluster.now());
   }
 
-  /** Says what the workload does, for whoever reads of a failure. */
+  /** Adds a line to the list of actions that a failure prints. */
   note(text: string): void {
     this.#actions.push(this.#stamped(text));
   }
@@ -207,12 +207,12 @@ export class Simulation {
     return `+${(this.#elapsedMs / 1000).toFixed(3)}s ${text}`;
   }
 
-  /** An invariant of your own does not hold: the run fails at the end of this instant. */
+  /** Reports a violation of your own invariant. The run fails at the end of the current instant. */
   report(invariant: string, text: string): void {
     this.#violations.report(invariant, text);
   }
 
-  /** Ends all faults: cuts heal, paused processes go on, dead ones start again. */
+  /** Ends all faults: heals partitions, resumes paused nodes and restarts dead ones. */
   async heal(): Promise<void> {
     this.note('heal everything');
     this.#monitor.onFault();
@@ -228,9 +228,8 @@ export class Simulation {
   }
 
   /**
-   * heal(), and then the cluster has to find together within the bound, and to stay so. After that, in every other run, a
-   * master dies for good: a replica has to take its place in the time that the specification gives it, without any help.
-   * Done at the end of every run.
+   * Calls `heal()`, and checks that the cluster converges within `bound` and stays healthy. In half of the runs it then kills a
+   * master, which a replica must replace within the time that the specification allows. Every run ends with this.
    */
   async converge(): Promise<void> {
     await this.heal();
@@ -242,10 +241,10 @@ export class Simulation {
     const ask: Ask = (node, argv) => this.#ask(node, argv);
     await this.#replaced.repair(
       ask,
-      (problem) => this.#within(problem, boundMs, 'after all faults were over'),
+      (problem) => this.#within(problem, boundMs, 'after the last fault ended'),
       (durationMs) => this.#advanceInRounds(durationMs),
     );
-    await this.#within(() => meetingProblem(nodes), boundMs, 'after all faults were over');
+    await this.#within(() => meetingProblem(nodes), boundMs, 'after the last fault ended');
     await this.#migrations.repair(ask, () => this.#agree(ask));
     await attachEmptyWinners(this.#watched, ask);
     await this.cluster.waitFor('ok', { timeout: boundMs });
@@ -263,7 +262,7 @@ export class Simulation {
     const hasAgreed = await this.#runUntil(() => problem() === null, boundMs);
     const isCovered = await coverAbandonedSlots(this.#watched, ask);
     if (isCovered) await this.#within(problem, boundMs, 'after abandoned slots were given an owner');
-    else if (!hasAgreed) this.#reportLate(problem(), boundMs, 'after all faults were over');
+    else if (!hasAgreed) this.#reportLate(problem(), boundMs, 'after the last fault ended');
   }
 
   /** One master dies and stays dead. */
@@ -272,7 +271,7 @@ export class Simulation {
     const master = pickMortal(this.cluster, this.random);
     if (master === null) return;
     const takeover = new Takeover(this.cluster, master, nodeTimeoutMs);
-    this.note(`kill ${master.name} for good`);
+    this.note(`kill ${master.name} and wait for a failover`);
     this.#monitor.onFault();
     await master.kill();
     const isOver = (): boolean => takeover.isOver;
@@ -301,7 +300,7 @@ export class Simulation {
 
   async #rest(nodes: readonly TestNode[]): Promise<void> {
     const { ledger } = this.#monitor;
-    await this.#within(() => restingProblem(nodes, ledger), this.#plan.boundMs, 'after all was well');
+    await this.#within(() => restingProblem(nodes, ledger), this.#plan.boundMs, 'after the cluster converged');
   }
 
   /** Nothing is wrong any more within that time. */
@@ -321,10 +320,10 @@ export class Simulation {
     if (courier.pendingRetries > 0)
       this.report(
         'L9',
-        `${courier.pendingRetries} commands are still tried again, though the cluster is well`,
+        `${courier.pendingRetries} commands are still being retried, although the cluster is healthy`,
       );
     for (const node of this.#clients.leave())
-      this.report('L9', `${node.name} still has sessions of clients that have gone`);
+      this.report('L9', `${node.name} still has sessions of clients that disconnected`);
   }
 
   /** Sends a command, and does not wait for an answer. */
@@ -362,7 +361,7 @@ export class Simulation {
     }
   }
 
-  /** The whole run: the workload, then converge(). */
+  /** Runs the workload, then `converge()`. */
   async run(workload: (sim: Simulation) => Promise<void> | void): Promise<SimulationRun> {
     try {
       await workload(this);
@@ -378,7 +377,7 @@ export class Simulation {
     return this.#summary();
   }
 
-  /** Everything that was done and seen, line by line: two runs of a seed have the same. */
+  /** All events, actions and commands, one per line. Two runs of a seed have the same record. */
   get record(): readonly string[] {
     const events = this.cluster.events.map(
       ({ atMs, node, event }) => `${atMs} ${node} ${JSON.stringify(event)}`,
@@ -419,7 +418,7 @@ export class Simulation {
     const calls = this.#calls.slice(-SHOWN_CALLS).join('\n');
     const story = [
       `virtual time ${now} (+${this.#elapsedMs} ms), ${masters} masters with ${replicas} replicas each`,
-      `what was done:\n${this.#actions.join('\n')}`,
+      `actions:\n${this.#actions.join('\n')}`,
       ...(calls === '' ? [] : [`last commands:\n${calls}`]),
       `last events:\n${events}`,
     ].join('\n');

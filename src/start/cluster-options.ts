@@ -40,7 +40,7 @@ export interface ClusterOptions {
   readonly clock?: ClockMode | 'skipping';
   /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
   readonly startTime?: number | Date;
-  /** Seed of all randomness in the cluster, an integer. Default: a random one, see `cluster.seed`. */
+  /** The seed of all randomness, an integer. With `clock: 'manual'` it repeats a run exactly. Default: random, see `cluster.seed`. */
   readonly seed?: number;
   /** How nodes of this cluster talk to each other: in memory (default), or over TCP on their bus ports. */
   readonly bus?: 'memory' | 'tcp';

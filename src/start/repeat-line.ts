@@ -14,7 +14,7 @@ export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptio
     ([name, value]) => value !== undefined && !IRRELEVANT.has(name) && (isCluster || name !== 'masters'),
   );
   const printed = entries.flatMap(([name, value]) => {
-    const code = name === 'files' || (name === 'config' && hasSecret(options)) ? undefined : codeOf(value);
+    const code = name === 'files' || (name === 'config' && hasSecrets(options.config)) ? undefined : codeOf(value);
     return code === undefined || code.length > LONGEST_VALUE ? [] : `${name}: ${code}`;
   });
   if (printed.length < entries.length) printed.unshift('...options');
@@ -23,7 +23,8 @@ export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptio
   return clock === 'flowing' ? `${call} // timing repeats exactly only with clock: 'manual'` : call;
 }
 
-function hasSecret({ config }: ResolvedClusterOptions): boolean {
+/** True when these directives must not be printed. */
+export function hasSecrets(config: object = {}): boolean {
   const lines = Object.entries(config).map(([name, value]) => `${name} ${[value].flat().join(' ')}`);
   return lines.some((line) => redactDirective(line) !== line);
 }

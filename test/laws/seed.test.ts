@@ -1,7 +1,7 @@
 /** A seed repeats a run. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { startCluster, startServer } from '../../src/index.js';
+import { simulate, startCluster, startServer } from '../../src/index.js';
 import { assertSame, play, runs, setups, start, stories } from './timing.js';
 
 const CRASH = { what: 'kill', node: 0, thenMs: 25_000 };
@@ -72,4 +72,16 @@ it.each([
   expect(line).toBe(
     "startCluster({ ...options, seed: 5, masters: 1, replicas: 0 }) // timing repeats exactly only with clock: 'manual'",
   );
+});
+
+it('a failed simulation offers a call with its workload and without passwords', async () => {
+  const options = { seeds: [3], replicas: 0, cluster: { config: { masterauth: 'hidden' } } };
+  const workload = async (sim) => {
+    await sim.client.command('CONFIG', 'SET', 'masterauth', 'hidden');
+    sim.report('X', `drew ${sim.random.below(1e6)}`);
+  };
+  const { message } = await simulate(options, workload).catch((error) => error);
+  expect(message).not.toContain('hidden');
+  const again = new Function('simulate', 'options', 'workload', `return ${message.split('\n').at(-1)}`);
+  await expect(again(simulate, options, workload)).rejects.toMatchObject({ message });
 });

@@ -281,7 +281,7 @@ export class Courier {
     if (!errand.keys.some((key) => slotForKey(key) === slot))
       this.#watched.report(
         'S17',
-        `${node.name} sent a client away for slot ${slot}, which it had not asked for`,
+        `${node.name} redirected a client for slot ${slot}, which it had not asked for`,
       );
     if (error.word === 'MOVED') this.#isTrueMoved(node, target, slot);
     else this.#isTrueAsk(node, target, slot, errand, askedFor);
@@ -292,7 +292,7 @@ export class Courier {
     if (!node.isRunning) return;
     const owner = stateOf(node).slots.ownerOf(slot);
     if (target === node || !this.#isAt(owner, target))
-      this.#watched.report('S17', `${node.name} sent a client to ${target.name} for a slot of ${owner?.id}`);
+      this.#watched.report('S17', `${node.name} redirected a client to ${target.name} for a slot of ${owner?.id}`);
   }
 
   /** That node is there, or was until it lost its nodes.conf. */
@@ -324,15 +324,15 @@ export class Courier {
     if (!this.#isAt(where, target) || slots.ownerOf(slot) !== source)
       this.#watched.report(
         'S17',
-        `${node.name} sent a client to ask ${target.name}, which takes no slot ${slot} from it`,
+        `${node.name} replied ASK to ${target.name}, which is not importing slot ${slot} from it`,
       );
     // ASKING holds for one command: others of a pipeline may be for other slots on their way.
     if (askedFor === slot)
-      this.#watched.report('S17', `${node.name} sent a client on for slot ${slot} that had sent ASKING`);
+      this.#watched.report('S17', `${node.name} redirected a client for slot ${slot} although it had sent ASKING`);
     if (keys.some((key) => slotForKey(key) === slot && isStoredAt(node, key)))
       this.#watched.report(
         'S17',
-        `${node.name} sent a client to ask for ${keys.join(' ')}, and has some of them`,
+        `${node.name} replied ASK for ${keys.join(' ')}, and has some of them`,
       );
   }
 
@@ -340,7 +340,7 @@ export class Courier {
   #isTrueTryAgain(node: TestNode, { keys }: Errand): void {
     if (!node.isRunning) return;
     if (keys.length < 2 || !isSlotOpen(node, slotForKey(keys[0] ?? '')))
-      this.#watched.report('S17', `${node.name} told a client to try again with ${keys.join(' ')}`);
+      this.#watched.report('S17', `${node.name} replied TRYAGAIN for ${keys.join(' ')}`);
   }
 
   get #nowMs(): number {

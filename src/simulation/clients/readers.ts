@@ -42,7 +42,7 @@ export class Readers {
       if (owner !== myself && !slots.importingFrom.has(slot))
         report('S17', `${node.name} served ${key} of a foreign slot`);
     } else if (!fromReplicas) {
-      report('S18', `the replica ${node.name} served ${key} to a client that had not said READONLY`);
+      report('S18', `the replica ${node.name} served ${key} to a client that had not sent READONLY`);
     } else if (owner === null || owner !== myself.replicaOf) {
       report('S18', `the replica ${node.name} served ${key}, whose slot is not its master's`);
     }

@@ -41,7 +41,7 @@ export class ShardSubscribers implements Invariant {
           if (connection.session.subscriptions?.shardChannels.has(channel) === true)
             this.#watched.report(
               'S22',
-              `${node.name} still has a subscriber of ${channel} that it said goodbye to`,
+              `${node.name} still has a subscriber of ${channel} that it has unsubscribed`,
             );
         };
       },

@@ -46,7 +46,7 @@ export class Transactions {
   #wroteNone(node: TestNode, keys: readonly string[], isFirst: boolean): void {
     const stored = keys.filter((key) => isStoredAt(node, key));
     if (isFirst && stored.length > 0)
-      this.#watched.report('S19', `${node.name} sent a client away and wrote ${stored.join(' ')}`);
+      this.#watched.report('S19', `${node.name} redirected a client and wrote ${stored.join(' ')}`);
   }
 
   #onCommitted(keys: readonly string[], { node, replies, isFirst }: Answers): void {

@@ -95,7 +95,7 @@ export class WireConnection {
     }
     const waiting = this.#waiting.shift();
     if (waiting === undefined)
-      this.#report('S20', `${this.node.name} answered what nobody had asked: ${JSON.stringify(reply)}`);
+      this.#report('S20', `${this.node.name} sent a reply without a request: ${JSON.stringify(reply)}`);
     else waiting(reply);
   }
 

@@ -80,7 +80,7 @@ export class Writers {
     if (confirming.length < count)
       this.#watched.report(
         'S13',
-        `${master.name} counts ${count} replicas that have ${key}, and ${confirming.length} said so`,
+        `${master.name} counts ${count} replicas that have ${key}, and ${confirming.length} acknowledged it`,
       );
     this.#monitor.ledger.confirm(key, having);
   }

@@ -91,7 +91,7 @@ export class Availability implements Invariant {
     if (!heard)
       this.#watched.report(
         'S10',
-        `${node.name} accepted ${key}, ${boundMs} ms after it last heard of a majority`,
+        `${node.name} accepted ${key}, ${boundMs} ms after it last heard from a majority`,
       );
   }
 
@@ -114,7 +114,7 @@ export class Availability implements Invariant {
     const suspect = stateOf(viewer).nodes.get(id);
     const silentMs = clockOf(viewer) - (suspect?.dataReceivedMs ?? 0);
     if (silentMs <= this.#watched.nodeTimeoutMs)
-      this.#watched.report('S8', `${viewer.name} suspects ${id}, heard of ${silentMs} ms ago`);
+      this.#watched.report('S8', `${viewer.name} suspects ${id}, which it heard from ${silentMs} ms ago`);
   }
 
   /** S8: reports of a majority, its own among them, none older than two node timeouts. */

@@ -50,7 +50,7 @@ function nobodyIsSuspected(nodes: readonly TestNode[], deadId: string | null): P
       (known) => (known.isFailing || known.isPossiblyFailing) && known.id !== deadId,
     );
     if (suspect !== undefined)
-      return { invariant: 'L6', text: `${node.name} still takes ${suspect.id} for failing` };
+      return { invariant: 'L6', text: `${node.name} still marks ${suspect.id} as failing` };
   }
   return null;
 }

@@ -138,16 +138,16 @@ export class Elections implements Invariant {
     const master = nodes.get(candidateId)?.replicaOf ?? null;
     const what = `${voter.name} votes in epoch ${request.currentEpoch} for`;
     if (master === null) {
-      report('S4', `${what} ${candidateId}, which is no replica to it`);
+      report('S4', `${what} ${candidateId}, which it does not know as a replica`);
       return;
     }
     if (!master.isFailing && !request.forceAck)
-      report('S4', `${what} a replica of ${master.id}, which does not fail`);
+      report('S4', `${what} a replica of ${master.id}, which is not marked as failing`);
     const votes = this.#lastVotes.get(voter) ?? new Map<string, number>();
     this.#lastVotes.set(voter, votes);
     const agoMs = clockOf(voter) - (votes.get(master.id) ?? Number.NEGATIVE_INFINITY);
     if (agoMs < 2 * nodeTimeoutMs && votesSeldom(voter.version))
-      report('S4', `${what} a replica of ${master.id} ${agoMs} ms after it did last`);
+      report('S4', `${what} a replica of ${master.id} ${agoMs} ms after its previous vote`);
     votes.set(master.id, clockOf(voter));
     for (const [first] of request.slots.ranges) {
       const owner = slots.isUnclaimed(first) ? null : slots.ownerOf(first);

@@ -57,7 +57,7 @@ export class Takeover {
     const boundMs = this.#boundFor(this.#elections);
     if (this.#endedAtMs !== null && tookMs <= boundMs) return null;
     const names = this.#replicas.map(({ name }) => name).join(', ');
-    return `${this.#endedAtMs === null ? 'none' : 'one'} of ${names} took the place of ${this.#master.name} within ${tookMs} ms, ${boundMs} are allowed`;
+    return `${this.#endedAtMs === null ? 'none' : 'one'} of ${names} replaced ${this.#master.name} within ${tookMs} ms, ${boundMs} are allowed`;
   }
 
   /** An election that nobody won is repeated after four node timeouts. */

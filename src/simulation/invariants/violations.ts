@@ -2,7 +2,7 @@
 
 /** An invariant that did not hold. */
 export interface Violation {
-  /** Its name: `S1`...`S23` for what always holds, `L1`...`L10` for what holds in the end. */
+  /** Its name: `S1` to `S23` for safety, `L1` to `L10` for liveness, or the name given to `sim.report()`. */
   readonly invariant: string;
   /** Virtual time since the run began, ms. */
   readonly atMs: number;

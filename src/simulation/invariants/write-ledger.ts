@@ -261,7 +261,7 @@ export class WriteLedger implements Invariant {
       if (sameHistory && write.offset <= got) {
         this.#report(
           'S12',
-          `${winner.name} had the stream up to ${got}, but not ${write.key}, written at ${write.offset}`,
+          `${winner.name} had the stream up to ${got}, but not ${write.key}, written at offset ${write.offset}`,
         );
       }
       if (write.confirmedBy?.has(winner) === true)
@@ -291,7 +291,7 @@ export class WriteLedger implements Invariant {
       if (!isOutbid && (replacedAtMs === undefined || write.atMs < replacedAtMs)) {
         this.#report(
           'S12',
-          `${node.name} became a replica and dropped ${write.key}, written before anybody took its place`,
+          `${node.name} became a replica and dropped ${write.key}, written before it was replaced`,
         );
       }
       this.#giveUp(write, isOutbid ? OUTBID : REPLACED);
@@ -316,7 +316,7 @@ export class WriteLedger implements Invariant {
       if (!isOutbid && write.atMs < replacedAtMs)
         this.#report(
           'S12',
-          `${node.name} lost a slot and dropped ${write.key}, written before anybody took its place`,
+          `${node.name} lost a slot and dropped ${write.key}, written before it was replaced`,
         );
       this.#giveUp(write, isOutbid ? OUTBID : REPLACED);
     }

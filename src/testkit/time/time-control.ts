@@ -225,7 +225,7 @@ function assertBeforeTheEnd(fromMs: number, durationMs: number): void {
   const days = Math.floor((LAST_MS - fromMs) / 86_400_000);
   throw new RedisTestClusterError(
     'INVALID_ARGUMENT',
-    `virtual time ends where Dates do, in the year 275760: it can go on for ${days} days from now, got ${durationMs} ms`,
+    `virtual time ends with the range of Date, in the year 275760: it can advance by at most ${days} more days, got ${durationMs} ms`,
   );
 }
 
