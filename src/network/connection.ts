@@ -225,6 +225,10 @@ class End implements ConnectionEnd {
     this.#connection.onEndClosed();
   }
 
+  forget(): void {
+    this.#connection.network.forget(this.#connection);
+  }
+
   /** The connection was accepted here. */
   open(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;

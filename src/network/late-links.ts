@@ -1,34 +1,62 @@
-/** The bus links of nodes that are born connected with each other: each is made when it is first needed, and most of a million never are. */
+/** The bus links of nodes that start out connected. Each is created when it is needed: a thousand nodes have a million of them. */
 
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { ClusterNode } from '../cluster/membership/cluster-node.js';
+import type { Network } from './network.js';
 import type { NodeProcess } from './node-process.js';
+import type { ProcessBusLink } from './process-bus-link.js';
 
 export interface Member {
   readonly process: NodeProcess;
   readonly state: ClusterState;
 }
 
-/** Connects all of them with each other, in both directions. All run, and know each other. */
+type LinkEnds = readonly [outbound: ProcessBusLink, inbound: ProcessBusLink];
+
+/** Up to this many nodes keep their links. More give each link up after use, because links would take most of their memory. */
+const FEW_NODES = 64;
+/** Before any cron tick of the same millisecond can send something. */
+const BEFORE_ALL_TICKS = -1;
+
+/** Connects all of them with each other, in both directions. All are running, and know each other. */
 export function joinMembers(members: readonly Member[]): void {
   const byId = new Map(members.map((member) => [member.state.myself.id, member]));
+  const network = members[0]?.process.network;
+  const release = network !== undefined && members.length > FEW_NODES ? releaserFor(network) : null;
   for (const member of members) {
     const { process, state } = member;
     state.nodes.joinLate((node, inbound) => {
       const other = byId.get(node.id);
       const seen = other?.state.nodes.get(state.myself.id);
       if (other === undefined || seen === undefined) return;
-      if (inbound) makeLink(other, member, [seen, node]);
-      else makeLink(member, other, [node, seen]);
+      const ends = inbound ? makeLink(other, member, seen, node) : makeLink(member, other, node, seen);
+      if (ends !== null) release?.(ends);
     });
     process.network.connectLate(process.name, () => state.nodes.makeLateLinks());
   }
 }
 
-/** @param views what each of the two knows the other as. */
-function makeLink(from: Member, to: Member, [subject, caller]: readonly [ClusterNode, ClusterNode]): void {
+/** `subject` is what `from` knows of `to`, and `caller` is the reverse. */
+function makeLink(from: Member, to: Member, subject: ClusterNode, caller: ClusterNode): LinkEnds | null {
   const ends = from.process.joinBus(to.process);
-  if (ends === null) return;
+  if (ends === null) return null;
   subject.takeLateLink(ends[0]);
   caller.takeLateLink(ends[1]);
+  return ends;
+}
+
+/** @returns a function that gives a link up in the next millisecond, if everything sent on it has been handled by then. */
+function releaserFor(network: Network): (ends: LinkEnds) => void {
+  const made: LinkEnds[] = [];
+  let changes = 0;
+  const releaseAll = (): void => {
+    for (const ends of made.splice(0))
+      if (network.changes === changes && ends[0].isIdle && ends[1].isIdle)
+        for (const end of ends) end.release();
+  };
+  return (ends) => {
+    if (!network.isFaultless || made.push(ends) > 1) return;
+    changes = network.changes;
+    network.clock.scheduleHeartbeat(network.clock.nowMs() + 1, releaseAll, BEFORE_ALL_TICKS);
+  };
 }

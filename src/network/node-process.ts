@@ -324,7 +324,7 @@ export class NodeProcess implements NodeHost {
   }
 
   /** Has a bus link to another process, as if they had connected when they started. @returns its two ends; null when one of them does not run. */
-  joinBus(other: NodeProcess): readonly [own: BusLink, others: BusLink] | null {
+  joinBus(other: NodeProcess): readonly [own: ProcessBusLink, others: ProcessBusLink] | null {
     const own = this.#newLink(false, this.#inputs?.startedAtMs);
     const others = other.#newLink(true, other.#inputs?.startedAtMs);
     if (own === null || others === null) return null;

@@ -17,6 +17,8 @@ export interface BusTransport {
   send(message: BusMessage, bytes: number): void;
   /** Closes without a call of onClosed. */
   close(): void;
+  /** Takes an in-memory connection off the network without telling either end. */
+  forget?(): void;
 }
 
 /** What a transport tells. Nothing after close(). */
@@ -38,6 +40,8 @@ const GOSSIP_ENTRY_BYTES = 104;
 
 /** What a link needs of the process it belongs to. */
 export interface LinkOwner {
+  /** The process is running, and has handled everything that has arrived. */
+  readonly isCaughtUp: boolean;
   /** When the process started, by its own clock. */
   readonly startedAtMs: number;
   /** Null once the life of the process that the link was made in is over. */
@@ -120,6 +124,17 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
     if (this.#closed) return;
     this.#end();
     this.#transport?.close();
+  }
+
+  /** It is open, and no message waits at this end. */
+  get isIdle(): boolean {
+    return !this.#closed && this.#queue === null && this.#owner.isCaughtUp;
+  }
+
+  /** Its node goes back to a link that is created when needed (late-links.ts). */
+  release(): void {
+    this.node?.releaseLateLink(this);
+    this.#transport?.forget?.();
   }
 
   // What the transport tells

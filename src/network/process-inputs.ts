@@ -44,6 +44,10 @@ export class ProcessInputs implements LinkOwner {
     return this.#isPaused;
   }
 
+  get isCaughtUp(): boolean {
+    return this.#node !== null && this.#inbox.isEmpty;
+  }
+
   get frozenUntilMs(): number {
     return this.#frozenUntilMs;
   }

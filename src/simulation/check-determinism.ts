@@ -19,16 +19,16 @@ export function checkDeterminism(
   workload?: Workload,
 ): Promise<SimulationRun[]> {
   return tracedAsync('checkDeterminism()', checkDeterminism, async () => {
-  const runs: SimulationRun[] = [];
-  for (const plan of planRuns(options, workload !== undefined)) {
-    const first = await runPlan(plan, workload);
-    const second = await runPlan(plan, workload);
-    compare(plan, first.record, second.record);
-    runs.push(first.run);
-    options.onRun?.(first.run);
-  }
-  return runs;
-});
+    const runs: SimulationRun[] = [];
+    for (const plan of planRuns(options, workload !== undefined)) {
+      const first = await runPlan(plan, workload);
+      const second = await runPlan(plan, workload);
+      compare(plan, first.record, second.record);
+      runs.push(first.run);
+      options.onRun?.(first.run);
+    }
+    return runs;
+  });
 }
 
 function compare(plan: RunPlan, first: readonly string[], second: readonly string[]): void {

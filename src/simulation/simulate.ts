@@ -1,8 +1,9 @@
 /** simulate(): whole clusters under random faults, one for each seed, and the invariants of Redis Cluster checked all the way. */
-import { hasSecrets } from '../start/repeat-line.js';
+
 import { tracedAsync } from '../base/call-site.js';
 import { report } from '../report/reported.js';
 import type { Simulation } from './simulation.js';
+import { hasSecrets } from '../start/repeat-line.js';
 import { SimulationFailure } from './simulation-failure.js';
 import {
   planRuns,
@@ -34,14 +35,14 @@ export type Workload = (sim: Simulation) => Promise<void> | void;
  */
 export function simulate(options: SimulateOptions = {}, workload?: Workload): Promise<SimulationRun[]> {
   return tracedAsync('simulate()', simulate, async () => {
-  const runs: SimulationRun[] = [];
-  for (const plan of planRuns(options, workload !== undefined)) {
-    const { run } = await runPlan(plan, workload);
-    runs.push(run);
-    options.onRun?.(run);
-  }
-  return runs;
-});
+    const runs: SimulationRun[] = [];
+    for (const plan of planRuns(options, workload !== undefined)) {
+      const { run } = await runPlan(plan, workload);
+      runs.push(run);
+      options.onRun?.(run);
+    }
+    return runs;
+  });
 }
 
 /** One seed from start to end; the record is there for whoever compares. */

@@ -1,9 +1,9 @@
 /** A client of a simulated cluster, without sockets: it follows redirections, and virtual time passes while it waits. */
 
-import { redactArguments } from '../base/secrets.js';
 import { checkOptions } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
+import { redactArguments } from '../base/secrets.js';
 import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
 import { CommandClient } from '../testkit/nodes/command-client.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';

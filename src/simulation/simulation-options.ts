@@ -181,8 +181,10 @@ export function repeatingOptions(plan: RunPlan): SimulateOptions {
 
 /** The call that repeats a run. */
 export function repeatLine(plan: RunPlan): string {
-  const parts = Object.entries(repeatingOptions(plan)).map(
-    ([name, value]) => name === 'cluster' && hasSecrets(plan.cluster.config) ? 'cluster: options.cluster' : `${name}: ${JSON.stringify(value)}`,
+  const parts = Object.entries(repeatingOptions(plan)).map(([name, value]) =>
+    name === 'cluster' && hasSecrets(plan.cluster.config)
+      ? 'cluster: options.cluster'
+      : `${name}: ${JSON.stringify(value)}`,
   );
   return `simulate({ ${parts.join(', ')} }${plan.hasWorkload === true ? ', workload' : ''}) // or run the test with ${SEED_VARIABLE}=${plan.seed}`;
 }

@@ -300,7 +300,11 @@ export class Simulation {
 
   async #rest(nodes: readonly TestNode[]): Promise<void> {
     const { ledger } = this.#monitor;
-    await this.#within(() => restingProblem(nodes, ledger), this.#plan.boundMs, 'after the cluster converged');
+    await this.#within(
+      () => restingProblem(nodes, ledger),
+      this.#plan.boundMs,
+      'after the cluster converged',
+    );
   }
 
   /** Nothing is wrong any more within that time. */

@@ -14,7 +14,8 @@ export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptio
     ([name, value]) => value !== undefined && !IRRELEVANT.has(name) && (isCluster || name !== 'masters'),
   );
   const printed = entries.flatMap(([name, value]) => {
-    const code = name === 'files' || (name === 'config' && hasSecrets(options.config)) ? undefined : codeOf(value);
+    const code =
+      name === 'files' || (name === 'config' && hasSecrets(options.config)) ? undefined : codeOf(value);
     return code === undefined || code.length > LONGEST_VALUE ? [] : `${name}: ${code}`;
   });
   if (printed.length < entries.length) printed.unshift('...options');

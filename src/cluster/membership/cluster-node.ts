@@ -177,6 +177,12 @@ export class ClusterNode {
     link.node = this;
   }
 
+  /** Undoes takeLateLink(). */
+  releaseLateLink(link: BusLink): void {
+    if (this.#link === link) this.#link = 'late';
+    else if (this.#inboundLink === link) this.#inboundLink = 'late';
+  }
+
   /** Who reported this node as failing, and when. */
   get failReports(): Map<ClusterNode, number> {
     this.#failReports ??= new Map();

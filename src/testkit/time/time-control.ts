@@ -86,7 +86,7 @@ export class TimeControl implements BackendTime {
     while (clock.steadyMs() < endMs && !pump.isStopped) {
       const { traffic } = pump;
       // The condition may depend on the time alone, and crons sleep for up to a second.
-      const latestMs = this.nowMs + Math.min(endMs - clock.steadyMs(), ASK_MS - (clock.runMs % ASK_MS));
+      const latestMs = this.nowMs + Math.min(endMs - clock.steadyMs(), ASK_MS);
       pump.jumpTo(Math.min(latestMs, clock.nextDueAtMs() ?? latestMs));
       await this.#afterInstant(traffic);
       const answer = condition();
