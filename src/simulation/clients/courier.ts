@@ -240,7 +240,7 @@ export class Courier {
       );
       return;
     }
-    if (errors.some(({ word }) => PASSING.has(word))) {
+    if (errors.some(({ word }) => PASSING.has(word) || (word === 'READONLY' && importsAsReplica(node, trip.errand)))) {
       trip.errand.onSentAway?.(node, answers.isFirst);
       trip.attempts--;
       this.#todo.push(() => this.#retry(trip));
@@ -292,7 +292,10 @@ export class Courier {
     if (!node.isRunning) return;
     const owner = stateOf(node).slots.ownerOf(slot);
     if (target === node || !this.#isAt(owner, target))
-      this.#watched.report('S17', `${node.name} redirected a client to ${target.name} for a slot of ${owner?.id}`);
+      this.#watched.report(
+        'S17',
+        `${node.name} redirected a client to ${target.name} for a slot of ${owner?.id}`,
+      );
   }
 
   /** That node is there, or was until it lost its nodes.conf. */
@@ -328,12 +331,12 @@ export class Courier {
       );
     // ASKING holds for one command: others of a pipeline may be for other slots on their way.
     if (askedFor === slot)
-      this.#watched.report('S17', `${node.name} redirected a client for slot ${slot} although it had sent ASKING`);
-    if (keys.some((key) => slotForKey(key) === slot && isStoredAt(node, key)))
       this.#watched.report(
         'S17',
-        `${node.name} replied ASK for ${keys.join(' ')}, and has some of them`,
+        `${node.name} redirected a client for slot ${slot} although it had sent ASKING`,
       );
+    if (keys.some((key) => slotForKey(key) === slot && isStoredAt(node, key)))
+      this.#watched.report('S17', `${node.name} replied ASK for ${keys.join(' ')}, and has some of them`);
   }
 
   /** S17: TRYAGAIN is for several keys of a slot on its way. */
@@ -354,4 +357,10 @@ function isRedirect(reply: WireReply): boolean {
 
 export function isStoredAt(node: TestNode, key: string): boolean {
   return node.isRunning && node.process.node.keyspace.databases[0]?.isStored(key) === true;
+}
+
+/** In Valkey a demoted master keeps its importing slots, so a write after ASKING passes routing and gets READONLY. */
+function importsAsReplica(node: TestNode, { keys }: Errand): boolean {
+  const { myself, slots } = stateOf(node);
+  return replicasAsk(node.version) && myself.isReplica && keys.some((key) => slots.importingFrom.has(slotForKey(key)));
 }

@@ -1,4 +1,5 @@
 // The checkers bite: each deliberate error in the cluster brain is caught by some seed, under the name of its invariant.
+import { keyForSlot } from '../../../fixtures/keys.js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { slotForKey } from '../../../fixtures/keys.js';
 import * as receiveGossip from '../../../src/cluster/bus/receive-gossip.js';
@@ -76,6 +77,7 @@ const MUTANTS: readonly Mutant[] = [
     apply: () =>
       mutate(votes, 'onVoteRequest', (right) => (state, candidate, request) => {
         const { lastVoteEpoch } = state;
+        if (lastVoteEpoch !== request.currentEpoch) return right(state, candidate, request);
         const votedTimeMs = candidate.replicaOf?.votedTimeMs ?? 0;
         state.lastVoteEpoch = -1;
         if (candidate.replicaOf !== null) candidate.replicaOf.votedTimeMs = 0;
@@ -353,9 +355,15 @@ const MUTANTS: readonly Mutant[] = [
   {
     error: 'keeps the keys of slots that it lost',
     caughtBy: ['S16', 'S17'],
-    // Few runs lose a slot that way.
-    seeds: [152, 266],
-    options: { faults: ['migrate', 'crash', 'partition'] },
+    seeds: 1,
+    // Random faults rarely take a single slot from a master that has keys in it. 546 is a slot that the invariants watch.
+    workload: async (sim) => {
+      const thief = sim.cluster.masters[1]!;
+      await sim.client.command('SET', keyForSlot(546), 'value');
+      await thief.command('CLUSTER', 'SETSLOT', 546, 'NODE', thief.id);
+      await thief.command('CLUSTER', 'BUMPEPOCH');
+      await sim.advance('5s');
+    },
     apply: () => vi.spyOn(KeyspaceSlotKeys.prototype, 'deleteKeysInSlot').mockReturnValue(0),
   },
   {
