@@ -2,8 +2,8 @@
 
 import { tracedAsync } from '../base/call-site.js';
 import { report } from '../report/reported.js';
-import type { Simulation } from './simulation.js';
 import { hasSecrets } from '../start/repeat-line.js';
+import type { Simulation } from './simulation.js';
 import { SimulationFailure } from './simulation-failure.js';
 import {
   planRuns,

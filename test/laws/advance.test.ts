@@ -5,6 +5,14 @@ import { assertSame, calmStories, play, runs, setups, start, stories } from './t
 
 /** When it is detected depends on the heartbeats before it. */
 const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };
+/** Nothing in the state of the nodes shows it until the next replication ping. */
+const SILENT_PARTITION = [
+  { seed: 1, replicas: 1, standalone: true },
+  [
+    { what: 'pop', node: 0, thenMs: 2000 },
+    { what: 'isolate', node: 0 },
+  ],
+];
 const YEAR_MS = 365 * 86_400_000;
 
 it('sleeping crons give the same events at the same times as running every tick', async () => {
@@ -60,7 +68,7 @@ it('skipping changes nothing during a long advance under faults', async () => {
         await play(running, story, (ms) => running.advance(ms, { skipIdle: false })),
       );
     }),
-    runs(2),
+    { ...runs(3), examples: [SILENT_PARTITION] },
   );
 });
 

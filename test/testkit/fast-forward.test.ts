@@ -5,16 +5,19 @@ import { startServer } from '../../src/index.js';
 import { Replication } from '../../src/replication/replication.js';
 import { startStill } from './testkit.js';
 
-it.each(['7.0', '7.2', '8.6', 'valkey-9.1'] as const)('%s runs few cron ticks in a failover and in the half hour after it', async (version) => {
-  const cluster = await startStill({ version });
-  const ticks = vi.spyOn(ClusterBrain.prototype, 'cron');
-  await cluster.masters[0]?.kill();
-  const everyTick = (5 * (await cluster.waitFor('ok'))) / 100;
-  expect(ticks.mock.calls.length).toBeLessThan(0.4 * everyTick);
-  ticks.mockClear();
-  await cluster.advance('30m');
-  expect(ticks.mock.calls.length).toBeLessThan(600);
-});
+it.each(['7.0', '7.2', '8.6', 'valkey-9.1'] as const)(
+  '%s runs few cron ticks in a failover and in the half hour after it',
+  async (version) => {
+    const cluster = await startStill({ version });
+    const ticks = vi.spyOn(ClusterBrain.prototype, 'cron');
+    await cluster.masters[0]?.kill();
+    const everyTick = (5 * (await cluster.waitFor('ok'))) / 100;
+    expect(ticks.mock.calls.length).toBeLessThan(0.4 * everyTick);
+    ticks.mockClear();
+    await cluster.advance('30m');
+    expect(ticks.mock.calls.length).toBeLessThan(600);
+  },
+);
 
 it.each([0, 2])('a server with %i replicas skips an idle day', async (replicas) => {
   await using server = await startServer({ replicas, clock: 'manual' });

@@ -240,7 +240,11 @@ export class Courier {
       );
       return;
     }
-    if (errors.some(({ word }) => PASSING.has(word) || (word === 'READONLY' && importsAsReplica(node, trip.errand)))) {
+    if (
+      errors.some(
+        ({ word }) => PASSING.has(word) || (word === 'READONLY' && importsAsReplica(node, trip.errand)),
+      )
+    ) {
       trip.errand.onSentAway?.(node, answers.isFirst);
       trip.attempts--;
       this.#todo.push(() => this.#retry(trip));
@@ -362,5 +366,9 @@ export function isStoredAt(node: TestNode, key: string): boolean {
 /** In Valkey a demoted master keeps its importing slots, so a write after ASKING passes routing and gets READONLY. */
 function importsAsReplica(node: TestNode, { keys }: Errand): boolean {
   const { myself, slots } = stateOf(node);
-  return replicasAsk(node.version) && myself.isReplica && keys.some((key) => slots.importingFrom.has(slotForKey(key)));
+  return (
+    replicasAsk(node.version) &&
+    myself.isReplica &&
+    keys.some((key) => slots.importingFrom.has(slotForKey(key)))
+  );
 }

@@ -1,7 +1,7 @@
 // The checkers bite: each deliberate error in the cluster brain is caught by some seed, under the name of its invariant.
-import { keyForSlot } from '../../../fixtures/keys.js';
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { slotForKey } from '../../../fixtures/keys.js';
+import { keyForSlot, slotForKey } from '../../../fixtures/keys.js';
 import * as receiveGossip from '../../../src/cluster/bus/receive-gossip.js';
 import { ClusterState } from '../../../src/cluster/cluster-state.js';
 import * as election from '../../../src/cluster/failover/election.js';
