@@ -44,7 +44,7 @@ function help(): string {
   return `Usage: redis-test-cluster explore --exec 'pytest test_charge.py' [options]
 
 Runs the command on a new cluster for each Redis command that it sends and each fault that can apply.
-To keep faults out of setup and assertions, send ECHO explore:start and ECHO explore:stop around the code under test.
+To keep faults out of setup and assertions, send GET explore:start and GET explore:stop around the code under test.
 
 ${table(ownFlags(), false)}
 

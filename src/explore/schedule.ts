@@ -57,7 +57,7 @@ export interface Schedule {
   readonly faults: readonly PlannedFault[];
   /** Concurrent clients run one after the other, so that only faults interleave them. */
   readonly isSerial: boolean;
-  /** A program marks where faults may happen, with ECHO. */
+  /** A program marks where faults may happen. */
   readonly hasMarkers: boolean;
   /** Which command goes first, each time that several arrive together. */
   readonly order: readonly string[];

@@ -14,6 +14,11 @@ import {
   type Cluster,
   type ClusterOptions,
   type Deployment,
+  type ExploreContext,
+  type ExploreOptions,
+  type ExploreServerContext,
+  type ExploreServerOptions,
+  explore,
   type RemoteCluster,
   type RemoteServer,
   type Server,
@@ -21,6 +26,7 @@ import {
   startCluster as start,
   startServer as startUnmanagedServer,
 } from '../index.js';
+import { exploreTimeoutMs } from './explore-timeout.js';
 import { type ClusterMatchers, clusterMatchers } from './matchers.js';
 import { reportFailedTest } from './report-failed-test.js';
 import {
@@ -39,7 +45,6 @@ export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from '
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
 export type { UseServerOptions } from './use-server.js';
-export { exploreTest } from './vitest-explore.js';
 
 declare module 'vitest' {
   // biome-ignore lint/suspicious/noExplicitAny: vitest declares it with this parameter.
@@ -231,3 +236,33 @@ async function lend<Handle extends Deployment>(
 
 /** `test` with the fixtures `cluster` (3 masters, 1 replica each) and `server`. For other options see clusterTest() and serverTest(). */
 export const test: TestAPI<ClusterFixtures & ServerFixtures> = withServer(clusterTest(), {});
+
+type Scenario = (context: ExploreContext) => unknown;
+
+/**
+ * Declares a test that calls `explore()`. Its timeout is ten minutes plus the option `timeout`. The exploration stops when
+ * the test is cancelled, and its coverage is attached to the test as an annotation.
+ * @example
+ * exploreTest('charges once', { depth: 2 }, async ({ cluster, withFaults, defer }) => { ... });
+ */
+export function exploreTest(
+  name: string,
+  options: ExploreOptions,
+  scenario: (context: ExploreContext) => unknown,
+): void;
+/** Declares a test that explores a scenario on a standalone server. */
+export function exploreTest(
+  name: string,
+  options: ExploreServerOptions,
+  scenario: (context: ExploreServerContext) => unknown,
+): void;
+/** Declares a test that explores a scenario with the default options. */
+export function exploreTest(name: string, scenario: (context: ExploreContext) => unknown): void;
+export function exploreTest(name: string, ...args: unknown[]): void {
+  const [options, scenario] = (args.length === 1 ? [{}, ...args] : args) as [ExploreOptions, Scenario];
+  const timeout = exploreTimeoutMs(options.timeout);
+  base(name, { timeout }, async ({ signal, annotate }) => {
+    const { summary, coverage, unconfirmed } = await explore({ signal, ...options }, scenario);
+    await annotate(summary, coverage.complete && unconfirmed.length === 0 ? 'notice' : 'warning');
+  });
+}

@@ -23,9 +23,9 @@ function programSending(...commands: string[]) {
 it('finds a problem between the markers, shows the output, and replays it', async () => {
   const program = programSending(
     'INCRBY n 0',
-    'ECHO explore:start',
+    'GET explore:start',
     'INCRBY n 1',
-    'ECHO explore:stop',
+    'GET explore:stop',
     'INCRBY n 0',
   );
   const { code, stdout } = await runProgram(['explore', ...program, '--faults', 'lost-request,lost-reply']);

@@ -5,8 +5,12 @@ import { connect } from 'node:net';
 import { inspect } from 'node:util';
 import { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
+import { planOf } from '../../src/explore/plan.js';
 import { Progress } from '../../src/explore/report/progress.js';
-import { type ExploreContext, type ExploreServerContext, explore } from '../../src/index.js';
+import { runSchedule, type Subject } from '../../src/explore/run/scenario-run.js';
+import { fromReplay, type Schedule, toReplay } from '../../src/explore/schedule.js';
+import { shrink } from '../../src/explore/shrink.js';
+import { type ExploreContext, type ExploreServerContext, explore, type Server } from '../../src/index.js';
 import { APPLICATIONS } from './applications.js';
 import { failureOf, ioredis } from './support.js';
 
@@ -88,6 +92,21 @@ describe('findings', () => {
     await explore(ON_SERVER, scenario);
     const { findings } = await failureOf(explore({ ...ON_SERVER, depth: 3 }, scenario));
     expect(findings).toMatchObject([{ faults: [{ command: 'INCR' }, { command: 'INCR' }] }]);
+  });
+
+  it('shrinks away a fault that is not needed, although that renumbers the retries', async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.incr('n'),
+      (_, n) => assert.equal(n, 1),
+    );
+    const subject: Subject = {
+      isProgram: false,
+      run: (server, tools) => scenario({ server: server as Server, ...tools }),
+    };
+    const run = (schedule: Schedule) => runSchedule(planOf(ON_SERVER), subject, schedule, 20_000);
+    const failed = await run(fromReplay('lost-request@INCR.j12f1t.1+lost-reply@INCR.j12f1t.2:1'));
+    expect(failed.triggered).toHaveLength(2);
+    expect(toReplay((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
   });
 
   it('runs the rest of a pipeline whose replies are lost, and names the command that matters', async () => {

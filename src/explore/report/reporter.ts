@@ -113,7 +113,7 @@ export class Reporter {
       ? [
           'the program sent no command',
           'It must connect to REDIS_URL, which changes with each run.',
-          'Its commands must come between ECHO explore:start and ECHO explore:stop.',
+          'Its commands must come between GET explore:start and GET explore:stop.',
         ]
       : [
           'the scenario sent no command inside withFaults()',

@@ -10,6 +10,10 @@ import { commandName } from '../../testkit/faults/command-call.js';
 import type { Secrets } from '../secrets.js';
 import type { CommandFacts } from '../trace.js';
 
+/** They take the place of withFaults() in a program. They have a key, so that every cluster client can route them. */
+export const START_MARKER = 'GET explore:start';
+export const STOP_MARKER = 'GET explore:stop';
+
 const HOUSEKEEPING =
   /^(?:HELLO|AUTH|CLIENT|CLUSTER|COMMAND|CONFIG|ACL|INFO|PING|ECHO|ROLE|READONLY|READWRITE|ASKING|SELECT|RESET|QUIT)\b/;
 const WRITES_INDIRECTLY = /^(?:EVAL|FCALL|S?PUBLISH|SCRIPT LOAD)$/;
@@ -39,16 +43,18 @@ export function factsOf(
   const words = redacted.slice(first, first + SHOWN_WORDS).map((word) => wordText(word, secrets));
   if (script !== '') words.unshift(`<script ${escaped(script.slice(0, 6))}>`);
   if (argv.length > first + SHOWN_WORDS) words.push('...');
+  const text = shortened([name, ...words].join(' '), LINE_LENGTH);
   return {
     name,
-    text: shortened([name, ...words].join(' '), LINE_LENGTH),
+    text,
     fingerprint: hashOf([family, script, ...argv.slice(first)]),
     signatures: signaturesOf(family, script, subjects[0]),
     keys: subjects,
     slot: keys[0] === undefined ? null : hashSlotOfBytes(keys[0]),
     mayWrite: command?.isWrite === true || WRITES_INDIRECTLY.test(family),
     usesScriptCache: family !== name,
-    role: HOUSEKEEPING.test(name) ? 'housekeeping' : 'command',
+    role:
+      HOUSEKEEPING.test(name) || text === START_MARKER || text === STOP_MARKER ? 'housekeeping' : 'command',
   };
 }
 

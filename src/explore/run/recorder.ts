@@ -36,7 +36,7 @@ export class Recorder {
   /** Clients retry at random nodes, so a command that is only going to be redirected is not counted. */
   isTarget(connection: TappedConnection, { facts, isAsking }: Request): boolean {
     if (this.phase !== 'during' || facts.role === 'queued') return false;
-    if (facts.role === 'housekeeping') return connection.isReconnecting && facts.name !== 'ECHO';
+    if (facts.role === 'housekeeping') return connection.isReconnecting && facts.slot === null;
     return (
       isAsking ||
       this.#stage.serves(connection.node, facts.slot, connection.readsFromReplica && !facts.mayWrite)

@@ -8,6 +8,7 @@ import type { Plan } from '../plan.js';
 import type { Schedule } from '../schedule.js';
 import type { Run, RunFailure } from '../trace.js';
 import type { ScenarioTools } from '../types.js';
+import { START_MARKER, STOP_MARKER } from './command-facts.js';
 import { Dispatcher } from './dispatcher.js';
 import { Injector } from './injector.js';
 import { Recorder } from './recorder.js';
@@ -22,8 +23,6 @@ export interface Subject {
   readonly isProgram: boolean;
 }
 
-const START_MARKER = 'ECHO explore:start';
-const STOP_MARKER = 'ECHO explore:stop';
 /** Fake time per real millisecond at most, so that real I/O can still beat a faked timeout. */
 const FAKE_STEP_MS = 50;
 /** The cleanup of a failed run often waits for the very thing that is stuck. */

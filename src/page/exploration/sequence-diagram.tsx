@@ -7,8 +7,11 @@ const PHASES = { before: 'setup', during: 'with faults', after: 'afterwards' };
 export function SequenceDiagram({ steps }: { readonly steps: readonly Step[] }): JSX.Element {
   const commands = steps.filter((step) => 'text' in step);
   const lanes = [...new Set([...commands.map(clientOf), ...commands.map(({ node }) => node)])];
-  const startsPhase = (step: CommandStep): boolean =>
-    commands[commands.indexOf(step) - 1]?.phase !== step.phase;
+  const phases = steps.map((step) =>
+    'omitted' in step ? null : PHASES['note' in step ? 'during' : step.phase],
+  );
+  const startsPhase = (index: number): boolean =>
+    phases[index] !== null && phases[index] !== phases.slice(0, index).findLast(Boolean);
   return (
     <figure class="sequence" style={{ '--lanes': lanes.length }} aria-label="Sequence diagram">
       <div class="lanes">
@@ -20,8 +23,9 @@ export function SequenceDiagram({ steps }: { readonly steps: readonly Step[] }):
         {steps.map((step, index) => (
           <li key={index}>
             {'omitted' in step && <p class="phase">{`${step.omitted} more`}</p>}
+            {startsPhase(index) && <p class="phase">{phases[index]}</p>}
             {'note' in step && <p class="incident">{step.note}</p>}
-            {'text' in step && startsPhase(step) && <p class="phase">{PHASES[step.phase]}</p>}
+
             {'text' in step && <Arrows step={step} lanes={lanes} />}
           </li>
         ))}
