@@ -14,6 +14,7 @@ import { benchProfile } from './parts/profile.js';
 import { benchRelay } from './parts/relay.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
+import { benchSnapshots } from './parts/snapshots.js';
 import { benchStart } from './parts/start.js';
 import { benchSuite } from './parts/suite.js';
 import { benchThroughput } from './parts/throughput.js';
@@ -28,6 +29,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   start: benchStart,
   failover: benchFailover,
   memory: benchMemory,
+  snapshots: benchSnapshots,
   scale: benchScale,
   throughput: benchThroughput,
   values: benchValues,

@@ -7,6 +7,7 @@ export const PARTS = [
   'start',
   'failover',
   'memory',
+  'snapshots',
   'scale',
   'throughput',
   'values',

@@ -17,6 +17,7 @@ export const WITH_SECRETS = [
   `CONFIG SET tls-key-file-pass ${MARKER}`,
   `CONFIG SET tls-client-key-file-pass ${MARKER}`,
   `CONFIG SET requirpas ${MARKER}`,
+  'CONFIG GET *auth requirepass',
   // The timeout is no number, so nothing is connected to.
   `MIGRATE 127.0.0.1 0 a 0 never AUTH2 user ${MARKER}`,
 ].map((line) => line.split(' '));

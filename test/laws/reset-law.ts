@@ -27,7 +27,7 @@ const QUESTIONS = [
 /** Fields that change on an idle deployment as time passes: clocks, and what counts heartbeats or their bytes. */
 const BY_TIME = new RegExp(
   [
-    'uptime|_time|lru_clock|seconds|instantaneous_|eventloop_|io_thread_\\d|used_cpu',
+    'uptime|_time|lru_clock|seconds|instantaneous_|active_clients|eventloop_|io_thread_\\d|used_cpu',
     'offset|repl_backlog_histlen|^slave\\d|total_net_|processing_events|avg_pipeline_|_processed|_(ping|replconf)$',
     'cluster_stats_(messages_(p[io]ng_)?(sent|received)|bytes)',
     '^used_memory(?!_lua|_vm|_scripts|_functions)|^allocator_|^mem_|client_recent_|reply_buffer_',
