@@ -52,7 +52,7 @@ export type ClusterEvent =
       readonly step: 'started' | 'paused' | 'offset-reached' | 'timed-out' | 'ended';
     }
   | {
-      /** An atomic slot migration came to another state, as the node names it. */
+      /** An atomic slot migration entered another state. */
       readonly kind: 'slot-migration';
       readonly name: string;
       readonly operation: 'export' | 'import';

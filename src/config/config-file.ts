@@ -80,8 +80,8 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
 }
 
 /**
- * What may stand for a value where directives are given as an object; an array is several arguments. Of `user` and
- * `rename-command` a text is a whole line, and an array of such texts several lines.
+ * The value of a redis.conf directive. An array holds several arguments. For `user` and `rename-command`, each string is a
+ * whole line.
  */
 export type ConfigValue = string | number | boolean | readonly (string | number)[];
 

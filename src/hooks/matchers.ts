@@ -5,7 +5,7 @@ import { Cluster, RemoteCluster, type RemoteNode, slotForKey, type TestNode } fr
 import { hazardTable, unaccepted } from '../protocol/hazard-report.js';
 import type { AcceptedHazard, ClusterHazard } from '../protocol/types/hazards.js';
 
-/** One of this process, or of a cluster that another one shares. */
+/** A node in this process, or a node of a shared cluster. */
 type AnyNode = TestNode | RemoteNode;
 
 interface MatcherResult {

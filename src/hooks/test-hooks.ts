@@ -11,11 +11,11 @@ type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
 export interface TestHooks {
   /** Runs once before the tests: vitest and Jest. */
   readonly beforeAll?: Hook;
-  /** The same: mocha and node:test. */
+  /** The name of this hook in Mocha and node:test. */
   readonly before?: Hook;
   /** Runs once after the tests: vitest and Jest. */
   readonly afterAll?: Hook;
-  /** The same: mocha and node:test. */
+  /** The name of this hook in Mocha and node:test. */
   readonly after?: Hook;
   /** Runs before each test. */
   readonly beforeEach?: Hook;

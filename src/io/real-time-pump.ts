@@ -19,7 +19,7 @@ const LATE_MS = 5;
 /** How often, in real time, a clock that follows looks whether the Date and the timers are others now. */
 const LOOK_MS = 50;
 
-/** `follow`: as the Date and the timers that the program sees at the moment, faked or not. */
+/** How virtual time passes: see the option `clock`. */
 export type ClockMode = 'flowing' | 'manual' | 'follow';
 
 /** The second day of 1970: to Redis a time of 0 means never, and a cluster forms before its start time. */

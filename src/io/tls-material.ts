@@ -2,9 +2,9 @@
 import type { Identity } from './certificate.js';
 
 export interface TlsMaterial {
-  /** Who vouches for the nodes. */
+  /** The CA certificate with which clients verify the nodes, in PEM format. */
   readonly ca: string;
-  /** A certificate that the nodes accept, with its key. */
+  /** A client certificate that the nodes accept. `key` is its private key. */
   readonly cert: string;
   readonly key: string;
 }

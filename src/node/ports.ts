@@ -21,7 +21,7 @@ export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 export type NodeEvent =
   | ClusterEvent
   | ReplicationEvent
-  /** `loaded`: it served nobody until now, as loading its data took virtual time. */
+  /** `loaded`: the node has finished loading its data and no longer replies LOADING. */
   | { readonly kind: 'started' | 'loaded' | 'stopped' }
   | { readonly kind: 'internal-error'; readonly message: string };
 

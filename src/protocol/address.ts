@@ -1,4 +1,4 @@
-/** Where a shared cluster is, for the processes below the one that has it. */
+/** The environment variable that passes the address of a shared cluster to child processes. */
 export const ADDRESS_VARIABLE = 'REDIS_TEST_CLUSTER_ADDRESS';
 
 /** How an address begins; the secret, the host and the port follow. */

@@ -61,7 +61,7 @@ export interface ClusterStateMessage {
 }
 
 export interface NodeStateMessage {
-  /** The same as long as the node is there, whatever its address and its id become. */
+  /** Identifies the node even if its address or id changes. */
   readonly key: string;
   readonly id: string;
   readonly host: string;
@@ -76,18 +76,18 @@ export interface NodeStateMessage {
   /** Key of its master. */
   readonly master: string | null;
   readonly slots: readonly (readonly [first: number, last: number])[];
-  /** Of a stopped node: what others still hold for its slots. */
+  /** For a stopped node, the slots that other nodes still assign to it. */
   readonly assigned: readonly (readonly [first: number, last: number])[];
-  /** Greater = the claim of a slot that counts, where two nodes have it. */
+  /** If two nodes claim a slot, the higher epoch wins. */
   readonly configEpoch: number;
   readonly connectionCount: number;
 }
 
-/** What hello tells. */
+/** The result of `hello`. */
 export interface Welcome {
   readonly version: number;
   readonly seed: number;
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
-  /** Absent in answers of earlier releases: then it has. */
+  /** Earlier releases omit it, which means true. */
   readonly hasVirtualTime?: boolean;
 }

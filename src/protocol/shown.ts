@@ -1,7 +1,7 @@
 /** What a cluster and its nodes are to those who print and compare them: failed assertions, console.log, snapshots. */
 import type { SlotRanges } from './types/nodes.js';
 
-/** By this name Node.js and the assertion libraries ask an object how it wants to be shown. */
+/** The symbol that Node.js and assertion libraries use to format an object. */
 const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 
 /** A node in JSON and in snapshots. */

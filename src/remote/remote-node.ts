@@ -185,7 +185,7 @@ export class RemoteNode extends ShownNode {
     return this.#state.uri;
   }
 
-  /** What ioredis and valkey-glide take as the address of a node. */
+  /** Its address in the form that ioredis and valkey-glide take. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
@@ -200,7 +200,7 @@ export class RemoteNode extends ShownNode {
     return this.state !== 'stopped';
   }
 
-  /** As the node itself sees it. */
+  /** Its role in its own view. */
   get role(): 'master' | 'replica' {
     return this.#state.role;
   }

@@ -7,7 +7,7 @@ export type ReplicationEvent =
   | { readonly kind: 'full-resync'; readonly replicationId: string; readonly offset: number }
   /** The master answered CONTINUE. */
   | { readonly kind: 'partial-resync'; readonly replicationId: string; readonly offset: number }
-  /** The link to the master is up, after either. */
+  /** The link to the master is up, after a full or partial sync. */
   | { readonly kind: 'in-sync'; readonly offset: number }
   /** The link to the master was up and is lost. */
   | { readonly kind: 'link-down'; readonly host: string; readonly port: number; readonly offset: number }

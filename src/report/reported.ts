@@ -31,13 +31,12 @@ export async function report(cluster: Deployment, error: Error, details?: Report
 }
 
 /**
- * Writes one HTML file that shows the cluster as it is now, with its timeline and the last commands, where pages about failures are
- * wanted: by the option `report` of startCluster() or the environment variable REDIS_TEST_CLUSTER_REPORT. It opens from disk.
- * Waits in vain do it by themselves, and so do failed tests that have their cluster from `redis-test-cluster/vitest`.
- *
- * @param cluster of this process or of another one, which writes it then.
- * @param failure what failed, in words.
- * @returns the file; null when no pages are wanted.
+ * Writes an HTML report with the current state, the timeline and the last commands, if the option `report` or the
+ * environment variable REDIS_TEST_CLUSTER_REPORT names a folder. A report is written automatically when a wait times out,
+ * and when a test fails that got its cluster from `redis-test-cluster/vitest`.
+ * @param cluster a cluster or server. For a shared one, its own process writes the file.
+ * @param failure a description of the failure.
+ * @returns the path of the file, or null if reports are off.
  * @throws RedisTestClusterError STOPPED
  * @example
  * const file = await writeReport(cluster, 'the cart was empty');

@@ -10,13 +10,13 @@ import { launch, randomSeed, SERVICES } from './launch.js';
 /**
  * Starts a Redis Cluster inside this process: real nodes on real ports, on virtual time.
  *
- * Resolves when every node says `cluster_state:ok`, every slot is served and every replica is in sync. Registers no
- * hooks: call `stop()` when you are done (or use `await using`). Its sockets and timers keep no process alive.
+ * Resolves when every node reports `cluster_state:ok`, every slot is served and every replica is in sync. Registers no
+ * hooks: call `stop()` when you are done (or use `await using`). It does not keep the process alive.
  *
  * @param masters number of masters, default 3; or one object with all options.
  * @param replicasPerMaster replicas of each master, default 1.
  * @param options see ClusterOptions.
- * @throws RedisTestClusterError INVALID_ARGUMENT (what to change is in the message), PORT_IN_USE, START_FAILED,
+ * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED,
  *   FAKED_TIMERS when process.nextTick is faked.
  * @example
  * const cluster = await startCluster(3, 1);

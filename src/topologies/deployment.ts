@@ -118,7 +118,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * False when the nodes are real servers (see the option `engine`). Then waitFor() waits in real time, advance()
    * expires keys, and next(), pause() and jumpClock() are refused.
    * @example
-   * it.skipIf(!cluster.hasVirtualTime)('forgets the session after a day', async () => { ... });
+   * test('survives clock skew', async ({ cluster, skip }) => { skip(!cluster.hasVirtualTime); ... });
    */
   get hasVirtualTime(): boolean {
     return this.parts.backend.capabilities.has('virtual-time');
@@ -243,7 +243,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * @returns the partition: call heal() or dispose it.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
-   * using cut = cluster.partition([master]);
+   * using partition = cluster.partition([master]);
    * await cluster.waitFor(() => cluster.nodeForSlot(0) !== master);
    */
   partition(group: readonly TestNode[], others?: readonly TestNode[], options?: PartitionOptions): Partition;
@@ -301,7 +301,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
    * @example
    * cluster.inject({ error: 'TRYAGAIN' }, { command: 'MGET', times: 2 });
-   * cluster.inject({ reset: 'reply' }, { command: 'INCR', key: 'counter' }); // executed, and the client never learns
+   * cluster.inject({ reset: 'reply' }, { command: 'INCR', key: 'counter' }); // it runs, but the reply is lost
    * cluster.inject({ delay: '2s' }, { client: { name: 'worker' } });
    * cluster.inject({ handler: ({ args }) => `hello ${args[0]}` }, { command: 'ECHO' });
    */

@@ -90,9 +90,10 @@ export class Counters {
   }
 
   /**
-   * How many commands clients sent; of one name, if given: `'GET'`, `'CLUSTER SLOTS'`, or `'CLUSTER'` for all its subcommands.
+   * The number of commands that clients sent: all, or those with one name, such as `'GET'` or `'CLUSTER SLOTS'`. `'CLUSTER'`
+   * includes all its subcommands.
    * @example
-   * expect(cluster.counters.commands('CLUSTER SLOTS')).toBeLessThan(10); // no storm
+   * expect(cluster.counters.commands('CLUSTER SLOTS')).toBeLessThan(10); // no excessive refreshes
    */
   commands(name?: string): number {
     const wanted = name?.trim().toUpperCase().replace(/\s+/, ' ');
@@ -103,7 +104,7 @@ export class Counters {
     return count;
   }
 
-  /** By name in capitals, the most frequent first. */
+  /** Counts by upper-case command name, the most frequent first. */
   get byCommand(): Readonly<Record<string, number>> {
     const sums = new Map<string, number>();
     for (const [command, times] of this.#all()) sums.set(command, (sums.get(command) ?? 0) + times);

@@ -231,7 +231,7 @@ export class TestNode extends ShownNode {
    *   node then stays stopped.
    * @example
    * await master.restart({ data: 'kept', loadingFor: '5s' });
-   * await master.restart({ nodesConf: 'lost' }); // CLUSTER MEET at another node brings it back, as a new one
+   * await master.restart({ nodesConf: 'lost' }); // it needs CLUSTER MEET to rejoin, with a new id
    */
   async restart(options: RestartOptions = {}): Promise<void> {
     const { data, nodesConf } = options;

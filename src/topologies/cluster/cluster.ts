@@ -113,7 +113,7 @@ export class Cluster extends Deployment {
    * @throws RedisTestClusterError INVALID_ARGUMENT, INVALID_SLOT, NO_SUCH_NODE; COMMAND_FAILED when a node refuses.
    * @example
    * await using move = await cluster.migrateSlot({ key: 'cart', to: cluster.masters[1], pauseAt: 'migrating' });
-   * await redis.set('cart', 1); // by ASK to the target
+   * await redis.set('cart', 1); // redirected to the target with ASK
    * await move.continue();
    */
   migrateSlot(options: MigrateSlotOptions): Promise<SlotMove>;
@@ -239,7 +239,7 @@ export class Cluster extends Deployment {
    * updates to roles, slots, epochs and failures, and does not vote. The fault's hits are the ignored updates.
    * @example
    * using stale = cluster.staleView(node);
-   * await cluster.migrateSlot({ slot: 42, to: other, pauseAt: 'node-src' }); // which node does not learn
+   * await cluster.migrateSlot({ slot: 42, to: other, pauseAt: 'node-src' }); // the node misses this change
    */
   staleView(node: TestNode): Fault<MissedNews> {
     return this.parts.topology.views.staleView(node);

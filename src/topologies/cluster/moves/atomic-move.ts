@@ -38,12 +38,11 @@ type Progress = ReturnType<SlotMigrations['latestOf']>;
 const LIMIT_MS = 60_000;
 
 /**
- * An atomic migration that a test holds in one of its states, or that is over. One that is still on its way when its block
- * ends (`await using`) is cancelled.
- *
+ * An atomic slot migration, paused or finished. With `await using`, an unfinished migration is cancelled at the end of the
+ * block.
  * @example
  * await using move = await cluster.migrateSlot({ how: 'atomic', key: 'cart', to: target, pauseAt: 'failover-paused' });
- * const pending = redis.set('cart', 1); // waits: nothing is written while the slot changes hands
+ * const pending = redis.set('cart', 1); // blocks: writes are paused during the handover
  * await move.continue();
  */
 export class AtomicMove implements AsyncDisposable {
@@ -73,17 +72,20 @@ export class AtomicMove implements AsyncDisposable {
     this.#resetCount = owner.resetCount();
   }
 
-  /** Where it is held; otherwise as the node tells it that leads the migration: the source with Valkey, the target with Redis. */
+  /**
+   * The state in which it is paused, or else the state that the leading node reports: the source on Valkey, the target on
+   * Redis.
+   */
   get state(): string {
     return this.#heldState ?? this.#latest.state;
   }
 
-  /** True when the slot has moved, or never will by this move. */
+  /** True once the migration has completed, failed or been cancelled. */
   get isFinished(): boolean {
     return this.#latest.isFinished;
   }
 
-  /** The first step. For the parts of the test kit. */
+  /** @hidden The first step. */
   async begin(point: AtomicMovePoint | undefined): Promise<void> {
     const { family } = this.#migrations;
     for (const end of [this.source, this.target]) {
@@ -110,8 +112,8 @@ export class AtomicMove implements AsyncDisposable {
   }
 
   /**
-   * Lets it go on to the end.
-   * @throws RedisTestClusterError COMMAND_FAILED when the slot did not move, with the reason that the node gives.
+   * Completes the migration.
+   * @throws RedisTestClusterError COMMAND_FAILED when the slot did not move, with the reason that the node reports.
    */
   async continue(): Promise<void> {
     this.#owner.assertRunning();
@@ -119,7 +121,7 @@ export class AtomicMove implements AsyncDisposable {
     await this.#untilEnd();
   }
 
-  /** Cancels it: the slot stays where it was, with all its keys. Does nothing when it is over. */
+  /** Cancels the migration, so that the source keeps the slot and its keys. It has no effect once the migration is finished. */
   async abort(): Promise<void> {
     this.#owner.assertRunning();
     const { pump } = this.#owner;
