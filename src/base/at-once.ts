@@ -34,6 +34,6 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
 function refusePromise(call: string, option: string): never {
   return invalid(
     call,
-    `${option} must answer at once, not by a promise: it cannot be async. Find out what it needs before the call`,
+    `${option} must return synchronously, so it cannot be async. Await what it needs before the call`,
   );
 }

@@ -103,11 +103,11 @@ function ownership(node: AnyNode, slot: number, what: string): MatcherResult {
   const pass = node.isRunning && node.slots.some(([first, last]) => first <= slot && slot <= last);
   const ranges = node.slots.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`));
   const serves = ranges.length === 0 ? 'it serves none' : `it serves ${ranges.join(' ')}`;
-  return verdict(pass, node.name, `to serve ${what}`, node.isRunning ? serves : 'it does not run');
+  return verdict(pass, node.name, `to serve ${what}`, node.isRunning ? serves : 'it is not running');
 }
 
 function describeRole(node: AnyNode): string {
-  if (!node.isRunning) return 'it does not run';
+  if (!node.isRunning) return 'it is not running';
   return node.role === 'master'
     ? 'it is a master'
     : `it is a replica of ${node.master?.name ?? 'an unknown node'}`;

@@ -7,7 +7,7 @@ export function assertSocketsCanWork(call: string): void {
   if (!isNextTickFaked()) return;
   throw new RedisTestClusterError(
     'FAKED_TIMERS',
-    `${call}: process.nextTick is faked, so no socket of this process can work; leave it out: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })`,
+    `${call}: process.nextTick is faked, so sockets cannot work. Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })`,
   );
 }
 

@@ -67,7 +67,7 @@ function isAnyHanging(): boolean {
 
 function warn(): void {
   process.emitWarning(
-    "a client connected and sends nothing while setImmediate is faked; node-redis, for one, sends by it, so that connect() and every command wait for ever. Leave it real: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] }); or let faked time go on: vi.useFakeTimers({ shouldAdvanceTime: true }), cluster.advance(duration, { timers: vi })",
+    "a client connected and has sent nothing while setImmediate is faked. node-redis needs it to send, so connect() and every command hang. Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] }); or advance them: vi.useFakeTimers({ shouldAdvanceTime: true }), cluster.advance(duration, { timers: vi })",
     'RedisTestClusterWarning',
   );
 }

@@ -158,7 +158,7 @@ function unknownNode(key: string): NodeStateMessage {
     port: 0,
     busPort: 0,
     version: DEFAULT_VERSION,
-    name: 'a node that left',
+    name: 'a removed node',
     uri: '',
     state: 'stopped',
     role: 'master',

@@ -58,7 +58,7 @@ function playgroundFor(
   if (typeof run === 'string') return { whyNoPlayground: run };
   if (!withPlayground.has(folder)) {
     const page = packageFile('dist', 'playground', 'index.html');
-    if (page === null) return { whyNoPlayground: 'this package came without its playground' };
+    if (page === null) return { whyNoPlayground: 'dist/playground is missing from the package' };
     writeFileSync(join(folder, PLAYGROUND), page);
     withPlayground.add(folder);
   }

@@ -272,7 +272,9 @@ function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
   };
   if (text('requirepass') === '' || text('masteruser') !== '') return;
   if (text('masterauth') !== text('requirepass'))
-    fail('config must give masterauth the value of requirepass: replicas log in to their masters with it');
+    fail(
+      'config must set masterauth to the value of requirepass, so that replicas can log in to their masters',
+    );
 }
 
 function startTimeOf(call: string, startTime: number | Date): number {

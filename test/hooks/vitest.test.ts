@@ -77,7 +77,7 @@ describe('the matchers', () => {
     expect(() => expect(cluster.replicas[0]).toBeMaster()).toThrow(/but it is a replica of 127\.0\.0\.1:\d+/);
     expect(() => expect(cluster).toOwnSlot(0)).toThrow(/toOwnSlot\(\) expects a node of a cluster/);
     await first!.kill();
-    expect(() => expect(first).toOwnSlot(0)).toThrow(/but it does not run/);
+    expect(() => expect(first).toOwnSlot(0)).toThrow(/but it is not running/);
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== first);
     await cluster.nodes[1]!.command('CLUSTER', 'DELSLOTS', 8000);
     expect(() => expect(cluster).toHaveOneView()).toThrow(/expected the cluster to have one view, but 127/);

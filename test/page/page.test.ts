@@ -43,7 +43,7 @@ describeWithBrowser('the page', ['scripts/build/pages.js'], () => {
     await page.mouse.move(to.x, to.y, { steps: 5 });
     await page.mouse.up();
     const faults = page.getByLabel('Active faults');
-    await faults.getByText(`partition: ${a.name} is cut off from ${b.name}`).waitFor();
+    await faults.getByText(`partition: ${a.name} is partitioned from ${b.name}`).waitFor();
     expect(cluster.faults).toHaveLength(1);
     await page.getByRole('button', { name: 'End', exact: true }).click();
     await faults.waitFor({ state: 'detached' });

@@ -259,7 +259,7 @@ describe('a handler', () => {
     expect(Buffer.from(await ask(await connect(), 'PING\r\n', 10), 'latin1').toString()).toBe('+größe\r\n');
     fault.dispose();
     const { description } = node.inject({ error: 'ERR größe' }, { key: '値' });
-    expect(description).toContain('answers ERR größe: any command of 値');
+    expect(description).toContain('replies ERR größe: any command on key 値');
   });
 });
 
@@ -321,7 +321,7 @@ describe('what clients do', () => {
       ),
     );
     await expect(cluster.whenBlocked('queue', { timeoutMs: 10 })).rejects.toMatchObject(
-      failure('TIMEOUT', 'for a client that waits for queue'),
+      failure('TIMEOUT', 'for a client to block on queue'),
     );
   });
 

@@ -171,9 +171,9 @@ describe('command()', () => {
 
   it.each<[call: CommandArgument[], reason: string]>([
     [['HELLO', 3], 'command() speaks RESP2'],
-    [['subscribe', 'channel'], 'SUBSCRIBE answers more than once'],
-    [['MONITOR'], 'MONITOR answers more than once'],
-    [['PSYNC', '?', -1], 'PSYNC answers more than once'],
+    [['subscribe', 'channel'], 'SUBSCRIBE sends more than one reply'],
+    [['MONITOR'], 'MONITOR sends more than one reply'],
+    [['PSYNC', '?', -1], 'PSYNC sends more than one reply'],
     [['CLIENT', 'REPLY', 'OFF'], 'command() waits for the reply'],
     [['Client', 'Reply', 'Skip'], 'command() waits for the reply'],
   ])('leaves %j to clients', async (call, reason) => {

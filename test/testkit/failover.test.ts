@@ -125,5 +125,5 @@ it('is told what is wrong', async () => {
   await expect(bad(master)).rejects.toMatchObject(refuses('has no running replica'));
   await expect(bad(replica)).rejects.toMatchObject(refuses('has no running replica'));
   await master!.kill();
-  await expect(bad(master)).rejects.toMatchObject(refuses('does not run'));
+  await expect(bad(master)).rejects.toMatchObject(refuses('is not running'));
 });

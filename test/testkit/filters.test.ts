@@ -24,7 +24,7 @@ describe('a filter that nothing fulfils is refused', () => {
     [
       'a command with its argument',
       (c) => c.inject({ error: 'OOM' }, { command: 'GET cart' }),
-      'command takes the name alone',
+      'command takes only the name',
     ],
     ['no command at all', (c) => c.inject({ error: 'OOM' }, { command: [] }), 'a non-empty array'],
     [
@@ -115,7 +115,7 @@ describe('functions that are asked in the middle of things', () => {
   // As in JavaScript, where no type says that a promise is no answer.
   const late = (async () => false) as never;
   const promise = (() => Promise.reject(new Error('nobody hears this'))) as never;
-  const words = 'must answer at once, not by a promise';
+  const words = 'must return synchronously';
 
   it.each<[what: string, run: (cluster: Cluster, match: never) => unknown]>([
     ['which commands a fault hits', (c, match) => c.inject({ error: 'OOM' }, { match })],

@@ -150,7 +150,7 @@ describe('a cut', () => {
         .map((line) => line.trim()),
     ).toEqual([
       expect.stringMatching(
-        `fault: partition: ${a!.name} is cut off from ${b!.name} \\(bus, replication, migration\\)$`,
+        `fault: partition: ${a!.name} is partitioned from ${b!.name} \\(bus, replication, migration\\)$`,
       ),
       expect.stringMatching(`ends: partition: ${a!.name}`),
     ]);
@@ -223,11 +223,7 @@ describe('options', () => {
       (c) => c.dropMessages({ match: 'PING' as never }),
       'match must be a function',
     ],
-    [
-      'no options',
-      (c) => c.dropMessages(null as never),
-      'dropMessages(): takes an object of options, got null',
-    ],
+    ['no options', (c) => c.dropMessages(null as never), 'dropMessages(): takes an options object, got null'],
     [
       'oneWay that is no boolean',
       (c) => c.isolate(c.nodes[0]!, { oneWay: 1 as never }),

@@ -104,7 +104,7 @@ describe('config', () => {
   it('says what is missing when the replicas may not log in', async () => {
     for (const config of [{ requirepass: 'secret' }, { RequirePass: 'secret', masterauth: 'other' }]) {
       await expect(startCluster({ config })).rejects.toMatchObject(
-        failure('INVALID_ARGUMENT', 'config must give masterauth the value of requirepass'),
+        failure('INVALID_ARGUMENT', 'config must set masterauth to the value of requirepass'),
       );
     }
     await startStill({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });

@@ -186,7 +186,7 @@ describe('in step with fake timers', () => {
     vi.useFakeTimers({ toFake: ['setImmediate'] });
     await openSocket(cluster.nodes[0]!.port);
     expect((await warned).message).toContain(
-      'sends nothing while setImmediate is faked; node-redis, for one, sends by it',
+      'has sent nothing while setImmediate is faked. node-redis needs it to send',
     );
   });
 

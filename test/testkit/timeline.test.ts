@@ -35,7 +35,7 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
   ],
   [
     { kind: 'fail', node: A, by: 'message', from: B },
-    'is told by 127.0.0.1:7002 that 127.0.0.1:7001 fails (FAIL)',
+    'learns from 127.0.0.1:7002 that 127.0.0.1:7001 has failed (FAIL)',
   ],
   [{ kind: 'fail-cleared', node: A }, 'clears FAIL of 127.0.0.1:7001'],
   [
@@ -52,7 +52,7 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
     { kind: 'vote-received', from: B, epoch: 7, votes: 2 },
     'has 2 vote(s) in epoch 7, the last from 127.0.0.1:7002',
   ],
-  [{ kind: 'election-expired', epoch: 7 }, 'gives up the election of epoch 7'],
+  [{ kind: 'election-expired', epoch: 7 }, 'times out in the election of epoch 7'],
   [{ kind: 'election-won', epoch: 7 }, 'won the election of epoch 7'],
   [
     { kind: 'promoted', epoch: 7, slotCount: 5461, formerMaster: A },
@@ -82,11 +82,8 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
   [{ kind: 'reset', hard: true }, 'was reset (hard)'],
   [{ kind: 'reset', hard: false }, 'was reset (soft)'],
   [{ kind: 'sync-started', host: '127.0.0.1', port: 7001 }, 'starts to replicate from 127.0.0.1:7001'],
-  [
-    { kind: 'full-resync', replicationId: A, offset: 14 },
-    "gets a full copy of its master's data (offset 14)",
-  ],
-  [{ kind: 'partial-resync', replicationId: A, offset: 14 }, "goes on with its master's stream at offset 14"],
+  [{ kind: 'full-resync', replicationId: A, offset: 14 }, 'starts a full resync (offset 14)'],
+  [{ kind: 'partial-resync', replicationId: A, offset: 14 }, 'starts a partial resync at offset 14'],
   [{ kind: 'in-sync', offset: 14 }, 'is in sync with its master (offset 14)'],
   [
     { kind: 'link-down', host: '127.0.0.1', port: 7001, offset: 14 },

@@ -177,7 +177,7 @@ function keepPorts({ node }: NodeProcess): void {
   node.config.onChange((names) => {
     const name = PORT_DIRECTIVES.find((each) => names.has(each));
     if (name === undefined) return undefined;
-    node.log('warning', `The test holds this node by its ports: cluster.changeAddress() gives it others`);
+    node.log('warning', `The ports of a test node are fixed. Use cluster.changeAddress() to change them`);
     const refused =
       name === 'bind'
         ? 'Failed to bind to specified addresses.'

@@ -118,7 +118,7 @@ export class Clients {
       );
     await this.#owner.waitInRealTime(
       () => found().length > 0,
-      () => `a client that waits for ${key ?? 'any key'}`,
+      () => `a client to block on ${key ?? 'any key'}`,
       limitOf(call, options),
     );
     return found();

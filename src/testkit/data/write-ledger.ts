@@ -129,14 +129,14 @@ export class WriteLedger {
           write,
           atMs,
           'not-replicated',
-          `${where}; ${winner.name} had got to ${got} when it was promoted (replication is asynchronous)`,
+          `${where}; ${winner.name} had reached ${got} when it was promoted (replication is asynchronous)`,
         );
       else
         this.#lose(
           write,
           atMs,
           'replica-not-in-sync',
-          `${where}; ${winner.name}, which was promoted, did not follow that stream`,
+          `${where}; ${winner.name}, which was promoted, was not replicating that stream`,
         );
       return false;
     });
@@ -172,7 +172,7 @@ export class WriteLedger {
         write,
         atMs,
         'restarted-empty',
-        `${node.name} was started again without it, and nobody had been promoted in its place`,
+        `${node.name} restarted without it before a replica was promoted`,
       );
       return false;
     });

@@ -77,7 +77,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'fail':
       return event.by === 'quorum'
         ? `marks ${nameOf(event.node)} as failing: the majority agrees (FAIL)`
-        : `is told by ${nameOf(event.from)} that ${nameOf(event.node)} fails (FAIL)`;
+        : `learns from ${nameOf(event.from)} that ${nameOf(event.node)} has failed (FAIL)`;
     case 'fail-cleared':
       return `clears FAIL of ${nameOf(event.node)}`;
     case 'election-scheduled':
@@ -91,7 +91,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'vote-received':
       return `has ${event.votes} vote(s) in epoch ${event.epoch}, the last from ${nameOf(event.from)}`;
     case 'election-expired':
-      return `gives up the election of epoch ${event.epoch}`;
+      return `times out in the election of epoch ${event.epoch}`;
     case 'election-won':
       return `won the election of epoch ${event.epoch}`;
     case 'promoted':
@@ -118,9 +118,9 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'sync-started':
       return `starts to replicate from ${event.host}:${event.port}`;
     case 'full-resync':
-      return `gets a full copy of its master's data (offset ${event.offset})`;
+      return `starts a full resync (offset ${event.offset})`;
     case 'partial-resync':
-      return `goes on with its master's stream at offset ${event.offset}`;
+      return `starts a partial resync at offset ${event.offset}`;
     case 'in-sync':
       return `is in sync with its master (offset ${event.offset})`;
     case 'link-down':

@@ -33,5 +33,5 @@ export function truncateFields<Entry>(entry: Entry): Entry {
 
 function truncateText(text: string): string {
   if (text.length <= LONGEST_VALUE) return text;
-  return `${detached(text.slice(0, KEPT_OF_VALUE))}... (${text.length - KEPT_OF_VALUE} more letters)`;
+  return `${detached(text.slice(0, KEPT_OF_VALUE))}... (${text.length - KEPT_OF_VALUE} more characters)`;
 }

@@ -66,7 +66,7 @@ export function describeCalls(filter: CallFilter & HitOptions): string {
   const { command, key, slot, client, match, times, after, probability } = filter;
   return [
     command === undefined ? 'any command' : listOf(command).join(', ').toUpperCase(),
-    key === undefined ? '' : `of ${String(key)}`,
+    key === undefined ? '' : `on key ${String(key)}`,
     slot === undefined ? '' : `in slot ${String(slot)}`,
     client === undefined ? '' : `from client ${String(client.name ?? client.id ?? client.address ?? '')}`,
     match === undefined ? '' : 'that matches',

@@ -110,7 +110,7 @@ export class ClientFaults {
     const hit = new HitRule(options, this.#book.random);
     const refusal: InstalledRefusal = { nodes, how, hit, fault: () => fault };
     this.#refusals = [refusal, ...this.#refusals];
-    const words = how === 'reset' ? 'resets new connections' : 'never answers on new connections';
+    const words = how === 'reset' ? 'resets new connections' : 'never replies on new connections';
     fault = new Fault<RefusedConnection>(this.#book, `${words}: ${where}`, () => {
       this.#refusals = this.#refusals.filter((other) => other !== refusal);
     });
@@ -151,7 +151,7 @@ export class ClientFaults {
   #effectOf(spec: ClientFaultSpec): Effect {
     if ('error' in spec) {
       const reply = errorOf(spec.error);
-      return { words: `answers ${fromByteString(reply.text)}`, fateOf: () => ({ kind: 'answer', reply }) };
+      return { words: `replies ${fromByteString(reply.text)}`, fateOf: () => ({ kind: 'answer', reply }) };
     }
     if ('moved' in spec) return redirectionEffect('MOVED', spec.moved, spec.slot);
     if ('ask' in spec) return redirectionEffect('ASK', spec.ask, spec.slot);
@@ -169,7 +169,7 @@ export class ClientFaults {
     if ('closeAfterReplies' in spec) return lastReplyEffect(spec.closeAfterReplies, ending);
     const bytes = spec.truncate;
     return {
-      words: `cuts the reply after ${bytes} byte(s)`,
+      words: `truncates the reply after ${bytes} byte(s)`,
       fateOf: () => ({ kind: 'run', reply: { kind: 'cut', bytes, ending } }),
     };
   }
@@ -209,7 +209,7 @@ function redirectionEffect(
     return `${host}:${port}`;
   };
   return {
-    words: `answers ${word} to ${address()}`,
+    words: `replies ${word} to ${address()}`,
     fateOf: ({ call }) => ({
       kind: 'answer',
       reply: new ErrorReply(`${word} ${slot ?? call.slot ?? 0} ${toByteString(address())}`),

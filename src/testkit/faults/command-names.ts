@@ -24,10 +24,7 @@ export function commandNameOf(call: string, given: unknown, takesAny = false): s
   if (takesAny || known.has(name) || name.includes('.')) return name;
   const container = known.get(name.split('|')[0] as string);
   if (container !== undefined && container.subcommands === undefined)
-    invalid(
-      call,
-      `command takes the name alone, and the arguments have filters of their own: ${show(given)}`,
-    );
+    invalid(call, `command takes only the name; use key or match to filter by arguments: ${show(given)}`);
   const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), [...known.keys()].map(written));
   return invalid(call, `there is no command ${show(given)}${meant}`);
 }

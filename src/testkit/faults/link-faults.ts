@@ -88,7 +88,7 @@ export class LinkFaults {
       scopes.has(traffic) &&
       ((here.has(from) && there.has(to)) || (!oneWay && there.has(from) && here.has(to)));
     const add = this.#cutting(crosses, null);
-    const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is cut off from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
+    const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is partitioned from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
     const partition = add(
       (end) => new Partition(book, `partition: ${words} (${[...scopes].join(', ')})`, end),
     );

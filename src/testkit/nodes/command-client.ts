@@ -110,7 +110,7 @@ export class CommandClient {
   close(): void {
     this.#pump.input(() => this.#process.deliver(() => this.#session?.onConnectionClosed(), this.#session));
     this.#session = null;
-    this.#failAll('the connection was closed before the answer came');
+    this.#failAll('the connection was closed before the reply arrived');
   }
 
   #openSession(): ClientSession {
@@ -184,7 +184,7 @@ function requestOf(args: readonly CommandArgument[]): ByteString[] {
 function refuseUnanswered(argv: readonly ByteString[]): void {
   const [name = '', first = '', second = ''] = argv.slice(0, 3).map((argument) => argument.toLowerCase());
   let reason: string | null = null;
-  if (UNANSWERED.has(name)) reason = `${name.toUpperCase()} answers more than once`;
+  if (UNANSWERED.has(name)) reason = `${name.toUpperCase()} sends more than one reply`;
   if (name === 'hello' && first === '3') reason = 'command() speaks RESP2';
   if (name === 'client' && first === 'reply' && second !== 'on') reason = 'command() waits for the reply';
   if (reason !== null)

@@ -85,7 +85,7 @@ export class Time {
     if (!(targetMs >= nowMs))
       invalid(
         call,
-        `takes Unix milliseconds or a Date from now on (${nowMs}); virtual time never goes back; got ${String(time)}`,
+        `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}`,
       );
     await this.#control.advanceBy(targetMs - nowMs, inStep(options), options.skipIdle ?? true);
     this.#owner.assertRunning();

@@ -98,7 +98,7 @@ export class ClusterViews {
   staleView(node: TestNode): Fault<MissedNews> {
     const faults = this.#staleViews.get(node) ?? new Set();
     this.#staleViews.set(node, faults);
-    const fault: Fault<MissedNews> = new Fault(this.#owner.book, `${node.name} keeps its view`, () => {
+    const fault: Fault<MissedNews> = new Fault(this.#owner.book, `${node.name} has a stale view`, () => {
       faults.delete(fault);
       if (faults.size === 0) node.instance.busFilter = null;
     });

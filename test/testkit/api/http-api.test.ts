@@ -225,7 +225,7 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
       const cut = await call<HandleReply>('partition', { group: [node], others, scope: 'bus' });
       expect(cut).toMatchObject({
         type: 'partition',
-        description: expect.stringContaining('is cut off from'),
+        description: expect.stringContaining('is partitioned from'),
       });
       await call('advance', { duration: '2s' });
       expect(await call<number>('hits', only(cut))).toBeGreaterThan(0);

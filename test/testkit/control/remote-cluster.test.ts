@@ -228,7 +228,7 @@ describe('a remote cluster', () => {
     const [a, b, c] = shared.masters as [RemoteNode, RemoteNode, RemoteNode];
     const cut = await shared.partition([a], [b, c], { scope: 'bus' });
     const other = await shared.partition([b], { oneWay: true });
-    expect(cut.description).toBe(`partition: ${a.name} is cut off from ${b.name}, ${c.name} (bus)`);
+    expect(cut.description).toBe(`partition: ${a.name} is partitioned from ${b.name}, ${c.name} (bus)`);
     await shared.advance('1s');
     expect(await cut.hits).toBeGreaterThan(0);
     await cut.heal();

@@ -92,7 +92,7 @@ export class AtomicMove implements AsyncDisposable {
       if (end.instance.node.slotMigrations?.family === family) continue;
       invalid(
         'migrateSlot()',
-        `how: 'atomic' takes two nodes of one family, and ${end.name} is ${end.version}`,
+        `how: 'atomic' needs two Redis nodes or two Valkey nodes, and ${end.name} is ${end.version}`,
       );
     }
     if (point !== undefined && !POINTS[family].includes(point))
@@ -151,7 +151,7 @@ export class AtomicMove implements AsyncDisposable {
     if (hasMoved) {
       if (this.#outcome !== null) return;
       this.#outcome = this.#latest;
-      await this.#wait(() => this.#isKnown, `${this.source.name} to know who has slot ${this.slot}`);
+      await this.#wait(() => this.#isKnown, `${this.source.name} to learn the owner of slot ${this.slot}`);
       return;
     }
     throw new RedisTestClusterError(

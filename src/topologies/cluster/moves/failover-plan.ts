@@ -37,7 +37,7 @@ export function planFailover(node: TestNode, options: FailoverOptions): Failover
   if (master === null) return invalid(CALL, `${node.name} is a replica whose master is not in this cluster`);
   if (master.state === 'paused') invalid(CALL, `${master.name} is paused; resume() it first`);
   if (!master.isRunning && (mode === 'graceful' || mode === 'crash' || oldMaster === 'partitioned'))
-    invalid(CALL, `${master.name} does not run; use mode: 'force' or 'takeover', or waitFor('ok')`);
+    invalid(CALL, `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`);
   return {
     mode,
     oldMaster,

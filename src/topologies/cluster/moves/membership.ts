@@ -33,7 +33,7 @@ export async function join(owner: MembershipOwner, node: TestNode, master: TestN
     if (isLate && !(knows(contact, node) && knows(node, contact))) await meet();
     return runningBeside(owner, node).every((other) => knows(other, node) && knows(node, other));
   }, `${node.name} to be known to all nodes`);
-  await owner.waitUntil(() => isOk(node) || !isOk(contact), `${node.name} to say cluster_state:ok`);
+  await owner.waitUntil(() => isOk(node) || !isOk(contact), `${node.name} to report cluster_state:ok`);
   if (master === null) return;
   await owner.waitUntil(() => seesAsMaster(node, master), `${node.name} to see ${master.name} as a master`);
   await runOn(node, owner.pump, 'CLUSTER', 'REPLICATE', master.id);
