@@ -48,7 +48,7 @@ export function checkCalls<Handle extends object>(
         // Omitted options are passed as an empty object.
         return body.apply(
           this,
-          args[signatureOf(method).positional.length] === undefined ? argumentsOf(method, params) : args,
+          (args[signatureOf(method).positional.length] ?? null) === null ? argumentsOf(method, params) : args,
         );
       });
     };
@@ -67,7 +67,11 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
   target.admit([call, ...applying.map(({ label }) => label)].join(' with '), {
     needs: [...needs, ...applying.flatMap((one) => one.needs ?? [])],
     allow: [...allow, ...applying.flatMap((one) => one.allow ?? [])],
-    isAsync: method.form === undefined && method.effect !== 'none' && !method.isVariadic,
+    isAsync:
+      method.form === undefined &&
+      method.effect !== 'none' &&
+      !method.isVariadic &&
+      !method.worksWithFakeTicks,
     worksStopped,
   });
   if (method.isVariadic) return;
@@ -75,7 +79,10 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
     const nodes =
       kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];
     for (const given of nodes)
-      if (!target.nodes.includes(given))
+      if (
+        !target.nodes.includes(given) &&
+        !(method.acceptsRemovedNodes && Reflect.get(given, 'state') === 'stopped')
+      )
         invalid(
           call,
           `${path} must be ${expectationOf(node())}, got one that was removed or belongs to another cluster`,

@@ -10,7 +10,11 @@ import { firstField, formFor, formsOf, isOptional, pathTo, type Structure, words
 /** @throws RedisTestClusterError INVALID_ARGUMENT or INVALID_SLOT, naming the innermost wrong part. */
 export function checkValue(call: string, schema: Schema, value: unknown, path = ''): void {
   if (v.safeParse(schema, value, { abortEarly: true }).success) return;
-  if (value === undefined) invalid(call, `needs ${path}: ${expectationOf(schema)}`);
+  if (value === undefined)
+    throw new RedisTestClusterError(
+      notesOf(schema).code ?? 'INVALID_ARGUMENT',
+      `${call}: needs ${path}: ${expectationOf(schema)}`,
+    );
   const form = formFor(schema, value);
   if (form?.item !== undefined && Array.isArray(value))
     for (const [index, item] of value.entries()) checkValue(call, form.item, item, `${path}[${index}]`);

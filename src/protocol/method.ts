@@ -38,6 +38,10 @@ export interface Method extends Requirements {
   readonly ignores?: readonly string[];
   /** It can be called after stop(). */
   readonly worksStopped?: true;
+  /** It never waits for client sockets, so a faked process.nextTick is no reason to refuse it. */
+  readonly worksWithFakeTicks?: true;
+  /** It only looks at the nodes that it is given, which may therefore have left the cluster. */
+  readonly acceptsRemovedNodes?: true;
   /** Further requirements of some arguments. `label` shows them in messages and tables. */
   readonly cases?: readonly (Requirements & {
     readonly label: string;
@@ -84,7 +88,8 @@ export function paramsOf(call: string, method: Method, args: readonly unknown[])
       isPlainObject(args[next]);
     if (!isSkipped) params[name] = args[next++];
   }
-  const options = method.ignores === undefined ? args[next] : without(args[next], method.ignores, 2);
+  const options =
+    method.ignores === undefined ? args[next] : without(args[next] ?? undefined, method.ignores, 2);
   if (options === undefined || optionNames.length === 0) return params;
   checkOptions(call, options, optionNames);
   return { ...params, ...options };

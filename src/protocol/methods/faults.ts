@@ -16,6 +16,7 @@ import {
   oneOrMore,
   optional,
   realTimeouts,
+  type Schema,
   text,
 } from '../schema.js';
 import { MESSAGE_TYPES } from '../types/faults.js';
@@ -32,12 +33,15 @@ export const hitOptions = () => ({
   probability: optional(number(0, 1), 'Trigger with this probability.'),
 });
 
+/** An empty array matches nothing. */
+const anyOf = <T>(item: Schema<T>): Schema<T | readonly T[]> => v.union([item, list(item)]);
+
 export const messageFilter = () => ({
   from: optional(oneOrMore(node()), 'The sender.'),
   to: optional(oneOrMore(node()), 'The receiver.'),
   between: optional(nonEmpty(node()), 'Both ends are among these nodes.'),
-  scope: nullish(oneOrMore(oneOf('bus', 'replication')), 'The kind of link.'),
-  type: optional(oneOrMore(named('MessageType', oneOf(...MESSAGE_TYPES))), 'The message type.'),
+  scope: nullish(anyOf(oneOf('bus', 'replication')), 'The kind of link.'),
+  type: optional(anyOf(named('MessageType', oneOf(...MESSAGE_TYPES))), 'The message type.'),
   match: optional(callback()),
 });
 
@@ -64,7 +68,7 @@ export const FAULT_METHODS = {
     summary: 'Partitions a group of nodes from other nodes.',
     params: () => ({
       group: list(node()),
-      others: optional(list(node()), 'The other side. Default: all other nodes.'),
+      others: nullish(list(node()), 'The other side. Default: all other nodes.'),
     }),
     options: partitionOptions,
     ...linkFault,

@@ -103,7 +103,7 @@ export const NODE_METHODS = {
     ...command,
     result: () => leaf<BufferReply>('bytes-reply', 'a reply', () => true),
   },
-  'node.kill': { summary: 'Kills a node, like SIGKILL.', allow: ['kill'] },
+  'node.kill': { summary: 'Kills a node, like SIGKILL.', allow: ['kill'], worksWithFakeTicks: true },
   'node.restart': {
     summary: 'Restarts a node on the same ports.',
     options: () => ({
@@ -112,6 +112,7 @@ export const NODE_METHODS = {
       nodesConf: optional(oneOf('kept', 'lost'), 'If lost, it restarts as a new node outside the cluster.'),
     }),
     needs: ['start-nodes'],
+    worksWithFakeTicks: true,
   },
   'node.pause': {
     summary: 'Suspends a node, like SIGSTOP. Its sockets stay open.',
@@ -131,7 +132,7 @@ export const NODE_METHODS = {
     form: 'sync',
     needs: ['virtual-time'],
   },
-  flush: { summary: 'Deletes all keys.', allow: ['flush'] },
+  flush: { summary: 'Deletes all keys.', allow: ['flush'], worksWithFakeTicks: true },
   snapshot: {
     summary: 'Returns all keys, TTLs and functions as JSON for restore.',
     result: snapshot,
@@ -166,6 +167,7 @@ export const NODE_METHODS = {
   openControl: {
     summary: 'Starts the HTTP API and the web UI.',
     options: portOption,
+    worksWithFakeTicks: true,
     result: () => v.unknown(),
     only: 'process',
   },

@@ -43,6 +43,7 @@ const health = () => oneOf('ok', 'converged', 'in-sync');
 const what = () => nullish(text(), 'Describes the condition in the timeout error.');
 
 const wait = {
+  acceptsRemovedNodes: true as const,
   params: () => ({
     condition: named(
       'Condition',
@@ -50,7 +51,7 @@ const wait = {
         health(),
         v.strictObject({ role: role(), node: node() }),
         v.strictObject({ state: nodeState(), node: node() }),
-        v.strictObject({ slot: slot(), node: optional(node()), not: optional(node()) }),
+        v.strictObject({ slot: slot(), node: optional(node()), not: nullish(node()) }),
         v.strictObject({ event: eventKind(), node: optional(node()), times: optional(integer(0)) }),
         callback(),
       ]),

@@ -61,9 +61,8 @@ export class Faults {
     othersOrOptions?: readonly TestNode[] | PartitionOptions,
     options?: PartitionOptions,
   ): Partition {
-    const isList = othersOrOptions === undefined || Array.isArray(othersOrOptions);
-    const others = isList ? (othersOrOptions as readonly TestNode[] | undefined) : undefined;
-    const chosen = isList ? options : (othersOrOptions as PartitionOptions);
+    const others = Array.isArray(othersOrOptions) ? (othersOrOptions as readonly TestNode[]) : undefined;
+    const chosen = others === undefined ? ((othersOrOptions as PartitionOptions) ?? options) : options;
     return this.links.partition('partition()', group, others, chosen ?? {});
   }
 
