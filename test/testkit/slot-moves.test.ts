@@ -215,3 +215,15 @@ it('is told what is wrong', async () => {
   target.pause();
   await expect(bad({ slot: 1, to: target })).rejects.toMatchObject(refuses('is paused'));
 });
+
+it.each(['default off', 'default on >secret ~* &* +@all', 'default on nopass ~app:* +@read'])(
+  'migrates keys in several batches with the ACL rule %s',
+  async (rule) => {
+    const cluster = await startStill({ masters: 2, replicas: 0, config: { user: [rule] } });
+    await cluster.nodeForKey('a').command('MSET', '{a}1', 1, '{a}2', 2);
+    const to = cluster.nodeForSlot(0);
+    await cluster.migrateSlot({ key: 'a', to, batch: 1 });
+    expect(await to.command('MGET', '{a}1', '{a}2')).toEqual(['1', '2']);
+    expect(await to.command('ACL', 'USERS')).toEqual(['default']);
+  },
+);

@@ -6,7 +6,7 @@ import type { Database } from '../../../keyspace/database.js';
 import type { CommandArgument } from '../../../protocol/types/nodes.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { pipelineOn } from '../../operator.js';
+import { pipelineOn, runOn } from '../../operator.js';
 
 /** That of redis-cli, ms. */
 const MIGRATE_TIMEOUT_MS = 60_000;
@@ -21,19 +21,23 @@ export async function migrateKeys(
 ): Promise<void> {
   const { ip: host, port } = to.instance.addressForNodes;
   const names = keys.map((key) => Buffer.from(key, 'latin1'));
-  const migrate = (dbIndex: number): CommandArgument[] => [
+  const migrate = (dbIndex: number, login: readonly CommandArgument[]): CommandArgument[] => [
     ...['MIGRATE', host, port, '', dbIndex, MIGRATE_TIMEOUT_MS],
-    ...[...options, ...loginOf(to), 'KEYS', ...names],
+    ...[...options, ...login, 'KEYS', ...names],
   ];
   const databases =
     from.instance.filledDatabases ??
     databasesOf(from)
       .filter((database) => keys.some((key) => database.isStored(key)))
       .map(({ index }) => index);
-  await pipelineOn(from, pump, [
-    migrate(0),
-    ...databases.filter((index) => index > 0).flatMap((index) => [['SELECT', index], migrate(index)]),
-  ]);
+  await withLogin(pump, to, (login) =>
+    pipelineOn(from, pump, [
+      migrate(0, login),
+      ...databases
+        .filter((index) => index > 0)
+        .flatMap((index) => [['SELECT', index], migrate(index, login)]),
+    ]),
+  );
 }
 
 /** Keys of a slot that a node has, those that have expired and are not gone yet included. */
@@ -57,8 +61,27 @@ export function checkMaster(call: string, option: string, node: TestNode): TestN
   return node;
 }
 
-/** The arguments with which MIGRATE logs in where the node wants a password; none where it does not. */
-function loginOf(node: TestNode): readonly CommandArgument[] {
+let temporaryUsers = 0;
+
+/**
+ * Calls `run` with the arguments by which MIGRATE logs in to a node. If the test's ACL rules keep the default user of a
+ * built-in node from restoring keys, a temporary user does that, as the handle's own user does on an engine.
+ */
+async function withLogin(
+  pump: RealTimePump,
+  node: TestNode,
+  run: (login: readonly CommandArgument[]) => Promise<unknown>,
+): Promise<unknown> {
   const login = node.instance.login.map((word) => Buffer.from(word, 'latin1'));
-  return login.length === 0 ? [] : [login.length === 1 ? 'AUTH' : 'AUTH2', ...login];
+  const user = node.instance.builtIn?.node.acl.defaultUser;
+  if (user === undefined || (user.enabled && user.isUnrestricted && (user.noPassword || login.length > 0)))
+    return await run(login.length === 0 ? [] : [login.length === 1 ? 'AUTH' : 'AUTH2', ...login]);
+  const name = `redis-test-cluster-${++temporaryUsers}`;
+  const password = crypto.randomUUID();
+  await runOn(node, pump, 'ACL', 'SETUSER', name, 'on', `>${password}`, '~*', '+@all');
+  try {
+    return await run(['AUTH2', name, password]);
+  } finally {
+    if (node.state === 'running') await runOn(node, pump, 'ACL', 'DELUSER', name);
+  }
 }
