@@ -65,6 +65,22 @@ ${methodsOf('cluster')}
 
 class Server(Deployment):
     """A running standalone server."""
+
+    @property
+    def host(self) -> str:
+        """The host of the primary endpoint."""
+        return self.seeds[0]["host"]
+
+    @property
+    def port(self) -> int:
+        """The port of the primary endpoint."""
+        return self.seeds[0]["port"]
+
+    @property
+    def url(self) -> str:
+        """The primary endpoint as redis://host:port, or rediss:// with TLS. It contains no password."""
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return f"{'rediss' if self.info()['ca'] else 'redis'}://{host}:{self.port}"
 ${methodsOf('standalone')}`,
   );
   const types = [...results.values()].join('\n').replaceAll('results.', '');

@@ -1,7 +1,9 @@
 /** The certificate of a cluster that speaks TLS, and what its nodes are told of it. */
 
+import { didYouMean } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { Config, type ConfigValue } from '../config/config.js';
+import { DIRECTIVES } from '../config/directives.js';
 import { createCertificate, type Identity } from '../io/certificate.js';
 import { realNowMs } from '../io/natives.js';
 import { type TlsSettings, tlsSettingsOf } from '../io/tls-settings.js';
@@ -39,5 +41,7 @@ export function tlsFor(
 
 export function configProblem(cause: unknown): RedisTestClusterError {
   const text = cause instanceof Error ? cause.message : String(cause);
-  return new RedisTestClusterError('INVALID_ARGUMENT', `config: ${text}`, { cause });
+  const name = /^Bad directive .*\(in '([\w-]+)/.exec(text)?.[1] ?? '';
+  const meant = Object.hasOwn(DIRECTIVES, name) ? '' : didYouMean(name, Object.keys(DIRECTIVES));
+  return new RedisTestClusterError('INVALID_ARGUMENT', `config: ${text}${meant}`, { cause });
 }

@@ -24,6 +24,7 @@ interface FakeTimer {
 
 export class TimersInStep {
   readonly #timers: Readonly<Record<string, unknown>>;
+  #hasWarned = false;
 
   constructor(timers: object) {
     this.#timers = timers as Record<string, unknown>;
@@ -31,6 +32,10 @@ export class TimersInStep {
 
   /** Moves the fake time; what is due on the way fires. */
   async advance(ms: number): Promise<void> {
+    if (this.#isJestWithRealTimers()) {
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+    }
     for (const name of ['advanceTimersByTimeAsync', 'tickAsync', 'tick']) {
       const move = this.#timers[name];
       if (typeof move !== 'function') continue;
@@ -42,13 +47,18 @@ export class TimersInStep {
   /** How long until the next fake timer; null = there is none; undefined = these timers do not tell. */
   msToNext(): number | null | undefined {
     const clock = this.#clock();
-    if (clock?.now === undefined) return undefined;
+    if (clock?.now === undefined) return this.#isJestWithRealTimers() ? null : undefined;
     let earliest = Number.POSITIVE_INFINITY;
     const { timers = {} } = clock;
     // In Jest it is a Map of another realm.
     const waiting = typeof timers.values === 'function' ? timers.values() : Object.values(timers);
     for (const { callAt } of waiting) earliest = Math.min(earliest, callAt);
     return earliest === Number.POSITIVE_INFINITY ? null : Math.max(0, earliest - clock.now);
+  }
+
+  /** Without useFakeTimers(), Jest prints a warning with a stack trace for every step. One is enough. */
+  #isJestWithRealTimers(): boolean {
+    return 'isolateModules' in this.#timers && this.#clock() === undefined;
   }
 
   #clock(): FakeClock | undefined {

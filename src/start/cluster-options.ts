@@ -4,10 +4,11 @@ import { isIP } from 'node:net';
 import { types } from 'node:util';
 import * as v from 'valibot';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
-import { didYouMean, escaped, show } from '../base/arguments.js';
+import { checkOptions, isPlainObject, show } from '../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ConfigValue } from '../config/config.js';
+import { DIRECTIVES } from '../config/directives.js';
 import type { ClockMode } from '../io/real-time-pump.js';
 import { EARLIEST_START_MS } from '../io/real-time-pump.js';
 import { checkValue } from '../protocol/check-value.js';
@@ -185,13 +186,7 @@ export function resolveClusterOptions(
   call = 'startCluster()',
 ): ResolvedClusterOptions {
   const entries = startOptions() satisfies Record<keyof ClusterOptions, unknown>;
-  for (const name of Object.keys(options)) {
-    if (Object.hasOwn(entries, name)) continue;
-    const meant = didYouMean(name, Object.keys(entries));
-    fail(
-      `unknown option ${escaped(name)}; directives of redis.conf go into config: { ${show(name)}: ... }${meant}`,
-    );
-  }
+  checkStartOptions(call, options, Object.keys(entries));
   checkValue(call, v.strictObject(entries), options);
   const masters = options.masters ?? 3;
   const replicas = options.replicas ?? 1;
@@ -232,6 +227,16 @@ export function resolveClusterOptions(
     onLog: options.onLog ?? null,
     report: options.report ?? null,
   };
+}
+
+/** Refuses unknown options, and points to `config` for those that belong there. */
+export function checkStartOptions(call: string, options: unknown, known: readonly string[]): void {
+  for (const name of isPlainObject(options) ? Object.keys(options) : []) {
+    const directive = name === 'password' ? 'requirepass' : name.replace(/[A-Z]/g, '-$&').toLowerCase();
+    if (!known.includes(name) && Object.hasOwn(DIRECTIVES, directive) && !OWN_DIRECTIVES.has(directive))
+      fail(`unknown option ${name}; directives of redis.conf go into config: { ${show(directive)}: ... }`);
+  }
+  checkOptions(call, options, known);
 }
 
 function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigValue>> {

@@ -1,11 +1,11 @@
 /** startServer(): from options to a standalone server that is ready. */
 
-import { checkOptions, invalid } from '../base/arguments.js';
+import { invalid } from '../base/arguments.js';
 import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { Server } from '../topologies/standalone/server.js';
 import type { ClusterOptions } from './cluster-options.js';
-import { resolveClusterOptions } from './cluster-options.js';
+import { checkStartOptions, resolveClusterOptions } from './cluster-options.js';
 import { launch, randomSeed, SERVICES } from './launch.js';
 
 const SHARED_OPTIONS = [
@@ -45,7 +45,7 @@ const CALL = 'startServer()';
 export function startServer(options: ServerOptions = {}): Promise<Server> {
   return tracedAsync(CALL, startServer, () => {
     assertSocketsCanWork(CALL);
-    checkOptions(CALL, options, ['replicas', 'port', ...SHARED_OPTIONS]);
+    checkStartOptions(CALL, options, ['replicas', 'port', ...SHARED_OPTIONS]);
     const resolved = resolveClusterOptions(
       { ...options, masters: 1, replicas: options.replicas ?? 0 },
       randomSeed,

@@ -49,7 +49,7 @@ def test_a_standalone_server(redis_server):
     redis_server.advance(timedelta(seconds=15))
     assert redis_server.now() == before + 15_000
     assert redis_server.failover()["promoted"] == redis_server.nodes()[1]["name"]
-    redis = Redis(**redis_server.seeds[0])
+    redis = Redis.from_url(redis_server.url)
     assert redis.incr("b") == 3
     assert redis.config_get("maxmemory") == {"maxmemory": "5242880"}
 
