@@ -66,7 +66,7 @@ describe('lostWrites()', () => {
         lostAtMs: cluster.now(),
         reason: 'not-replicated',
         why: expect.stringMatching(
-          `^${master.name} executed it at offset \\d+ of its stream; ${replica.name} had got to \\d+ when it was promoted \\(replication is asynchronous\\)$`,
+          `^${master.name} executed it at offset \\d+ of its stream; ${replica.name} had reached \\d+ when it was promoted \\(replication is asynchronous\\)$`,
         ),
       },
     ]);
