@@ -25,7 +25,7 @@ import { DEFAULT_USER } from './user.js';
 export const userCommands = [
   {
     name: 'setuser',
-    summary: 'Makes a user, or changes what a user may do.',
+    summary: 'Creates a user or changes its permissions.',
     since: '6.0.0',
     group: 'server',
     complexity: 'O(N). Where N is the number of rules provided.',
@@ -60,7 +60,7 @@ export const userCommands = [
   },
   {
     name: 'deluser',
-    summary: 'Removes users and ends their connections.',
+    summary: 'Deletes users and closes their connections.',
     since: '6.0.0',
     group: 'server',
     complexity: 'O(1) amortized time considering the typical user.',

@@ -39,7 +39,7 @@ function runGetbit(context: CommandContext, argv: readonly ByteString[]): Reply 
 
 export const setbit = {
   name: 'setbit',
-  summary: 'Sets or clears a bit of a string; a missing key comes to be. Answers what the bit was.',
+  summary: 'Sets or clears a bit and returns its previous value; creates the key if needed.',
   since: '2.2.0',
   group: 'bitmap',
   complexity: 'O(1)',

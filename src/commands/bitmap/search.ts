@@ -89,7 +89,7 @@ export const bitcount = {
   aclCategories: ['bitmap'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   history: [
-    ['7.0.0', '`BYTE` and `BIT` came.'],
+    ['7.0.0', 'Added `BYTE` and `BIT`.'],
     [{ valkey: '8.0.0' }, 'The end may be left out.'],
   ],
   run: runBitcount,
@@ -98,7 +98,7 @@ export const bitcount = {
 export const bitpos = {
   ...bitcount,
   name: 'bitpos',
-  history: [['7.0.0', '`BYTE` and `BIT` came.']],
+  history: [['7.0.0', 'Added `BYTE` and `BIT`.']],
   summary: 'Finds the first bit that is set, or clear, in a string.',
   since: '2.8.7',
   arity: -3,

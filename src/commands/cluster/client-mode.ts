@@ -45,7 +45,7 @@ export const clientModeCommands = [
   },
   {
     name: 'readwrite',
-    summary: 'Takes back READONLY.',
+    summary: 'Undoes READONLY.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',

@@ -100,7 +100,7 @@ function fingerprintOf(runId: string): string {
 
 export const clusterScanCommand = {
   name: 'clusterscan',
-  summary: 'Lists the keys of the cluster step by step, slot after slot.',
+  summary: 'Lists the keys of the cluster with a cursor, slot after slot.',
   since: { valkey: '9.1.0' },
   group: 'cluster',
   complexity: 'O(N) where N is the number of elements returned.',

@@ -12,7 +12,7 @@ import { audienceOf, inClusterMode } from './subcommand.js';
 export const describeCommands = [
   {
     name: 'info',
-    summary: 'Tells the state of the cluster, epochs and message counts in text form.',
+    summary: 'Returns the state of the cluster, epochs and message counts in text form.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',
@@ -36,7 +36,7 @@ export const describeCommands = [
   },
   {
     name: 'myid',
-    summary: 'Tells the id of this node.',
+    summary: 'Returns the id of this node.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',
@@ -47,7 +47,7 @@ export const describeCommands = [
   },
   {
     name: 'myshardid',
-    summary: 'Tells the id of the shard this node belongs to.',
+    summary: 'Returns the id of the shard this node belongs to.',
     since: '7.2.0',
     group: 'cluster',
     complexity: 'O(1)',
@@ -59,7 +59,7 @@ export const describeCommands = [
   },
   {
     name: 'nodes',
-    summary: 'Describes every known node in text form, one a line.',
+    summary: 'Describes every known node in text form, one per line.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(N) where N is the total number of Cluster nodes',

@@ -141,7 +141,7 @@ const flags = ['admin', 'stale', 'no_async_loading'] as const;
 export const redisMigrationCommands = [
   {
     name: 'migration',
-    summary: 'Brings slots of another node here at once, and tells of or ends such moves.',
+    summary: 'Starts, lists or cancels atomic slot migrations to this node.',
     since,
     group: 'cluster',
     complexity:
@@ -152,7 +152,7 @@ export const redisMigrationCommands = [
   },
   {
     name: 'syncslots',
-    summary: 'What the two nodes of a slot migration say to each other.',
+    summary: 'Internal command between the source and the target of a slot migration.',
     since,
     group: 'cluster',
     complexity: 'O(1)',

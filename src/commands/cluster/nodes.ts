@@ -95,7 +95,7 @@ function listReplicas(cluster: ClusterBrain, argv: readonly ByteString[], contex
 export const nodeCommands = [
   {
     name: 'count-failure-reports',
-    summary: 'Tells how many other masters currently report a node as failing.',
+    summary: 'Reports how many other masters currently report a node as failing.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(N) where N is the number of failure reports',
@@ -111,7 +111,7 @@ export const nodeCommands = [
   },
   {
     name: 'forget',
-    summary: 'Takes a node out of the table of known nodes and keeps it out for a minute.',
+    summary: 'Removes a node from the node table and ignores it for a minute.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',

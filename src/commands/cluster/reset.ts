@@ -19,7 +19,7 @@ function reset(cluster: ClusterBrain, argv: readonly ByteString[]): Reply {
 export const resetCommands = [
   {
     name: 'reset',
-    summary: 'Makes this node forget the cluster; with HARD also who it was itself.',
+    summary: 'Makes this node forget the cluster; HARD also gives it a new id.',
     since: '3.0.0',
     group: 'cluster',
     complexity:

@@ -57,7 +57,7 @@ export const slotKeyCommands = [
   },
   {
     name: 'countkeysinslot',
-    summary: 'Tells how many keys of a hash slot this node holds.',
+    summary: 'Reports how many keys of a hash slot this node holds.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',
@@ -91,7 +91,7 @@ export const slotKeyCommands = [
   },
   {
     name: 'keyslot',
-    summary: 'Tells the hash slot of a key.',
+    summary: 'Returns the hash slot of a key.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(N) where N is the number of bytes in the key',

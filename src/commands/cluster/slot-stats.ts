@@ -135,7 +135,7 @@ function described(scope: Scope, slot: number, metrics: readonly Metric[]): Repl
 export const slotStatsCommands = [
   {
     name: 'slot-stats',
-    summary: 'Tells how many keys the slots of this shard have, and how much they are used.',
+    summary: 'Reports how many keys the slots of this shard have, and how much they are used.',
     since: { redis: '8.2.0', valkey: '8.0.0' },
     group: 'cluster',
     complexity:

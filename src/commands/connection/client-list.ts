@@ -14,7 +14,7 @@ import { describeClient } from './describe-client.js';
 export const clientListCommands = [
   {
     name: 'list',
-    summary: 'Describes the open connections, one a line.',
+    summary: 'Describes the open connections, one per line.',
     since: '2.4.0',
     group: 'connection',
     complexity: 'O(N) where N is the number of client connections',
@@ -27,11 +27,11 @@ export const clientListCommands = [
           history: [
             ['2.8.12', 'Clients have an `id`.'],
             ['5.0.0', '`TYPE`.'],
-            ['6.0.0', 'Tells the `user`.'],
-            ['6.2.0', '`ID`; tells of memory, the own address and redirection.'],
-            ['7.0.0', 'Tells the protocol and more of memory.'],
-            ['7.0.3', 'Tells of shard channels.'],
-            ['7.2.0', 'Tells the library.'],
+            ['6.0.0', 'Returns the `user`.'],
+            ['6.2.0', 'Added `ID`, and fields for memory, the local address and redirection.'],
+            ['7.0.0', 'Added fields for the protocol and memory.'],
+            ['7.0.3', 'Added the number of shard channels.'],
+            ['7.2.0', 'Returns the library.'],
             [{ redis: '7.4.0' }, 'Tells how many keys are watched.'],
             [{ redis: '8.0.0' }, 'Tells the thread.'],
           ],

@@ -69,7 +69,7 @@ export const clientModeCommands = [
   },
   {
     name: 'capa',
-    summary: 'Tells what the client can do.',
+    summary: 'Declares the capabilities of the client.',
     since: { valkey: '8.0.0' },
     group: 'connection',
     complexity: 'O(1)',

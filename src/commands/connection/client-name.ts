@@ -54,7 +54,7 @@ export const clientNameCommands = [
   },
   {
     name: 'setinfo',
-    summary: 'Tells which client library is behind the connection.',
+    summary: 'Sets the name or version of the client library.',
     since: '7.2.0',
     group: 'connection',
     complexity: 'O(1)',

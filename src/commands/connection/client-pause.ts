@@ -49,7 +49,7 @@ export const clientPauseCommands = [
   },
   {
     name: 'unblock',
-    summary: 'Lets a client go on that waits in a blocking command.',
+    summary: 'Unblocks a client that is waiting in a blocking command.',
     since: '5.0.0',
     group: 'connection',
     complexity: 'O(log N) where N is the number of client connections',

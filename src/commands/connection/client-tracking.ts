@@ -28,7 +28,7 @@ const stopsAtAnyCollision = since({ valkey: '9.1.0' });
 export const clientTrackingCommands = [
   {
     name: 'tracking',
-    summary: 'Turns on or off that the connection is told which keys changed.',
+    summary: 'Turns invalidation messages for client-side caching on or off.',
     since: '6.0.0',
     group: 'connection',
     complexity: 'O(1). Some options may introduce additional complexity.',
@@ -67,7 +67,7 @@ export const clientTrackingCommands = [
   },
   {
     name: 'trackinginfo',
-    summary: 'What the connection asked of client side caching.',
+    summary: 'Describes the client-side caching settings of the connection.',
     since: '6.2.0',
     group: 'connection',
     complexity: 'O(1)',

@@ -26,7 +26,7 @@ const RESET_DONE = new SimpleString('RESET');
 export const basicCommands = [
   {
     name: 'ping',
-    summary: 'Answers PONG, or the given text.',
+    summary: 'Returns PONG, or the given text.',
     since: '1.0.0',
     group: 'connection',
     complexity: 'O(1)',
@@ -44,7 +44,7 @@ export const basicCommands = [
   },
   {
     name: 'echo',
-    summary: 'Answers the given text.',
+    summary: 'Returns the given text.',
     since: '1.0.0',
     group: 'connection',
     complexity: 'O(1)',
@@ -67,7 +67,7 @@ export const basicCommands = [
   },
   {
     name: 'reset',
-    summary: 'Makes the connection what it was when it was new.',
+    summary: 'Resets the connection to its initial state.',
     since: '6.2.0',
     group: 'connection',
     complexity: 'O(1)',

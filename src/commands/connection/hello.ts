@@ -43,7 +43,7 @@ export const auth = {
 
 export const hello = {
   name: 'hello',
-  summary: 'Opens the conversation: protocol, user and name of the connection.',
+  summary: 'Selects the protocol, and optionally authenticates and names the connection.',
   since: '6.0.0',
   group: 'connection',
   complexity: 'O(1)',

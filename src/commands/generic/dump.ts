@@ -147,7 +147,7 @@ export function rdbVersionOf(version: RedisVersion): number {
 
 export const dump = {
   name: 'dump',
-  summary: 'Answers the value of a key as bytes that RESTORE takes.',
+  summary: 'Serializes a value for RESTORE.',
   since: '2.6.0',
   group: 'generic',
   complexity:
@@ -162,7 +162,7 @@ export const dump = {
 
 export const restore = {
   name: 'restore',
-  summary: 'Makes a key of bytes that DUMP answered.',
+  summary: 'Creates a key from a DUMP payload.',
   since: '2.6.0',
   group: 'generic',
   complexity:
@@ -172,9 +172,9 @@ export const restore = {
   aclCategories: ['keyspace', 'dangerous'],
   keySpecs: [oneKey(1, 'OW', 'update')],
   history: [
-    ['3.0.0', '`REPLACE` came.'],
-    ['5.0.0', '`ABSTTL` came.'],
-    ['5.0.0', '`IDLETIME` and `FREQ` came.'],
+    ['3.0.0', 'Added `REPLACE`.'],
+    ['5.0.0', 'Added `ABSTTL`.'],
+    ['5.0.0', 'Added `IDLETIME` and `FREQ`.'],
   ],
   takesLongAt: (position) => position === 3,
   run: runRestore,

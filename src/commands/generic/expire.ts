@@ -53,7 +53,7 @@ function runPersist(context: CommandContext, argv: readonly ByteString[]): Reply
 
 export const expire = {
   name: 'expire',
-  summary: 'Lets a key expire in that many seconds.',
+  summary: 'Sets the TTL of a key in seconds.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -61,14 +61,14 @@ export const expire = {
   flags: ['write', 'fast'],
   aclCategories: ['keyspace'],
   keySpecs: [oneKey(1, 'RW', 'update')],
-  history: [['7.0.0', '`NX`, `XX`, `GT` and `LT` came.']],
+  history: [['7.0.0', 'Added `NX`, `XX`, `GT` and `LT`.']],
   run: (context, argv) => setExpiry(context, argv, context.nowMs, 1000),
 } as const satisfies Command;
 
 export const pexpire = {
   ...expire,
   name: 'pexpire',
-  summary: 'Lets a key expire in that many milliseconds.',
+  summary: 'Sets the TTL of a key in milliseconds.',
   since: '2.6.0',
   run: (context, argv) => setExpiry(context, argv, context.nowMs, 1),
 } as const satisfies Command;
@@ -76,7 +76,7 @@ export const pexpire = {
 export const expireat = {
   ...expire,
   name: 'expireat',
-  summary: 'Lets a key expire at a Unix time in seconds.',
+  summary: 'Sets the expiry of a key to a Unix time in seconds.',
   since: '1.2.0',
   run: (context, argv) => setExpiry(context, argv, 0, 1000),
 } as const satisfies Command;
@@ -84,14 +84,14 @@ export const expireat = {
 export const pexpireat = {
   ...expire,
   name: 'pexpireat',
-  summary: 'Lets a key expire at a Unix time in milliseconds.',
+  summary: 'Sets the expiry of a key to a Unix time in milliseconds.',
   since: '2.6.0',
   run: (context, argv) => setExpiry(context, argv, 0, 1),
 } as const satisfies Command;
 
 export const persist = {
   name: 'persist',
-  summary: 'Takes the expiry from a key.',
+  summary: 'Removes the TTL of a key.',
   since: '2.2.0',
   group: 'generic',
   complexity: 'O(1)',

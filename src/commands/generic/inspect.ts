@@ -47,13 +47,13 @@ export const exists = {
   aclCategories: ['keyspace'],
   keySpecs: [allKeys(1, 'RO')],
   tips: ['request_policy:multi_shard', 'response_policy:agg_sum'],
-  history: [['3.0.3', 'Takes more than one key.']],
+  history: [['3.0.3', 'Accepts more than one key.']],
   run: runExists,
 } as const satisfies Command;
 
 export const touch = {
   name: 'touch',
-  summary: 'Counts how many of the keys exist and notes that they were used.',
+  summary: 'Updates the access time of keys and counts those that exist.',
   since: '3.2.1',
   group: 'generic',
   complexity: 'O(N), N being the number of keys.',
@@ -67,7 +67,7 @@ export const touch = {
 
 export const type = {
   name: 'type',
-  summary: 'Tells of which type the value under a key is.',
+  summary: 'Returns the data type of a key.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -80,7 +80,7 @@ export const type = {
 
 export const randomkey = {
   name: 'randomkey',
-  summary: 'Names a key of the database, any one.',
+  summary: 'Returns a random key.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',

@@ -218,7 +218,7 @@ function keyPositionsOfMigrate(argv: readonly ByteString[]): readonly number[] {
 
 export const migrate = {
   name: 'migrate',
-  summary: 'Moves keys to another node: they are there when they are gone here.',
+  summary: 'Moves keys to another node atomically.',
   since: '2.6.0',
   group: 'generic',
   complexity:
@@ -236,10 +236,10 @@ export const migrate = {
   ],
   tips: ['nondeterministic_output'],
   history: [
-    ['3.0.0', '`COPY` and `REPLACE` came.'],
-    ['3.0.6', '`KEYS` came.'],
-    ['4.0.7', '`AUTH` came.'],
-    ['6.0.0', '`AUTH2` came.'],
+    ['3.0.0', 'Added `COPY` and `REPLACE`.'],
+    ['3.0.6', 'Added `KEYS`.'],
+    ['4.0.7', 'Added `AUTH`.'],
+    ['6.0.0', 'Added `AUTH2`.'],
   ],
   keyPositions: keyPositionsOfMigrate,
   run: runMigrate,

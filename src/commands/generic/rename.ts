@@ -37,7 +37,7 @@ function renameKey(context: CommandContext, argv: readonly ByteString[], replace
 
 export const rename = {
   name: 'rename',
-  summary: 'Gives a key another name; a key that has that name already goes.',
+  summary: 'Renames a key, overwriting the destination.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -58,6 +58,6 @@ export const renamenx = {
   flags: ['write', 'fast'],
   aclCategories: ['keyspace'],
   keySpecs: [oneKey(1, 'RW', 'access', 'delete'), oneKey(2, 'OW', 'insert')],
-  history: [['3.2.0', 'Two equal names are no error any more.']],
+  history: [['3.2.0', 'Equal names are no longer an error.']],
   run: (context, argv) => renameKey(context, argv, false),
 } as const satisfies Command;

@@ -67,7 +67,7 @@ export const keys = {
 
 export const scan = {
   name: 'scan',
-  summary: 'Lists the keys of the database step by step.',
+  summary: 'Lists the keys of the database with a cursor.',
   since: '2.8.0',
   group: 'generic',
   complexity:
@@ -76,7 +76,7 @@ export const scan = {
   flags: ['readonly'],
   aclCategories: ['keyspace'],
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
-  history: [['6.0.0', '`TYPE` came.']],
+  history: [['6.0.0', 'Added `TYPE`.']],
   variants: [[until('7.2'), { tips: ['nondeterministic_output', 'request_policy:special'] }]],
   run: runScan,
 } as const satisfies Command;

@@ -164,7 +164,7 @@ const patternKeys = {
 
 export const sort = {
   name: 'sort',
-  summary: 'Sorts the elements of a list, set or sorted set and answers or stores them.',
+  summary: 'Sorts the elements of a list, set or sorted set and returns or stores them.',
   since: '1.0.0',
   group: 'generic',
   complexity:
@@ -189,7 +189,7 @@ export const sort = {
 export const sortRo = {
   ...sort,
   name: 'sort_ro',
-  summary: 'Sorts the elements of a list, set or sorted set and answers them.',
+  summary: 'Sorts the elements of a list, set or sorted set and returns them.',
   since: '7.0.0',
   flags: ['readonly', 'movablekeys'],
   keySpecs: [sortedKey, patternKeys],

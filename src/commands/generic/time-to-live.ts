@@ -32,7 +32,7 @@ function inUnit(ms: bigint, unitMs: 1 | 1000): Int64 {
 
 export const ttl = {
   name: 'ttl',
-  summary: 'Tells in how many seconds a key expires.',
+  summary: 'Returns the remaining TTL of a key in seconds.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -41,21 +41,21 @@ export const ttl = {
   aclCategories: ['keyspace'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   tips: ['nondeterministic_output'],
-  history: [['2.8.0', 'Answers -2 where there is no key.']],
+  history: [['2.8.0', 'Returns -2 where there is no key.']],
   run: (context, argv) => timeToLive(context, argv, context.nowMs, 1000),
 } as const satisfies Command;
 
 export const pttl = {
   ...ttl,
   name: 'pttl',
-  summary: 'Tells in how many milliseconds a key expires.',
+  summary: 'Returns the remaining TTL of a key in milliseconds.',
   since: '2.6.0',
   run: (context, argv) => timeToLive(context, argv, context.nowMs, 1),
 } as const satisfies Command;
 
 export const expiretime = {
   name: 'expiretime',
-  summary: 'Tells at which Unix time, in seconds, a key expires.',
+  summary: 'Reports at which Unix time, in seconds, a key expires.',
   since: '7.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -69,6 +69,6 @@ export const expiretime = {
 export const pexpiretime = {
   ...expiretime,
   name: 'pexpiretime',
-  summary: 'Tells at which Unix time, in milliseconds, a key expires.',
+  summary: 'Reports at which Unix time, in milliseconds, a key expires.',
   run: (context, argv) => timeToLive(context, argv, 0, 1),
 } as const satisfies Command;

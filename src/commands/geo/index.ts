@@ -28,7 +28,7 @@ function radiusKeySpecs(optionsFrom: number, ...flags: readonly KeySpecFlag[]): 
 }
 
 const GEORADIUS_HISTORY = [
-  ['6.2.0', '`ANY` came.'],
+  ['6.2.0', 'Added `ANY`.'],
   ['7.0.0', 'Units may be in upper case.'],
 ] as const;
 
@@ -93,7 +93,7 @@ const georadiusRo = {
   aclCategories: ['geo'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` argument' },
-  history: [['6.2.0', '`ANY` came.']],
+  history: [['6.2.0', 'Added `ANY`.']],
   variants: [[since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }]],
   run: (context, argv) => search(context, argv, { center: 'position', stores: 'never' }),
 } as const satisfies Command;

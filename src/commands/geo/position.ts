@@ -72,7 +72,7 @@ export const geoadd = {
   flags: ['write', 'denyoom'],
   aclCategories: ['geo'],
   keySpecs: [oneKey(1, 'RW', 'update')],
-  history: [['6.2.0', '`CH`, `NX` and `XX` came.']],
+  history: [['6.2.0', 'Added `CH`, `NX` and `XX`.']],
   run: runGeoadd,
 } as const satisfies Command;
 
@@ -100,7 +100,7 @@ export const geohash = {
 export const geodist = {
   ...geopos,
   name: 'geodist',
-  summary: 'Tells how far two members of a sorted set are from each other.',
+  summary: 'Reports how far two members of a sorted set are from each other.',
   complexity: 'O(1)',
   arity: -4,
   variants: [[until('7.2'), { complexity: 'O(log(N))' }]],

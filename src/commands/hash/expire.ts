@@ -137,7 +137,7 @@ function runHpersist(context: CommandContext, argv: readonly ByteString[]): Repl
 
 export const hexpire = {
   name: 'hexpire',
-  summary: 'Lets fields of a hash expire in that many seconds.',
+  summary: 'Sets the TTL of fields of a hash in seconds.',
   since: { redis: '7.4.0', valkey: '9.0.0' },
   group: 'hash',
   complexity: 'O(N), N being the number of fields given.',
@@ -152,28 +152,28 @@ export const hexpire = {
 export const hpexpire = {
   ...hexpire,
   name: 'hpexpire',
-  summary: 'Lets fields of a hash expire in that many milliseconds.',
+  summary: 'Sets the TTL of fields of a hash in milliseconds.',
   run: (context, argv) => expireFields(context, argv, context.nowMs, 1),
 } as const satisfies Command;
 
 export const hexpireat = {
   ...hexpire,
   name: 'hexpireat',
-  summary: 'Lets fields of a hash expire at a Unix time in seconds.',
+  summary: 'Sets the expiry of fields of a hash to a Unix time in seconds.',
   run: (context, argv) => expireFields(context, argv, 0, 1000),
 } as const satisfies Command;
 
 export const hpexpireat = {
   ...hexpire,
   name: 'hpexpireat',
-  summary: 'Lets fields of a hash expire at a Unix time in milliseconds.',
+  summary: 'Sets the expiry of fields of a hash to a Unix time in milliseconds.',
   run: (context, argv) => expireFields(context, argv, 0, 1),
 } as const satisfies Command;
 
 export const hpersist = {
   ...hexpire,
   name: 'hpersist',
-  summary: 'Takes the time to live from fields of a hash.',
+  summary: 'Removes the TTL of hash fields.',
   arity: -5,
   variants: [],
   run: runHpersist,

@@ -61,7 +61,7 @@ function anyOf(fields: readonly ByteString[], random: Random): ByteString {
 
 export const hrandfield = {
   name: 'hrandfield',
-  summary: 'Draws fields of a hash at random.',
+  summary: 'Returns random fields of a hash.',
   since: '6.2.0',
   group: 'hash',
   complexity: 'O(N), N being the number of fields drawn.',

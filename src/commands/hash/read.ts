@@ -115,7 +115,7 @@ export const hlen = {
 export const hexists = {
   ...hlen,
   name: 'hexists',
-  summary: 'Tells whether a hash has a field.',
+  summary: 'Checks whether a hash has a field.',
   arity: 3,
   run: (context, argv) =>
     readHash(context, argv, 0, (hash) => (readField(context, argv, hash) === null ? 0 : 1)),
@@ -124,7 +124,7 @@ export const hexists = {
 export const hstrlen = {
   ...hlen,
   name: 'hstrlen',
-  summary: 'Tells how many bytes the value of a field of a hash has.',
+  summary: 'Reports how many bytes the value of a field of a hash has.',
   since: '3.2.0',
   arity: 3,
   run: (context, argv) => readHash(context, argv, 0, (hash) => readField(context, argv, hash)?.length ?? 0),

@@ -29,7 +29,7 @@ function runHscan(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const hscan = {
   name: 'hscan',
-  summary: 'Lists the fields of a hash with their values step by step.',
+  summary: 'Lists the fields of a hash with their values with a cursor.',
   since: '2.8.0',
   group: 'hash',
   complexity:

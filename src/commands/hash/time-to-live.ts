@@ -39,7 +39,7 @@ function timesOf(
 
 export const httl = {
   name: 'httl',
-  summary: 'Tells how many seconds fields of a hash have left to live.',
+  summary: 'Reports how many seconds fields of a hash have left to live.',
   since: { redis: '7.4.0', valkey: '9.0.0' },
   group: 'hash',
   complexity: 'O(N), N being the number of fields given.',
@@ -54,14 +54,14 @@ export const httl = {
 export const hpttl = {
   ...httl,
   name: 'hpttl',
-  summary: 'Tells how many milliseconds fields of a hash have left to live.',
+  summary: 'Reports how many milliseconds fields of a hash have left to live.',
   run: (context, argv) => timesOf(context, argv, context.nowMs, 1),
 } as const satisfies Command;
 
 export const hexpiretime = {
   ...httl,
   name: 'hexpiretime',
-  summary: 'Tells at which Unix time in seconds fields of a hash expire.',
+  summary: 'Reports at which Unix time in seconds fields of a hash expire.',
   variants: [],
   run: (context, argv) => timesOf(context, argv, 0, 1000),
 } as const satisfies Command;
@@ -69,7 +69,7 @@ export const hexpiretime = {
 export const hpexpiretime = {
   ...httl,
   name: 'hpexpiretime',
-  summary: 'Tells at which Unix time in milliseconds fields of a hash expire.',
+  summary: 'Reports at which Unix time in milliseconds fields of a hash expire.',
   variants: [],
   run: (context, argv) => timesOf(context, argv, 0, 1),
 } as const satisfies Command;

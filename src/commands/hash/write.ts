@@ -68,7 +68,7 @@ function runHdel(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const hset = {
   name: 'hset',
-  summary: 'Sets fields of a hash; a missing key comes to be.',
+  summary: 'Sets fields of a hash; creates the key if needed.',
   since: '2.0.0',
   group: 'hash',
   complexity: 'O(N), N being the number of fields given.',
@@ -76,7 +76,7 @@ export const hset = {
   flags: ['write', 'denyoom', 'fast'],
   aclCategories: ['hash'],
   keySpecs: [oneKey(1, 'RW', 'update')],
-  history: [['4.0.0', 'Takes more than one field and value.']],
+  history: [['4.0.0', 'Accepts more than one field and value.']],
   run: setFields,
 } as const satisfies Command;
 
@@ -117,6 +117,6 @@ export const hdel = {
   flags: ['write', 'fast'],
   aclCategories: ['hash'],
   keySpecs: [oneKey(1, 'RW', 'delete')],
-  history: [['2.4.0', 'Takes more than one field.']],
+  history: [['2.4.0', 'Accepts more than one field.']],
   run: runHdel,
 } as const satisfies Command;

@@ -97,7 +97,7 @@ function mergeAll(
 
 export const pfadd = {
   name: 'pfadd',
-  summary: 'Adds elements to a HyperLogLog; a missing key comes to be.',
+  summary: 'Adds elements to a HyperLogLog; creates the key if needed.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'O(1) for each element.',
@@ -110,7 +110,7 @@ export const pfadd = {
 
 export const pfcount = {
   name: 'pfcount',
-  summary: 'Tells about how many different elements were added to one HyperLogLog, or to several in all.',
+  summary: 'Estimates the number of distinct elements in one or more HyperLogLogs.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity:
@@ -131,7 +131,7 @@ const MERGED_KEYS = [
 
 export const pfmerge = {
   name: 'pfmerge',
-  summary: 'Adds to a HyperLogLog all that was added to others.',
+  summary: 'Merges HyperLogLogs.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'O(N), N being the number of HyperLogLogs, and slow.',

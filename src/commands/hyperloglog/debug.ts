@@ -83,7 +83,7 @@ function runPfselftest(context: CommandContext): Reply {
 
 export const pfdebug = {
   name: 'pfdebug',
-  summary: 'Shows a HyperLogLog from within; for developers.',
+  summary: 'Inspects the internals of a HyperLogLog; for developers.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'N/A',

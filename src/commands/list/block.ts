@@ -78,7 +78,7 @@ function runBrpoplpush(context: CommandContext, argv: readonly ByteString[]): Re
 
 export const blpop = {
   name: 'blpop',
-  summary: 'Takes the first element of the first list that is not empty, and waits for one where all are.',
+  summary: 'Pops the first element of the first list that is not empty, or blocks until there is one.',
   since: '2.0.0',
   group: 'list',
   complexity: 'O(N), N being the number of keys given.',
@@ -100,14 +100,13 @@ export const blpop = {
 export const brpop = {
   ...blpop,
   name: 'brpop',
-  summary: 'Takes the last element of the first list that is not empty, and waits for one where all are.',
+  summary: 'Pops the last element of the first list that is not empty, or blocks until there is one.',
   run: (context, argv) => blockingPop(context, argv, 'right'),
 } as const satisfies Command;
 
 export const blmpop = {
   name: 'blmpop',
-  summary:
-    'Takes elements from the first of several lists that is not empty, and waits for one where all are.',
+  summary: 'Pops elements from the first of several lists that is not empty, or blocks until there is one.',
   since: '7.0.0',
   group: 'list',
   complexity: 'O(N+M), N being the number of keys given and M the number of elements taken.',
@@ -120,7 +119,7 @@ export const blmpop = {
 
 export const blmove = {
   name: 'blmove',
-  summary: 'Takes an element from a list and puts it into another one, and waits where there is none.',
+  summary: 'Like LMOVE, but blocks while the source is empty.',
   since: '6.2.0',
   group: 'list',
   complexity: 'O(1)',
@@ -135,8 +134,7 @@ export const blmove = {
 export const brpoplpush = {
   ...blmove,
   name: 'brpoplpush',
-  summary:
-    'Takes the last element of a list and puts it before the first one of another, and waits where there is none.',
+  summary: 'Like RPOPLPUSH, but blocks while the source is empty.',
   since: '2.2.0',
   arity: 4,
   deprecated: { since: '6.2.0', replacedBy: '`BLMOVE` with the `RIGHT` and `LEFT` arguments' },

@@ -44,7 +44,7 @@ function runLmove(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const lmove = {
   name: 'lmove',
-  summary: 'Takes an element from an end of a list and puts it to an end of another one.',
+  summary: 'Pops an element from one list and pushes it to another.',
   since: '6.2.0',
   group: 'list',
   complexity: 'O(1)',
@@ -58,7 +58,7 @@ export const lmove = {
 export const rpoplpush = {
   ...lmove,
   name: 'rpoplpush',
-  summary: 'Takes the last element of a list and puts it before the first one of another.',
+  summary: 'Pops the last element of one list and prepends it to another.',
   since: '1.2.0',
   arity: 3,
   deprecated: { since: '6.2.0', replacedBy: '`LMOVE` with the `RIGHT` and `LEFT` arguments' },

@@ -51,7 +51,7 @@ export const multiPop: MultiPopType<ListEnd> = {
 
 export const lpop = {
   name: 'lpop',
-  summary: 'Takes the first element of a list, or the first ones.',
+  summary: 'Pops the first element of a list, or the first ones.',
   since: '1.0.0',
   group: 'list',
   complexity: 'O(N), N being the number of elements taken.',
@@ -59,20 +59,20 @@ export const lpop = {
   flags: ['write', 'fast'],
   aclCategories: ['list'],
   keySpecs: [oneKey(1, 'RW', 'access', 'delete')],
-  history: [['6.2.0', '`count` came.']],
+  history: [['6.2.0', 'Added `count`.']],
   run: (context, argv) => pop(context, argv, 'left'),
 } as const satisfies Command;
 
 export const rpop = {
   ...lpop,
   name: 'rpop',
-  summary: 'Takes the last element of a list, or the last ones.',
+  summary: 'Pops the last element of a list, or the last ones.',
   run: (context, argv) => pop(context, argv, 'right'),
 } as const satisfies Command;
 
 export const lmpop = {
   name: 'lmpop',
-  summary: 'Takes elements from the first of several lists that is not empty.',
+  summary: 'Pops elements from the first of several lists that is not empty.',
   since: '7.0.0',
   group: 'list',
   complexity: 'O(N+M), N being the number of keys given and M the number of elements taken.',

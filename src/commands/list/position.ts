@@ -87,7 +87,7 @@ function positionsOf(list: ListValue, element: ByteString, search: Search): numb
 
 export const lpos = {
   name: 'lpos',
-  summary: 'Tells at which indexes of a list an element is.',
+  summary: 'Reports at which indexes of a list an element is.',
   since: '6.0.6',
   group: 'list',
   complexity: 'O(N), N being the length of the list or, where MAXLEN is given, that many elements.',

@@ -43,7 +43,7 @@ function runLinsert(context: CommandContext, argv: readonly ByteString[]): Reply
 
 export const lpush = {
   name: 'lpush',
-  summary: 'Puts elements before the first one of a list; a missing key comes to be.',
+  summary: 'Prepends elements to a list; creates the key if needed.',
   since: '1.0.0',
   group: 'list',
   complexity: 'O(N), N being the number of elements given.',
@@ -51,36 +51,36 @@ export const lpush = {
   flags: ['write', 'denyoom', 'fast'],
   aclCategories: ['list'],
   keySpecs: [oneKey(1, 'RW', 'insert')],
-  history: [['2.4.0', 'Takes more than one element.']],
+  history: [['2.4.0', 'Accepts more than one element.']],
   run: (context, argv) => push(context, argv, 'left', false),
 } as const satisfies Command;
 
 export const rpush = {
   ...lpush,
   name: 'rpush',
-  summary: 'Puts elements behind the last one of a list; a missing key comes to be.',
+  summary: 'Appends elements to a list; creates the key if needed.',
   run: (context, argv) => push(context, argv, 'right', false),
 } as const satisfies Command;
 
 export const lpushx = {
   ...lpush,
   name: 'lpushx',
-  summary: 'Puts elements before the first one of a list that exists.',
+  summary: 'Prepends elements to a list that exists.',
   since: '2.2.0',
-  history: [['4.0.0', 'Takes more than one element.']],
+  history: [['4.0.0', 'Accepts more than one element.']],
   run: (context, argv) => push(context, argv, 'left', true),
 } as const satisfies Command;
 
 export const rpushx = {
   ...lpushx,
   name: 'rpushx',
-  summary: 'Puts elements behind the last one of a list that exists.',
+  summary: 'Appends elements to a list that exists.',
   run: (context, argv) => push(context, argv, 'right', true),
 } as const satisfies Command;
 
 export const linsert = {
   name: 'linsert',
-  summary: 'Puts an element before or behind the first one that has a given value.',
+  summary: 'Inserts an element before or after the first one with a given value.',
   since: '2.2.0',
   group: 'list',
   complexity: 'O(N), N being the number of elements before the one looked for.',

@@ -12,7 +12,7 @@ import type { Session } from '../session.js';
 export const subscribeCommands = [
   {
     name: 'subscribe',
-    summary: 'Begins to listen to channels.',
+    summary: 'Subscribes to channels.',
     since: '2.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of channels to subscribe to.',
@@ -25,7 +25,7 @@ export const subscribeCommands = [
   },
   {
     name: 'unsubscribe',
-    summary: 'Stops to listen to some channels, or to all.',
+    summary: 'Unsubscribes from some channels, or from all.',
     since: '2.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of channels to unsubscribe.',
@@ -41,7 +41,7 @@ export const subscribeCommands = [
   },
   {
     name: 'psubscribe',
-    summary: 'Begins to listen to all channels whose names match a pattern.',
+    summary: 'Subscribes to all channels whose names match a pattern.',
     since: '2.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of patterns to subscribe to.',
@@ -58,7 +58,7 @@ export const subscribeCommands = [
   },
   {
     name: 'punsubscribe',
-    summary: 'Stops to listen to the channels of some patterns, or of all.',
+    summary: 'Unsubscribes from the channels of some patterns, or of all.',
     since: '2.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of patterns to unsubscribe.',
@@ -77,7 +77,7 @@ export const subscribeCommands = [
   },
   {
     name: 'ssubscribe',
-    summary: 'Begins to listen to channels of this shard.',
+    summary: 'Subscribes to channels of this shard.',
     since: '7.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of shard channels to subscribe to.',
@@ -90,7 +90,7 @@ export const subscribeCommands = [
   },
   {
     name: 'sunsubscribe',
-    summary: 'Stops to listen to some channels of this shard, or to all.',
+    summary: 'Unsubscribes from some channels of this shard, or from all.',
     since: '7.0.0',
     group: 'pubsub',
     complexity: 'O(N) where N is the number of shard channels to unsubscribe.',

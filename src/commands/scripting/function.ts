@@ -60,7 +60,7 @@ const subcommands = [
   },
   {
     name: 'dump',
-    summary: 'Gives every library as one payload.',
+    summary: 'Serializes all libraries into one payload.',
     ...SUBCOMMAND,
     complexity: 'O(N) where N is the number of functions',
     arity: 2,
@@ -99,7 +99,7 @@ const subcommands = [
   },
   {
     name: 'kill',
-    summary: 'Ends the function that runs, if it has written nothing.',
+    summary: 'Kills the running function, if it has written nothing.',
     ...SUBCOMMAND,
     complexity: 'O(1)',
     arity: 2,

@@ -72,7 +72,7 @@ const subcommands = [
   },
   {
     name: 'kill',
-    summary: 'Ends the script that runs, if it has written nothing.',
+    summary: 'Kills the running script, if it has written nothing.',
     since: '2.6.0',
     group: 'scripting',
     complexity: 'O(1)',

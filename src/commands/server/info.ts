@@ -93,7 +93,7 @@ export const info = {
   flags: ['loading', 'stale', 'sentinel'],
   aclCategories: ['dangerous'],
   tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-  history: [['7.0.0', 'Takes several sections.']],
+  history: [['7.0.0', 'Accepts several sections.']],
   run: (context, argv) => describeNode(context, argv.slice(1)),
 } as const satisfies Command;
 

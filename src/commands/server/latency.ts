@@ -15,7 +15,7 @@ const TIPS = ['nondeterministic_output', 'request_policy:all_nodes', 'response_p
 const subcommands = [
   {
     name: 'doctor',
-    summary: 'What the samples mean, in words.',
+    summary: 'Explains the latency samples.',
     since: '2.8.13',
     group: 'server',
     complexity: 'O(1)',

@@ -29,7 +29,7 @@ const subcommands = [
   },
   {
     name: 'stats',
-    summary: 'Where the memory went.',
+    summary: 'Breaks down the memory usage.',
     since: '4.0.0',
     group: 'server',
     complexity: 'O(1)',
@@ -40,7 +40,7 @@ const subcommands = [
   },
   {
     name: 'doctor',
-    summary: 'Problems with memory, in words.',
+    summary: 'Reports memory problems.',
     since: '4.0.0',
     group: 'server',
     complexity: 'O(1)',
@@ -91,7 +91,7 @@ const subcommands = [
         'PURGE',
         '    Ask the allocator to give memory back.',
         'STATS',
-        '    Where the memory went.',
+        '    A breakdown of the memory usage.',
         'USAGE <key> [SAMPLES <count>]',
         '    Estimate the bytes that <key> takes with its value. Of nested values',
         '    <count> are looked at (default: 5, 0: all).',

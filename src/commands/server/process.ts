@@ -54,7 +54,7 @@ export const processCommands = [
   },
   {
     name: 'lolwut',
-    summary: 'Names the release; stable releases with a picture of their own draw it.',
+    summary: 'Returns the version.',
     since: '5.0.0',
     group: 'server',
     arity: -1,
@@ -67,7 +67,7 @@ export const processCommands = [
   },
   {
     name: 'shutdown',
-    summary: 'Ends the server.',
+    summary: 'Shuts down the server.',
     since: '1.0.0',
     group: 'server',
     complexity:

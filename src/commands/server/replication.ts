@@ -87,7 +87,7 @@ export const replicationCommands: CommandGroupTable = [
   },
   {
     name: 'role',
-    summary: 'Tells whether the node is a master or a replica, of whom, and how far it is.',
+    summary: 'Returns the replication role, peers and offsets.',
     since: '2.8.12',
     group: 'server',
     complexity: 'O(1)',

@@ -9,7 +9,7 @@ const canCancel = since({ valkey: '8.1' });
 export const savingCommands = [
   {
     name: 'save',
-    summary: 'Writes the dataset to the RDB file; meanwhile nothing else is done.',
+    summary: 'Writes the dataset to the RDB file, blocking the server.',
     since: '1.0.0',
     group: 'server',
     complexity: 'O(N) where N is the total number of keys in all databases',
@@ -39,7 +39,7 @@ export const savingCommands = [
   },
   {
     name: 'bgrewriteaof',
-    summary: 'Writes the append-only file anew in the background, as short as it can be.',
+    summary: 'Compacts the append-only file in the background.',
     since: '1.0.0',
     group: 'server',
     complexity: 'O(1)',

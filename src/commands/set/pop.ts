@@ -94,7 +94,7 @@ function rebuild(context: CommandContext, key: ByteString, set: SetValue, remain
 
 export const spop = {
   name: 'spop',
-  summary: 'Takes members out of a set at random.',
+  summary: 'Pops members from a set at random.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(N), N being the number of members taken.',
@@ -103,6 +103,6 @@ export const spop = {
   aclCategories: ['set'],
   keySpecs: [oneKey(1, 'RW', 'access', 'delete')],
   tips: ['nondeterministic_output'],
-  history: [['3.2.0', '`count` came.']],
+  history: [['3.2.0', 'Added `count`.']],
   run: runSpop,
 } as const satisfies Command;

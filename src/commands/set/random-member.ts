@@ -44,7 +44,7 @@ export function anyOf(members: readonly ByteString[], random: Random): ByteStrin
 
 export const srandmember = {
   name: 'srandmember',
-  summary: 'Draws members of a set at random.',
+  summary: 'Returns random members of a set.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(N), N being the number of members drawn.',
@@ -53,6 +53,6 @@ export const srandmember = {
   aclCategories: ['set'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   tips: ['nondeterministic_output'],
-  history: [['2.6.0', '`count` came.']],
+  history: [['2.6.0', 'Added `count`.']],
   run: runSrandmember,
 } as const satisfies Command;

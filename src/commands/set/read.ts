@@ -47,14 +47,14 @@ export const scard = {
 export const sismember = {
   ...scard,
   name: 'sismember',
-  summary: 'Tells whether a set has a member.',
+  summary: 'Checks whether a set has a member.',
   arity: 3,
   run: runSismember,
 } as const satisfies Command;
 
 export const smismember = {
   name: 'smismember',
-  summary: 'Tells of each of several members whether a set has it.',
+  summary: 'Checks several members for membership in a set.',
   since: '6.2.0',
   group: 'set',
   complexity: 'O(N), N being the number of members asked for.',

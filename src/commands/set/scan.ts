@@ -22,7 +22,7 @@ function runSscan(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const sscan = {
   name: 'sscan',
-  summary: 'Lists the members of a set step by step.',
+  summary: 'Lists the members of a set with a cursor.',
   since: '2.8.0',
   group: 'set',
   complexity:

@@ -78,7 +78,7 @@ function runSmove(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const sadd = {
   name: 'sadd',
-  summary: 'Puts members into a set; a missing key comes to be.',
+  summary: 'Adds members to a set; creates the key if needed.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(N), N being the number of members given.',
@@ -86,13 +86,13 @@ export const sadd = {
   flags: ['write', 'denyoom', 'fast'],
   aclCategories: ['set'],
   keySpecs: [oneKey(1, 'RW', 'insert')],
-  history: [['2.4.0', 'Takes more than one member.']],
+  history: [['2.4.0', 'Accepts more than one member.']],
   run: runSadd,
 } as const satisfies Command;
 
 export const srem = {
   name: 'srem',
-  summary: 'Takes members out of a set, and deletes the key with the last of them.',
+  summary: 'Removes members from a set, and deletes the key when it is empty.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(N), N being the number of members given.',
@@ -100,7 +100,7 @@ export const srem = {
   flags: ['write', 'fast'],
   aclCategories: ['set'],
   keySpecs: [oneKey(1, 'RW', 'delete')],
-  history: [['2.4.0', 'Takes more than one member.']],
+  history: [['2.4.0', 'Accepts more than one member.']],
   run: runSrem,
 } as const satisfies Command;
 

@@ -157,9 +157,9 @@ export const zadd = {
   aclCategories: ['sortedset'],
   keySpecs: [oneKey(1, 'RW', 'update')],
   history: [
-    ['2.4.0', 'Takes more than one member.'],
-    ['3.0.2', '`XX`, `NX`, `CH` and `INCR` came.'],
-    ['6.2.0', '`GT` and `LT` came.'],
+    ['2.4.0', 'Accepts more than one member.'],
+    ['3.0.2', 'Added `XX`, `NX`, `CH` and `INCR`.'],
+    ['6.2.0', 'Added `GT` and `LT`.'],
   ],
   run: (context, argv) => addMembers(context, argv, false),
 } as const satisfies Command;

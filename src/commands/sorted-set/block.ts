@@ -22,7 +22,7 @@ function blockingPop(context: CommandContext, argv: readonly ByteString[], end: 
 export const bzpopmin = {
   name: 'bzpopmin',
   summary:
-    'Takes the member with the lowest score out of the first sorted set that is there, and waits for one where none is.',
+    'Pops the member with the lowest score from the first sorted set that exists, or blocks until there is one.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity: 'O(log(N)), N being the number of members of the sorted set.',
@@ -45,14 +45,13 @@ export const bzpopmax = {
   ...bzpopmin,
   name: 'bzpopmax',
   summary:
-    'Takes the member with the greatest score out of the first sorted set that is there, and waits for one where none is.',
+    'Pops the member with the greatest score from the first sorted set that exists, or blocks until there is one.',
   run: (context, argv) => blockingPop(context, argv, 'max'),
 } as const satisfies Command;
 
 export const bzmpop = {
   name: 'bzmpop',
-  summary:
-    'Takes members out of the first of several sorted sets that is there, and waits for one where none is.',
+  summary: 'Pops members from the first of several sorted sets that exists, or blocks until there is one.',
   since: '7.0.0',
   group: 'sorted-set',
   complexity:

@@ -106,7 +106,7 @@ function runZintercard(context: CommandContext, argv: readonly ByteString[]): Re
 
 export const zunion = {
   name: 'zunion',
-  summary: 'Answers the union of sorted sets.',
+  summary: 'Returns the union of sorted sets.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity:
@@ -122,7 +122,7 @@ export const zunion = {
 export const zinter = {
   ...zunion,
   name: 'zinter',
-  summary: 'Answers the intersection of sorted sets.',
+  summary: 'Returns the intersection of sorted sets.',
   complexity:
     'O(N*K)+O(M*log(M)), N being the number of members of the smallest sorted set, K the number of sorted sets and M the number of members of the intersection.',
   run: reader((request) => intersection(request), true),
@@ -131,7 +131,7 @@ export const zinter = {
 export const zdiff = {
   ...zunion,
   name: 'zdiff',
-  summary: 'Answers the members of a sorted set that others do not have.',
+  summary: 'Returns the members of a sorted set that others do not have.',
   complexity:
     'O(L + (N-K)log(N)), L being the number of members of all the sorted sets together, N of the first one and K of the difference.',
   history: [],

@@ -72,7 +72,7 @@ export const multiPop: MultiPopType<ScoreEnd> = {
 
 export const zpopmin = {
   name: 'zpopmin',
-  summary: 'Takes the members with the lowest scores out of a sorted set.',
+  summary: 'Pops the members with the lowest scores from a sorted set.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity:
@@ -87,13 +87,13 @@ export const zpopmin = {
 export const zpopmax = {
   ...zpopmin,
   name: 'zpopmax',
-  summary: 'Takes the members with the greatest scores out of a sorted set.',
+  summary: 'Pops the members with the greatest scores from a sorted set.',
   run: (context, argv) => pop(context, argv, 'max'),
 } as const satisfies Command;
 
 export const zmpop = {
   name: 'zmpop',
-  summary: 'Takes members out of the first of several sorted sets that is there.',
+  summary: 'Pops members from the first of several sorted sets that exists.',
   since: '7.0.0',
   group: 'sorted-set',
   complexity:

@@ -49,7 +49,7 @@ function anyOf(set: SortedSetValue, random: Random): RankedEntry {
 
 export const zrandmember = {
   name: 'zrandmember',
-  summary: 'Draws members of a sorted set at random.',
+  summary: 'Returns random members of a sorted set.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity: 'O(N), N being the number of members drawn.',

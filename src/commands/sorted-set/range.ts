@@ -54,7 +54,7 @@ export const zrange = {
   flags: ['readonly'],
   aclCategories: ['sortedset'],
   keySpecs: [oneKey(1, 'RO', 'access')],
-  history: [['6.2.0', '`REV`, `BYSCORE`, `BYLEX` and `LIMIT` came.']],
+  history: [['6.2.0', 'Added `REV`, `BYSCORE`, `BYLEX` and `LIMIT`.']],
   run: runForm({ kind: null, reverse: null, stores: false }),
 } as const satisfies Command;
 
@@ -96,7 +96,7 @@ export const zrangebyscore = {
   summary: 'Reads the members of a sorted set whose scores are in a range.',
   since: '1.0.5',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `BYSCORE` argument' },
-  history: [['2.0.0', '`WITHSCORES` came.']],
+  history: [['2.0.0', 'Added `WITHSCORES`.']],
   run: runForm(olderForm('score', false)),
 } as const satisfies Command;
 

@@ -84,11 +84,11 @@ export const zmscore = {
 export const zrank = {
   ...zscore,
   name: 'zrank',
-  summary: 'Tells the place of a member in a sorted set, the lowest score first.',
+  summary: 'Returns the rank of a member in a sorted set, the lowest score first.',
   since: '2.0.0',
   complexity: 'O(log(N))',
   arity: -3,
-  history: [['7.2.0', '`WITHSCORE` came.']],
+  history: [['7.2.0', 'Added `WITHSCORE`.']],
   variants: [[until('7.2'), { arity: 3, history: [] }]],
   run: (context, argv) => rank(context, argv, false),
 } as const satisfies Command;
@@ -96,7 +96,7 @@ export const zrank = {
 export const zrevrank = {
   ...zrank,
   name: 'zrevrank',
-  summary: 'Tells the place of a member in a sorted set, the greatest score first.',
+  summary: 'Returns the rank of a member in a sorted set, the greatest score first.',
   run: (context, argv) => rank(context, argv, true),
 } as const satisfies Command;
 

@@ -76,13 +76,13 @@ export const zrem = {
   flags: ['write', 'fast'],
   aclCategories: ['sortedset'],
   keySpecs: [oneKey(1, 'RW', 'delete')],
-  history: [['2.4.0', 'Takes more than one member.']],
+  history: [['2.4.0', 'Accepts more than one member.']],
   run: runZrem,
 } as const satisfies Command;
 
 export const zremrangebyrank = {
   name: 'zremrangebyrank',
-  summary: 'Removes the members of a sorted set whose places are in a range.',
+  summary: 'Removes the members of a sorted set whose ranks are in a range.',
   since: '2.0.0',
   group: 'sorted-set',
   complexity:

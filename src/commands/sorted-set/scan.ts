@@ -37,7 +37,7 @@ function runZscan(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const zscan = {
   name: 'zscan',
-  summary: 'Lists the members of a sorted set with their scores step by step.',
+  summary: 'Lists the members of a sorted set with their scores with a cursor.',
   since: '2.8.0',
   group: 'sorted-set',
   complexity:

@@ -141,7 +141,7 @@ function runXdel(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 export const xadd = {
   name: 'xadd',
-  summary: 'Adds an entry to a stream; a missing stream comes to be.',
+  summary: 'Adds an entry to a stream; creates the stream if needed.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1), and O(N) for trimming, N being the number of entries that go.',
@@ -151,8 +151,8 @@ export const xadd = {
   keySpecs: [{ ...oneKey(1, 'RW', 'update'), notes: 'update and not insert because it may trim' }],
   tips: ['nondeterministic_output'],
   history: [
-    ['6.2.0', '`NOMKSTREAM`, `MINID` and `LIMIT` came.'],
-    ['7.0.0', 'Takes IDs of the form `<ms>-*`.'],
+    ['6.2.0', 'Added `NOMKSTREAM`, `MINID` and `LIMIT`.'],
+    ['7.0.0', 'Accepts IDs of the form `<ms>-*`.'],
     [{ redis: '8.2.0' }, '`KEEPREF`, `DELREF` and `ACKED` came.'],
   ],
   run: runXadd,
@@ -170,7 +170,7 @@ export const xtrim = {
   keySpecs: [oneKey(1, 'RW', 'delete')],
   tips: ['nondeterministic_output'],
   history: [
-    ['6.2.0', '`MINID` and `LIMIT` came.'],
+    ['6.2.0', 'Added `MINID` and `LIMIT`.'],
     [{ redis: '8.2.0' }, '`KEEPREF`, `DELREF` and `ACKED` came.'],
   ],
   run: runXtrim,

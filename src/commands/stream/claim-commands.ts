@@ -24,6 +24,6 @@ export const xautoclaim = {
   since: '6.2.0',
   complexity: 'O(1) for a small COUNT.',
   keySpecs: [oneKey(1, 'RW', 'delete')],
-  history: [['7.0.0', 'Answers the IDs of deleted entries, which are no longer pending, too.']],
+  history: [['7.0.0', 'Returns the IDs of deleted entries, which are no longer pending, too.']],
   run: runXautoclaim,
 } as const satisfies Command;

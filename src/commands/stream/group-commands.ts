@@ -23,7 +23,7 @@ const HELP = [
 
 const create = {
   name: 'create',
-  summary: 'Makes a consumer group of a stream.',
+  summary: 'Creates a consumer group of a stream.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1)',
@@ -31,7 +31,7 @@ const create = {
   flags: ['write', 'denyoom'],
   aclCategories: ['stream'],
   keySpecs: [oneKey(2, 'RW', 'insert')],
-  history: [['7.0.0', '`ENTRIESREAD` came.']],
+  history: [['7.0.0', 'Added `ENTRIESREAD`.']],
   run: runCreate,
 } as const satisfies Command;
 
@@ -60,7 +60,7 @@ export const xgroup = {
     create,
     {
       name: 'createconsumer',
-      summary: 'Makes a consumer of a group.',
+      summary: 'Creates a consumer of a group.',
       since: '6.2.0',
       group: 'stream',
       complexity: 'O(1)',
@@ -100,7 +100,7 @@ export const xgroup = {
       flags: ['write'],
       aclCategories: ['stream'],
       keySpecs: [oneKey(2, 'RW', 'update')],
-      history: [['7.0.0', '`ENTRIESREAD` came.']],
+      history: [['7.0.0', 'Added `ENTRIESREAD`.']],
       run: runSetid,
     },
   ],
@@ -108,7 +108,7 @@ export const xgroup = {
 
 export const xack = {
   name: 'xack',
-  summary: 'Acknowledges entries: they are no longer pending. Answers how many were.',
+  summary: 'Acknowledges entries: they are no longer pending. Returns how many were.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1) for each ID.',

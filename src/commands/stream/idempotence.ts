@@ -68,7 +68,7 @@ function runXidmprecord(context: CommandContext, argv: readonly ByteString[]): R
 
 export const xcfgset = {
   name: 'xcfgset',
-  summary: 'Sets for how long, and how many, entries of producers a stream remembers.',
+  summary: 'Sets how many idempotency IDs a stream keeps, and for how long.',
   since: { redis: '8.6.0' },
   group: 'stream',
   complexity: 'O(1)',
@@ -81,7 +81,7 @@ export const xcfgset = {
 
 export const xidmprecord = {
   name: 'xidmprecord',
-  summary: 'Lets a stream remember what a producer called an entry.',
+  summary: 'Records the idempotency ID of a stream entry.',
   since: { redis: '8.6.2' },
   group: 'stream',
   complexity: 'O(1)',

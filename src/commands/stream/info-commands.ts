@@ -23,7 +23,7 @@ const groups = {
   flags: ['readonly'],
   aclCategories: ['stream'],
   keySpecs: [oneKey(2, 'RO', 'access')],
-  history: [['7.0.0', '`entries-read` and `lag` came.']],
+  history: [['7.0.0', 'Added `entries-read` and `lag`.']],
   run: runGroups,
 } as const satisfies Command;
 
@@ -42,7 +42,7 @@ export const xinfo = {
       summary: 'Lists the consumers of a group.',
       arity: 4,
       tips: ['nondeterministic_output'],
-      history: [['7.2.0', '`inactive` came.']],
+      history: [['7.2.0', 'Added `inactive`.']],
       run: runConsumers,
     },
     groups,
@@ -60,15 +60,15 @@ export const xinfo = {
     {
       ...groups,
       name: 'stream',
-      summary: 'Tells about a stream, with `FULL` about its entries and groups too.',
+      summary: 'Describes a stream, with `FULL` including its entries and groups.',
       arity: -3,
       history: [
-        ['6.0.0', '`FULL` came.'],
+        ['6.0.0', 'Added `FULL`.'],
         [
           '7.0.0',
-          '`max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag` came.',
+          'Added `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`.',
         ],
-        ['7.2.0', '`active-time` came; `seen-time` tells of every attempt, not only of successful ones.'],
+        ['7.2.0', 'Added `active-time`; `seen-time` includes unsuccessful attempts.'],
         [{ redis: '8.6.0' }, 'What is known of producers came.'],
         [{ redis: '8.8.0' }, 'Added `nacked-count`.'],
       ],

@@ -237,7 +237,7 @@ const GROUP_READ_KEYS = streamKeys(4, 'RO', 'access');
 
 export const xread = {
   name: 'xread',
-  summary: 'Reads the entries of streams behind given IDs; waits for some where there are none, if asked to.',
+  summary: 'Reads stream entries after the given IDs, optionally blocking until there are some.',
   since: '5.0.0',
   group: 'stream',
   variants: [

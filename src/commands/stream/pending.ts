@@ -86,7 +86,7 @@ function listOf({ nowMs }: CommandContext, group: ConsumerGroup, range: PendingR
 
 export const xpending = {
   name: 'xpending',
-  summary: 'Tells which entries were delivered to consumers of a group and not acknowledged yet.',
+  summary: 'Reports which entries were delivered to consumers of a group and not acknowledged yet.',
   since: '5.0.0',
   group: 'stream',
   complexity:
@@ -96,6 +96,6 @@ export const xpending = {
   aclCategories: ['stream'],
   keySpecs: [oneKey(1, 'RO', 'access')],
   tips: ['nondeterministic_output'],
-  history: [['6.2.0', '`IDLE` came; intervals can leave out their ends.']],
+  history: [['6.2.0', 'Added `IDLE` and exclusive ranges.']],
   run: runXpending,
 } as const satisfies Command;

@@ -45,7 +45,7 @@ export const xrange = {
   flags: ['readonly'],
   aclCategories: ['stream'],
   keySpecs: [oneKey(1, 'RO', 'access')],
-  history: [['6.2.0', 'Intervals can leave out their ends.']],
+  history: [['6.2.0', 'Added exclusive ranges.']],
   run: (context, argv) => runXrange(context, argv, false),
 } as const satisfies Command;
 

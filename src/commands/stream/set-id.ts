@@ -85,6 +85,6 @@ export const xsetid = {
   flags: ['write', 'denyoom', 'fast'],
   aclCategories: ['stream'],
   keySpecs: [oneKey(1, 'RW', 'update')],
-  history: [['7.0.0', '`ENTRIESADDED` and `MAXDELETEDID` came.']],
+  history: [['7.0.0', 'Added `ENTRIESADDED` and `MAXDELETEDID`.']],
   run: runXsetid,
 } as const satisfies Command;

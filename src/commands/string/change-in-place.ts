@@ -73,7 +73,7 @@ function runSetrange(context: CommandContext, argv: readonly ByteString[]): Repl
 
 export const append = {
   name: 'append',
-  summary: 'Adds to the end of the string stored under a key; a missing key comes to be.',
+  summary: 'Adds to the end of the string stored under a key; creates the key if needed.',
   since: '2.0.0',
   group: 'string',
   complexity: 'O(1) on average for short additions, as the room that a string has doubles when it runs out.',
@@ -87,7 +87,7 @@ export const append = {
 
 export const setrange = {
   name: 'setrange',
-  summary: 'Overwrites a part of the string stored under a key; a missing key comes to be.',
+  summary: 'Overwrites a part of the string stored under a key; creates the key if needed.',
   since: '2.2.0',
   group: 'string',
   complexity: 'O(1) on average for short values; else O(M), M being the length of the value.',

@@ -81,7 +81,7 @@ export const delifeq = {
 
 export const digest = {
   name: 'digest',
-  summary: 'Tells the XXH3 digest of a string, in hexadecimal.',
+  summary: 'Returns the XXH3 digest of a string, in hexadecimal.',
   since: { redis: '8.4.0' },
   group: 'string',
   complexity: 'O(N), N being the length of the string.',

@@ -68,7 +68,7 @@ export const get = {
 
 export const mget = {
   name: 'mget',
-  summary: 'Reads the strings stored under several keys in one go.',
+  summary: 'Reads the strings stored under several keys atomically.',
   since: '1.0.0',
   group: 'string',
   complexity: 'O(N), N being the number of keys.',
@@ -82,7 +82,7 @@ export const mget = {
 
 export const strlen = {
   name: 'strlen',
-  summary: 'Tells how many bytes the string stored under a key has.',
+  summary: 'Reports how many bytes the string stored under a key has.',
   since: '2.2.0',
   group: 'string',
   complexity: 'O(1)',

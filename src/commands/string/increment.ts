@@ -84,7 +84,7 @@ export const incr = {
 export const decr = {
   ...incr,
   name: 'decr',
-  summary: 'Takes one from the integer stored under a key; a missing key counts as 0.',
+  summary: 'Subtracts one from the integer stored under a key; a missing key counts as 0.',
   run: (context, argv) => incrementBy(context, argv[1]!, -1),
 } as const satisfies Command;
 
@@ -99,7 +99,7 @@ export const incrby = {
 export const decrby = {
   ...incrby,
   name: 'decrby',
-  summary: 'Takes a number from the integer stored under a key; a missing key counts as 0.',
+  summary: 'Subtracts a number from the integer stored under a key; a missing key counts as 0.',
   run: runDecrby,
 } as const satisfies Command;
 

@@ -87,7 +87,7 @@ function runMsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
 
 export const mset = {
   name: 'mset',
-  summary: 'Stores several strings under their keys in one go.',
+  summary: 'Stores several strings under their keys atomically.',
   since: '1.0.1',
   group: 'string',
   complexity: 'O(N), N being the number of keys.',
@@ -102,7 +102,7 @@ export const mset = {
 
 export const msetnx = {
   name: 'msetnx',
-  summary: 'Stores several strings under their keys in one go, unless one of the keys exists.',
+  summary: 'Stores several strings under their keys atomically, unless one of the keys exists.',
   since: '1.0.1',
   group: 'string',
   complexity: 'O(N), N being the number of keys.',
@@ -125,7 +125,7 @@ const MSETEX_KEYS: readonly KeySpec[] = [
 
 export const msetex = {
   name: 'msetex',
-  summary: 'Stores several strings under their keys in one go, with a common condition and expiry.',
+  summary: 'Stores several strings under their keys atomically, with a common condition and expiry.',
   since: { redis: '8.4.0', valkey: '9.1.0' },
   group: 'string',
   complexity: 'O(N), N being the number of keys.',

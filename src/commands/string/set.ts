@@ -126,10 +126,10 @@ export const set = {
     },
   ],
   history: [
-    ['2.6.12', '`EX`, `PX`, `NX` and `XX` came.'],
-    ['6.0.0', '`KEEPTTL` came.'],
-    ['6.2.0', '`GET`, `EXAT` and `PXAT` came.'],
-    ['7.0.0', '`NX` and `GET` go together.'],
+    ['2.6.12', 'Added `EX`, `PX`, `NX` and `XX`.'],
+    ['6.0.0', 'Added `KEEPTTL`.'],
+    ['6.2.0', 'Added `GET`, `EXAT` and `PXAT`.'],
+    ['7.0.0', '`NX` and `GET` can be combined.'],
     [{ redis: '8.4.0', valkey: '8.1.0' }, '`IFEQ` came, in Redis with `IFNE`, `IFDEQ` and `IFDNE`.'],
   ],
   takesLongAt: (position) => position === 2,
@@ -179,7 +179,7 @@ export const psetex = {
 
 export const getset = {
   name: 'getset',
-  summary: 'Stores a string under a key and answers the one it held before.',
+  summary: 'Stores a string under a key and returns the one it held before.',
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',

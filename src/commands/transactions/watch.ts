@@ -27,7 +27,7 @@ export const watch = {
 
 export const unwatch = {
   name: 'unwatch',
-  summary: 'Watches no key any more.',
+  summary: 'Stops watching all keys.',
   since: '2.2.0',
   group: 'transactions',
   complexity: 'O(1)',

@@ -155,7 +155,7 @@ export const vrem = {
 export const vsetattr = {
   ...VECTOR_SET_COMMAND,
   name: 'VSETATTR',
-  summary: 'Sets the attributes of an element, or takes them away.',
+  summary: 'Sets or removes the attributes of an element.',
   arity: 4,
   flags: ['write', 'module', 'fast'],
   run: runVsetattr,

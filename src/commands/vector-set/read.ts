@@ -140,7 +140,7 @@ export const vcard = {
 export const vdim = {
   ...reading,
   name: 'VDIM',
-  summary: 'Tells how many dimensions the vectors of a vector set have.',
+  summary: 'Reports how many dimensions the vectors of a vector set have.',
   arity: 2,
   run: (context, argv) => readSet(context, argv, errors.VECTOR_KEY_MISSING, (set) => set.shape.dimensions),
 } as const satisfies Command;
@@ -148,7 +148,7 @@ export const vdim = {
 export const vemb = {
   ...reading,
   name: 'VEMB',
-  summary: 'Tells the vector of an element.',
+  summary: 'Returns the vector of an element.',
   arity: -3,
   run: runVemb,
 } as const satisfies Command;
@@ -156,7 +156,7 @@ export const vemb = {
 export const vgetattr = {
   ...reading,
   name: 'VGETATTR',
-  summary: 'Tells the attributes of an element.',
+  summary: 'Returns the attributes of an element.',
   arity: 3,
   run: (context, argv) => readSet(context, argv, null, (set) => set.get(argv[2]!)?.attributes ?? null),
 } as const satisfies Command;
@@ -172,7 +172,7 @@ export const vinfo = {
 export const vismember = {
   ...reading,
   name: 'VISMEMBER',
-  summary: 'Tells whether a vector set has an element.',
+  summary: 'Checks whether a vector set has an element.',
   since: { redis: '8.2.0' },
   arity: 3,
   flags: ['readonly', 'module'],
@@ -183,7 +183,7 @@ export const vismember = {
 export const vlinks = {
   ...reading,
   name: 'VLINKS',
-  summary: 'Tells with which others an element is linked.',
+  summary: 'Lists the neighbours of an element.',
   arity: -3,
   run: runVlinks,
 } as const satisfies Command;
@@ -191,7 +191,7 @@ export const vlinks = {
 export const vrandmember = {
   ...reading,
   name: 'VRANDMEMBER',
-  summary: 'Draws elements of a vector set at random.',
+  summary: 'Returns random elements of a vector set.',
   arity: -2,
   flags: ['readonly', 'module'],
   run: runVrandmember,
