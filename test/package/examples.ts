@@ -11,7 +11,7 @@ export const USED_BY_EXAMPLES = [
   '@valkey/valkey-glide',
 ];
 
-export function examplesIn(root: string, language: 'ts' | 'js') {
+export function examplesIn(root: string, language: 'ts' | 'js' | 'text') {
   const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
   return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
@@ -22,5 +22,10 @@ export function examplesIn(root: string, language: 'ts' | 'js') {
 
 /** It imports its runner and defines a test. Other blocks are fragments, which are only type checked. */
 export function isCompleteTest({ code }: { code: string }): boolean {
-  return /^import .*vitest/m.test(code) && /^\w*[tT]est\(/m.test(code);
+  return /^import .* from '[^']*vitest/m.test(code) && /^\w*[tT]est\(/m.test(code);
+}
+
+/** README shows how explore() reports a bug. */
+export function failsOnPurpose({ name, code }: { name: string; code: string }): boolean {
+  return name.startsWith('README') && code.includes('exploreTest(');
 }

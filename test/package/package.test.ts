@@ -20,7 +20,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundle } from '../../scripts/build/bundle.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
-import { examplesIn, isCompleteTest, USED_BY_EXAMPLES } from './examples.js';
+import { examplesIn, failsOnPurpose, isCompleteTest, USED_BY_EXAMPLES } from './examples.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
@@ -77,9 +77,9 @@ const KNOWN_TO_EXAMPLES = `
     const node: import('redis-test-cluster').TestNode;
     const master: typeof node, other: typeof node, replica: typeof node, a: typeof node, b: typeof node;
     const {
-      startCluster, attachCluster, keyForSlot, keysForSlot, hashTagForSlot, slotForKey, keyForNode, keysOnSameNode, keysOnDistinctNodes,
+      startCluster, attachCluster, simulate, keyForSlot, keysForSlot, hashTagForSlot, slotForKey, keyForNode, keysOnSameNode, keysOnDistinctNodes,
     }: typeof import('redis-test-cluster');
-    const { test, expect, beforeEach }: typeof import('vitest');
+    const { test, expect, beforeEach, vi }: typeof import('vitest');
     const redis: import('ioredis').Cluster;
     const { Cluster }: typeof import('ioredis');
     const { Queue }: typeof import('bullmq');
@@ -351,7 +351,9 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 
   it('has a manual whose vitest examples pass as they stand', { timeout: 120_000 }, () => {
-    const tests = examplesIn(root, 'ts').filter(isCompleteTest);
+    const tests = examplesIn(root, 'ts').filter(
+      (example) => isCompleteTest(example) && !failsOnPurpose(example),
+    );
     expect(tests.length).toBeGreaterThan(35);
     const success = new RegExp(`Test Files +${tests.length} passed`);
     const files = Object.fromEntries(tests.map(({ name, code }) => [`${name}.test.ts`, code]));
@@ -369,6 +371,26 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     );
     expect(stdout + stderr).toMatch(success);
     expect(status, stderr).toBe(0);
+  });
+
+  it('has a README that shows the real output of explore()', () => {
+    const { code } = examplesIn(root, 'ts').find(failsOnPurpose)!;
+    const command = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default'];
+    const { stderr } = runProject(
+      {
+        name: 'exploration',
+        needs: USED_BY_EXAMPLES,
+        files: { 'charge.test.ts': code },
+        command,
+        success: /1 failed/,
+      },
+      project,
+      root,
+    );
+    const shown = examplesIn(root, 'text')[0]!.code.split('\n');
+    expect(shown[0]).toContain('ExplorationFailure');
+    // The replay string contains the seed.
+    for (const line of shown) expect(stderr).toContain(line.replace(/:\w+' \}$/, ''));
   });
 
   it('has a Jest example that passes as it stands', () => {

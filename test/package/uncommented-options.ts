@@ -2,8 +2,8 @@
 import type TypeScript from '@typescript/typescript6';
 import { type Declarations, ts } from './declarations.js';
 
-/** How released methods begin that are no business of users. */
-const INTERNAL = 'For the parts of the test kit';
+/** Marks released methods that are not meant for users. */
+const INTERNAL = '@hidden';
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected | ts.ModifierFlags.Static;
 
 /**
