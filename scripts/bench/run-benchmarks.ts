@@ -6,6 +6,7 @@ import { compareWith } from './against.js';
 import { benchCalls } from './parts/calls.js';
 import { benchCurves } from './parts/curves.js';
 import { benchEngines } from './parts/engines.js';
+import { benchExplore } from './parts/explore.js';
 import { benchFailover } from './parts/failover.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchMemory } from './parts/memory.js';
@@ -30,6 +31,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   failover: benchFailover,
   memory: benchMemory,
   snapshots: benchSnapshots,
+  explore: benchExplore,
   scale: benchScale,
   throughput: benchThroughput,
   values: benchValues,

@@ -8,6 +8,7 @@ export const PARTS = [
   'failover',
   'memory',
   'snapshots',
+  'explore',
   'scale',
   'throughput',
   'values',
