@@ -7,7 +7,7 @@ const NEEDS_ESCAPE = /[^ !#-[\]-~]/g;
 const UNPRINTABLE = /[^ -~]/g;
 
 /** It takes quotes and backslashes for what needs none. */
-const leavesQuotes = allOf(inValkey, until({ valkey: '9.1.0' }));
+const leavesQuotes = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',

@@ -2,7 +2,7 @@
 
 import { fitsIntoField } from '../releases/field-text.js';
 import type { RedisVersion } from '../releases/releases.js';
-import { allOf, inValkey, since, until } from '../releases/since.js';
+import { inValkey, since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { parseIpv4, parseIpv6 } from '../structures/ip-address.js';
 
@@ -56,12 +56,12 @@ export function validateAofDirectory(name: ByteString): string | null {
   return isBaseName(name) ? null : "appenddirname can't be a path, just a dirname";
 }
 
-/** Debian's packages are built without Redis's own jemalloc, and cannot. Of 7.2 there is no such package: it is as its makefile builds it. */
-const canDefragment = allOf(since('7.2'), until({ redis: '8.0.0', valkey: '8.0.0' }));
+/** It depends on the build of the compared server: Debian's packages lack Redis's own jemalloc, those of conda-forge have it. */
+const CAN_DEFRAGMENT: readonly RedisVersion[] = ['7.2', '7.4', '8.8', 'valkey-9.0'];
 
 export function validateActiveDefrag(enabled: boolean, version: RedisVersion): string | null {
   const name = inValkey(version) ? '' : 'Redis ';
-  return enabled && !canDefragment(version)
+  return enabled && !CAN_DEFRAGMENT.includes(version)
     ? `Active defragmentation cannot be enabled: it requires a ${name}server compiled with a modified Jemalloc like the one shipped by default with the ${name}source distribution`
     : null;
 }

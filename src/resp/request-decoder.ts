@@ -69,7 +69,7 @@ const nulHidesLength = until({ redis: '8.6.0', valkey: '8.1.0' });
 /** What is wrong with a request that came in several parts is not told, and nothing is answered any more. */
 const isSilencedByParts = since({ redis: '8.6.0' });
 /** Behind a line of nothing but blanks the next request is read as a line too, even where it begins with an asterisk. */
-const staysInline = allOf(inValkey, until({ valkey: '9.1.0' }));
+const staysInline = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 const NO_BYTES = asBuffer(new Uint8Array(0));
 

@@ -4,7 +4,7 @@ import { inValkey, since } from '../releases/since.js';
 import { asCString, type ByteString } from './byte-string.js';
 
 /** An argument goes on behind a closing quote, and may have several parts in quotes: `a"b c"d`. */
-const joinsParts = since({ valkey: '9.1.0' });
+const joinsParts = since({ valkey: '9.0.0' });
 /** A byte 0xff is a char of -1, by which its parser says that there is none. Only `"\xff"` makes one. */
 const dropsByte255 = inValkey;
 

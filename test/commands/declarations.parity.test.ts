@@ -7,6 +7,7 @@ import { genericCommands } from '../../src/commands/generic/index.js';
 import { geoCommands } from '../../src/commands/geo/index.js';
 import { hashCommands } from '../../src/commands/hash/index.js';
 import { listCommands } from '../../src/commands/list/index.js';
+import { deprecationOf } from '../../src/commands/server/command-docs.js';
 import { setCommands } from '../../src/commands/set/index.js';
 import { sortedSetCommands } from '../../src/commands/sorted-set/index.js';
 import { stringCommands } from '../../src/commands/string/index.js';
@@ -64,7 +65,7 @@ function declared(command: ResolvedCommand, version: RedisVersion): Facts {
     group: declaration.group,
     since: command.since,
     hasComplexity: declaration.complexity !== undefined,
-    deprecated: declaration.deprecated,
+    deprecated: deprecationOf(command),
     history: (declaration.history ?? [])
       .map(([release]) => (isSince(version, release) ? firstNumberFor(version, release) : null))
       .filter((release) => release !== null),

@@ -65,7 +65,9 @@ describeParity('a real redis-server on the cluster bus', () => {
     const met = master.next((message) => message.type === 'meet');
     const pinged = master.next(isPing);
     await real.command('CLUSTER', 'MEET', HOST, master.port, master.busPort);
-    expect(await met).toMatchObject({
+    const meet = await met;
+    // The higher bits are the capabilities of Valkey.
+    expect({ ...meet, flags: meet.flags % NodeFlag.EXTENSIONS }).toMatchObject({
       sender: myId,
       currentEpoch: EPOCH,
       configEpoch: EPOCH,

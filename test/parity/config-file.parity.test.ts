@@ -15,7 +15,7 @@ import { describeParity, findRedisServer, versionLike } from '../support/real-re
 /** What no directive is, is told after the start, by the log. */
 const takesUnknownForModules = since({ redis: '8.6.0' });
 /** Valkey 8.1 leaves quotes in quotes as they are, and cannot read its own file. */
-const leavesQuotes = allOf(inValkey, until({ valkey: '9.1.0' }));
+const leavesQuotes = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 describeParity('a configuration file', () => {
   let directory: string;

@@ -157,18 +157,18 @@ describeParity('client tracking', () => {
       w: DEBUG SET-ACTIVE-EXPIRE 0
       a3: CLIENT TRACKING ON
       c3: CLIENT TRACKING ON BCAST NOLOOP
-      w: SET k v PX 80
+      w: SET k v PX 400
       a3: GET nothing
       a3: MGET k
-      w: DEBUG SLEEP 0.09
+      w: DEBUG SLEEP 0.41
       a3: GET k
-      w: SET k v PX 80
+      w: SET k v PX 400
       a3: MGET k l
-      w: DEBUG SLEEP 0.09
+      w: DEBUG SLEEP 0.41
       c3: GET k
-      w: SET l v PX 80
+      w: SET l v PX 400
       a3: MGET l
-      w: DEBUG SLEEP 0.09
+      w: DEBUG SLEEP 0.41
       w: DEBUG SET-ACTIVE-EXPIRE 1 | a3 hears
     `);
   });

@@ -5,7 +5,7 @@ import { allOf, inValkey, since, until } from '../../src/releases/since.js';
 export const diesOfLibraries = since({ valkey: '9.1.0' });
 
 /** When a script has called a command with keys of two slots, the server refuses the keys of every later script. */
-export const remembersTwoSlots = since({ valkey: '9.1.0' });
+export const remembersTwoSlots = since({ valkey: '9.0.0' });
 
 /** Valkey 9.0.3 answers HPERSIST on a key of another type with an array that it never completes. */
 export const truncatesHpersist = allOf(inValkey, until({ valkey: '9.1.0' }));

@@ -43,6 +43,7 @@ const ANSWERS: readonly (readonly [
     {
       '8.6': '$3\r\nraw\r\n',
       '8.8': '$3\r\nraw\r\n',
+      'valkey-9.0': '$3\r\nraw\r\n',
       'valkey-8.1': '$3\r\nraw\r\n',
       others: '$6\r\nembstr\r\n',
     },

@@ -15,7 +15,7 @@ const ENTRY = {
 } as const;
 
 it.each([
-  ['legacy', '7:S 1900000000004 - a "b"\nc'],
+  ['legacy', '7:S 1900000000004 - a "b"\\nc'],
   ['logfmt', `pid=7 role=replica timestamp="1900000000004" level=info message="a 'b' c"`],
   ['json', '{"pid":7,"role":"replica","timestamp":"1900000000004","level":"info","message":"a \\"b\\"\\nc"}'],
 ] as const)('log-format %s', (format, line) => {

@@ -9,14 +9,18 @@ import { deleteSlot } from '../slots/slot-assignment.js';
 import { deleteNode } from './node-removal.js';
 
 /** A reset makes a shard of its own of the node, whatever it was before. */
-const leavesShard = since({ valkey: '9.0.0' });
+const leavesShard = since({ valkey: '9.1.0' });
+const replicasLeaveShard = since({ valkey: '9.0.0' });
 /** Before, nodes that were forgotten stay away for their minute. */
 const forgetsForgotten = since('7.2');
 
 /** @param hard also gives up the identity of the node: id, shard and epochs. */
 export function resetCluster(state: ClusterState, hard: boolean): void {
   const { host, myself } = state;
-  if (myself.isReplica && !leavesShard(state.version)) dropMaster(state);
+  if (myself.isReplica && !leavesShard(state.version)) {
+    dropMaster(state);
+    if (replicasLeaveShard(state.version)) myself.shardId = host.random.hex(NODE_ID_LENGTH);
+  }
   state.slots.closeAllOpenSlots();
   resetManualFailover(state);
   for (let slot = 0; slot < SLOT_COUNT; slot++) deleteSlot(state, slot);
@@ -53,7 +57,7 @@ export function replicateNobody(state: ClusterState): void {
   resetManualFailover(state);
   myself.shardId = host.random.hex(NODE_ID_LENGTH);
   joinShard(state, myself);
-  host.log('notice', `Moving myself to a new shard ${myself.shardId}.`);
+  if (leavesShard(state.version)) host.log('notice', `Moving myself to a new shard ${myself.shardId}.`);
   state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG | Todo.BROADCAST);
 }
 

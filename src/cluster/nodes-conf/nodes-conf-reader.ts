@@ -280,7 +280,7 @@ class NodesConfReader {
 
 const readsClientFields = since({ valkey: '8.0.0' });
 /** A replica belongs to the shard of its master, whatever its line says. */
-const correctsShardIds = since({ redis: '7.4.7', valkey: '9.1.0' });
+const correctsShardIds = since({ redis: '7.4.7', valkey: '9.0.0' });
 const failsWithoutAddress = since({ valkey: '8.1.0' });
 const refusesTwins = since({ valkey: '9.1.0' });
 

@@ -1,4 +1,6 @@
 /** A slot migration at its source, which leads it: CLUSTER MIGRATESLOTS (cluster_migrateslots.c, "SOURCE"). */
+
+import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
@@ -8,6 +10,8 @@ import type { Argv, MigrationHost, MigrationStream } from './ports.js';
 import { AnswerReader } from './request-reader.js';
 import { hasSlot, type SlotRange, slotsOf } from './slot-ranges.js';
 import { type Outcome, SlotMigrationJob } from './valkey-job.js';
+
+const logsRemaining = since({ valkey: '9.1.0' });
 
 /** A granted takeover has at least this long to be heard of before writes go on. */
 const GRANT_MS = 2000;
@@ -259,7 +263,7 @@ export class SlotExport extends SlotMigrationJob {
     const timeoutMs = host.config['cluster-manual-failover-timeout'] ?? MANUAL_FAILOVER_TIMEOUT_MS;
     host.log(
       'notice',
-      `Pausing writes (remaining_repl_size is ${this.pendingBytes}) to allow slot migration ${this.description} to finalize failover.`,
+      `Pausing writes${logsRemaining(host.state.version) ? ` (remaining_repl_size is ${this.pendingBytes})` : ''} to allow slot migration ${this.description} to finalize failover.`,
     );
     this.#pauseUntil(host.nowMs() + timeoutMs * MANUAL_FAILOVER_PAUSE_FACTOR);
     this.#send('PAUSED');

@@ -7,7 +7,7 @@ import { inspectCommands } from './inspect-commands.js';
 import { userCommands } from './user-commands.js';
 
 const nameOfRules = perRelease('SETUSER <username> <attribute> [<attribute> ...]', [
-  since({ valkey: '9.1.0' }),
+  since({ valkey: '9.0.0' }),
   'SETUSER <username> <rule> [<rule> ...]',
 ]);
 

@@ -12,6 +12,8 @@ import {
 import { SlotExport } from '../../cluster/slot-migration/valkey-export.js';
 import type { SlotMigrationJob } from '../../cluster/slot-migration/valkey-job.js';
 import type { ExportRequest, ValkeyMigrations } from '../../cluster/slot-migration/valkey-migrations.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { isSince } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -127,13 +129,16 @@ function parseRequest(
   return target === myself ? errors.MIGRATION_TO_MYSELF : { ranges, target, next: next + 2 };
 }
 
-function describe(job: SlotMigrationJob): Reply {
+function describe(job: SlotMigrationJob, version: RedisVersion): Reply {
   const nodes = job.nodes === null ? [] : ['target_node', job.nodes.target, 'source_node', job.nodes.source];
   return new MapReply([
     ...['name', job.name, 'operation', job.operation, 'slot_ranges', printRanges(job.ranges), ...nodes],
     ...['create_time', job.createdAtS, 'last_update_time', job.updatedAtS],
     ...['last_ack_time', job.acknowledgedAtS, 'state', job.state, 'message', job.message],
-    ...['cow_size', 0, 'remaining_repl_size', job instanceof SlotExport ? job.pendingBytes : 0],
+    ...['cow_size', 0],
+    ...(isSince(version, { valkey: '9.1.0' })
+      ? ['remaining_repl_size', job instanceof SlotExport ? job.pendingBytes : 0]
+      : []),
   ]);
 }
 

@@ -30,7 +30,7 @@ import { inClusterMode, isError, slotOrError } from './subcommand.js';
 const REPLICATION_TIMEOUT_MS = 2000;
 /** Older replicas refuse the command. */
 const FIRST_REPLICA_VERSION = 0x70300;
-const takesMyself = until({ valkey: '9.0.0' });
+const takesMyself = until({ valkey: '9.1.0' });
 const namesImports = since({ valkey: '9.0.0' });
 
 type Apply = () => void;

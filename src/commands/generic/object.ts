@@ -19,11 +19,11 @@ import { oneKey } from '../key-specs.js';
 /** Bytes for key and text together, and what a time to live takes of them. */
 const roomWithKey = perRelease<{ readonly room: number | null; readonly timeBytes: number }>(
   { room: null, timeBytes: 0 },
-  [since({ valkey: '9.0.0' }), { room: 113, timeBytes: 8 }],
+  [since({ valkey: '9.1.0' }), { room: 113, timeBytes: 8 }],
   [since({ valkey: '8.1.0' }), { room: 41, timeBytes: 8 }],
   [since({ redis: '8.2.0' }), { room: 41, timeBytes: 0 }],
 );
-const hasLongHeaders = since({ valkey: '9.0.0' });
+const hasLongHeaders = since({ valkey: '9.1.0' });
 const SHORT_KEY = 31;
 
 /** The header of a long key takes two bytes more. */

@@ -4,6 +4,7 @@ import { firstNumberFor, isSince, since, until } from '../../releases/since.js';
 import { MapReply, type Reply, SetReply } from '../../resp/reply.js';
 import { argumentsOf } from '../arguments/index.js';
 import type { ArgumentDoc } from '../arguments/notation.js';
+import type { CommandFacts } from '../command-facts.js';
 import type { KnownCommand } from '../known-command.js';
 import { statusSet } from './command-info.js';
 
@@ -11,17 +12,23 @@ import { statusSet } from './command-info.js';
 const deprecatesOldWordsOnly = since({ valkey: '9.0' });
 const hasNoDisplayText = until('7.2');
 
+export function deprecationOf({
+  declaration: { deprecated },
+  fullName,
+  version,
+}: KnownCommand): CommandFacts['deprecated'] {
+  if (deprecated === undefined || !isSince(version, deprecated.since)) return undefined;
+  return !deprecatesOldWordsOnly(version) || /slave/.test(fullName) ? deprecated : undefined;
+}
+
 export function documentCommand(command: KnownCommand, version: RedisVersion): Reply {
-  const { summary, group, complexity, deprecated, history, isSystemCommand } = command.declaration;
+  const { summary, group, complexity, history, isSystemCommand } = command.declaration;
   const docs: Reply[] = ['summary', summary, 'since', command.since, 'group', group];
   // The only one that Redis has built in.
   if (group === 'module') docs.push('module', 'vectorset');
   if (complexity !== undefined) docs.push('complexity', complexity);
-  // What came later than the release is not known to it.
-  const isDeprecated =
-    deprecated !== undefined &&
-    isSince(version, deprecated.since) &&
-    (!deprecatesOldWordsOnly(version) || /slave/.test(command.fullName));
+  const deprecated = deprecationOf(command);
+  const isDeprecated = deprecated !== undefined;
   const docFlags = [...(isDeprecated ? ['deprecated'] : []), ...(isSystemCommand ? ['syscmd'] : [])];
   if (docFlags.length > 0) docs.push('doc_flags', statusSet(docFlags));
   if (isDeprecated)

@@ -47,7 +47,7 @@ const PRINTED_KEY_FLAGS: readonly KeySpecFlag[] = [
   'variable_flags',
 ];
 
-const noSubcommands = perRelease<Reply>(new SetReply([]), [since({ valkey: '9.0.0' }), []]);
+const noSubcommands = perRelease<Reply>(new SetReply([]), [since({ valkey: '9.1.0' }), []]);
 
 export function describeCommand(command: KnownCommand): Reply {
   const range = keyRangeOf(command.keySpecs);

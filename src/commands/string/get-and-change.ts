@@ -25,7 +25,7 @@ function runGetdel(context: CommandContext, argv: readonly ByteString[]): Reply 
 }
 
 /** Valkey 9 looks at the time before it looks for the key. */
-const checksTimeFirst = since({ valkey: '9.0.0' });
+const checksTimeFirst = since({ valkey: '9.1.0' });
 
 function runGetex(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { db, node } = context;

@@ -72,7 +72,7 @@ export interface SessionOwner {
 /** What clients send is read into one buffer, which a client gets for itself when something is left in it. */
 const sharesInput = since({ valkey: '8.1.0' });
 /** All that has come before any of it runs. */
-const parsesAhead = since({ valkey: '9.1.0' });
+const parsesAhead = since({ valkey: '9.0.0' });
 
 /** What is wrong behind a command that waited is told when the client sends something more. */
 const tellsErrorsWhenReading = since({ redis: '8.6.0' });

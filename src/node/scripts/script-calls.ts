@@ -91,7 +91,7 @@ const wrongArityInScript = perRelease('Wrong number of args calling Redis comman
   'Wrong number of args calling command from script',
 ]);
 const forbiddenInScript = perRelease('This Redis command is not allowed from script', [
-  since({ valkey: '9.1' }),
+  since({ valkey: '9.0.0' }),
   'This Valkey command is not allowed from script',
 ]);
 

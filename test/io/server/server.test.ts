@@ -307,7 +307,7 @@ describe('what keeps a server from starting', () => {
         'nodes.conf',
         'rubbish\n',
         ['cluster-enabled yes'],
-        'Unrecoverable error: corrupted cluster config file "rubbish\n".',
+        'Unrecoverable error: corrupted cluster config file "rubbish\\n".',
       ],
       ['dump.rdb', 'REDIS0011', [], 'Terminating server after rdb file reading failure.'],
       [
