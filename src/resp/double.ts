@@ -8,6 +8,8 @@ import { bitLength, shiftRightRounded } from './rounding.js';
 const readsHexadecimal = until({ valkey: '9.1.0' });
 /** Even where strtod was asked before: no space in front, no hexadecimal. */
 const readsPlainNumbers = allOf(since({ redis: '8.0.0', valkey: '9.1.0' }), until({ redis: '8.8.0' }));
+/** A number just beyond the range of a double becomes zero or infinite instead of an error. */
+const roundsNearRange = since({ redis: '8.8.0' });
 const NOT_PLAIN = /^(?:[ \t-\r]|[+-]?0x)/i;
 
 const DECIMAL = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:e[+-]?[0-9]+)?$/i;
@@ -27,8 +29,8 @@ const HUGE_EXPONENT = 1e15;
 export function parseDouble(text: ByteString, version: RedisVersion = DEFAULT_VERSION): number | null {
   if (DECIMAL.test(text)) {
     const value = Number(text);
-    if (value === 0) return NON_ZERO_DIGIT.test(text) ? null : value;
-    return Number.isFinite(value) ? value : null;
+    const isInRange = value === 0 ? !NON_ZERO_DIGIT.test(text) : Number.isFinite(value);
+    return isInRange || (roundsNearRange(version) && isNearRange(text)) ? value : null;
   }
   if (INFINITE.test(text))
     return text.charCodeAt(0) === 45 ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
@@ -48,6 +50,13 @@ export function parseLooseDouble(text: ByteString, version: RedisVersion = DEFAU
   if (INFINITE.test(number))
     return number.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   return readHexadecimal(number);
+}
+
+/** At most 19 digits, and a power of ten from -342 to 308. */
+function isNearRange(text: ByteString): boolean {
+  const [, whole = '', fraction = '', exponent = '0'] = /^[+-]?(\d*)\.?(\d*)(?:e(.*))?$/i.exec(text) ?? [];
+  const power = Number(exponent) - fraction.length;
+  return whole.length + fraction.length <= 19 && power >= -342 && power <= 308;
 }
 
 function parseHexadecimal(text: ByteString): number | null {

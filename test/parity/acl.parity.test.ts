@@ -78,8 +78,11 @@ function withoutTimes(reply: TypedReply): unknown {
     previous = value;
     if (isTime) return 'a time';
     return value
-      .replace(/\b(id|addr|laddr|fd|age|idle|obl|qbuf-free|rbs|rbp|tot-mem|tot-net-out)=\S+/g, '$1')
-      .replace(/usec\w*=[\d.]+/g, '')
+      .replace(
+        /\b(id|addr|laddr|fd|age|idle|obl|qbuf-free|rbs|rbp|tot-mem|tot-net-out|read-events|avg-pipeline-len-cnt)=\S+/g,
+        '$1',
+      )
+      .replace(/(usec|,slowlog_)\w*=[\d.]+/g, '')
       .split('\r\n')
       .toSorted()
       .join();

@@ -118,7 +118,7 @@ async function until(isTrue: () => Promise<boolean>): Promise<void> {
 async function readStatistics(main: RealConnection): Promise<unknown> {
   const info = String(await main.raw('INFO', 'commandstats'));
   const lines = info.split('\r\n').filter((line) => /cmdstat_(b|l|r)/.test(line));
-  return lines.map((line) => line.replace(/usec[^,]*,/g, '')).sort();
+  return lines.map((line) => line.replace(/usec[^,]*,|,slowlog_time.*/g, '')).sort();
 }
 
 const STATISTICS = `

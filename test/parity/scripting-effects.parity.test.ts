@@ -194,6 +194,6 @@ function withoutDurations({ value }: TypedReply): unknown {
   return String(value)
     .split('\r\n')
     .filter((line) => !/^cmdstat_(info|config)/.test(line))
-    .map((line) => line.replace(/usec=\d+,usec_per_call=[\d.]+/, ''))
+    .map((line) => line.replace(/usec=\d+,usec_per_call=[\d.]+|,slowlog_time.*/g, ''))
     .sort();
 }

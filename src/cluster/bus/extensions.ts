@@ -19,7 +19,7 @@ export const sendsOnRequest = since({ redis: '7.4.0', valkey: '8.0.0' });
 const remembersLinks = since({ valkey: '9.0.0' });
 const sendsClientPorts = since({ valkey: '9.0.0' });
 /** Redis 8 attaches a type of its own for its own connections. */
-const hasUntoldTypes = since({ redis: '8.0.0' });
+export const hasUntoldTypes = since({ redis: '8.0.0' });
 
 const NOTHING: PingExtensions = {};
 

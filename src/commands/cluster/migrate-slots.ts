@@ -244,7 +244,7 @@ export const valkeyMigrationCommands = [
     complexity: 'O(N), where N is the number of active slot import and export jobs.',
     arity: 2,
     flags,
-    run: ofValkey(({ jobs }) => jobs.map(describe)),
+    run: ofValkey(({ jobs }, { state }) => jobs.map((job) => describe(job, state.version))),
   },
   {
     name: 'cancelslotmigrations',

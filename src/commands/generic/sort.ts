@@ -4,7 +4,7 @@ import { SetValue } from '../../keyspace/values/set-value.js';
 import { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { since, until } from '../../releases/since.js';
+import { allOf, since, until } from '../../releases/since.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { parseDouble, parseLooseDouble } from '../../resp/double.js';
 import { SORT_SCORES_NOT_NUMBERS, WRONG_TYPE } from '../../resp/errors/index.js';
@@ -17,8 +17,8 @@ import { listLimits } from '../list/list-lookup.js';
 import { keyPositionsOfSort, parseSortOptions, type SortOptions } from './sort-arguments.js';
 import { lookUpByPattern } from './sort-pattern.js';
 
-const takesWhatIsOutOfRange = since({ redis: '8.0.0' });
-const takesNothing = until({ valkey: '9.1.0' });
+const takesWhatIsOutOfRange = allOf(since({ redis: '8.0.0' }), until({ redis: '8.8.0' }));
+const takesNothing = until({ redis: '8.8.0', valkey: '9.1.0' });
 
 function runSort(context: CommandContext, argv: readonly ByteString[]): Reply {
   const given = parseSortOptions(context, argv);

@@ -1,5 +1,5 @@
 /** PFADD, PFCOUNT and PFMERGE. https://redis.io/docs/latest/commands/pfadd/ */
-import { since } from '../../releases/since.js';
+import { allOf, since, until } from '../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { countOf, REGISTERS } from '../../structures/hyperloglog.js';
@@ -140,6 +140,11 @@ export const pfmerge = {
   aclCategories: ['hyperloglog'],
   keySpecs: MERGED_KEYS,
   // Without others the second of them does not fit, and then there are no keys at all.
-  variants: [[since({ redis: '8.6.0' }), { keyPositions: positionsOfSpecs(MERGED_KEYS) }]],
+  variants: [
+    [
+      allOf(since({ redis: '8.6.0' }), until({ redis: '8.8.0' })),
+      { keyPositions: positionsOfSpecs(MERGED_KEYS) },
+    ],
+  ],
   run: runPfmerge,
 } as const satisfies Command;

@@ -30,7 +30,7 @@ const PREPARED: Partial<Record<CommandGroup, Prepared>> = {
   array: { fill: 'ARINSERT K a 10 b 2.5 7; ARSET K 9 A', words: { pattern: 'a [ab]' } },
   stream: {
     // Idle times far apart, so that both servers claim in the same order.
-    fill: 'XADD K 1 f v; XADD K 2 f v; XADD K 3 f v; XADD K 4 f v; XGROUP CREATE K g1 2; XCLAIM K g1 alice 0 1 FORCE IDLE 5000000; XCLAIM K g1 alice 0 2 FORCE IDLE 9000000',
+    fill: 'XADD K 1 f v; XADD K 2 f v; XADD K 3 f v; XADD K 4 f v; XGROUP CREATE K g1 3; XCLAIM K g1 alice 0 1 FORCE IDLE 5000000; XCLAIM K g1 alice 0 2 FORCE IDLE 9000000',
     words: {
       group: 'g1',
       'xgroup|create group': 'g2',
