@@ -38,7 +38,7 @@ const help = {
       'LOAD',
       '    Read the ACL file again.',
       'LOG [<count> | RESET]',
-      '    What was refused lately.',
+      '    Recently denied commands and failed logins.',
       'SAVE',
       '    Write the ACL file.',
       nameOfRules(context.node.version),

@@ -227,7 +227,7 @@ const flags = ['admin', 'stale', 'no_async_loading'] as const;
 export const valkeyMigrationCommands = [
   {
     name: 'migrateslots',
-    summary: 'Moves slots of this node to another one, at once for all that clients can see.',
+    summary: 'Migrates slots of this node to another node atomically.',
     since,
     group: 'cluster',
     complexity:
@@ -238,7 +238,7 @@ export const valkeyMigrationCommands = [
   },
   {
     name: 'getslotmigrations',
-    summary: 'Lists the slot migrations of this node, those that are over too.',
+    summary: 'Lists the running and finished slot migrations of this node.',
     since,
     group: 'cluster',
     complexity: 'O(N), where N is the number of active slot import and export jobs.',
@@ -262,7 +262,7 @@ export const valkeyMigrationCommands = [
   },
   {
     name: 'syncslots',
-    summary: 'What the two nodes of a slot migration say to each other.',
+    summary: 'Internal command between the source and the target of a slot migration.',
     since,
     group: 'cluster',
     complexity: 'Depends on subcommand.',

@@ -170,7 +170,7 @@ function masterOrError(
 export const setSlotCommands = [
   {
     name: 'setslot',
-    summary: 'Opens or closes a hash slot for migration, or tells who owns it.',
+    summary: 'Opens or closes a hash slot for migration, or assigns its owner.',
     since: '3.0.0',
     group: 'cluster',
     complexity: 'O(1)',

@@ -133,7 +133,7 @@ export const object = {
     {
       ...encoding,
       name: 'freq',
-      summary: 'Tells how often a key was used lately, on a logarithmic scale.',
+      summary: 'Reports how often a key was used lately, on a logarithmic scale.',
       since: '4.0.0',
       run: runFreq,
     },
@@ -151,7 +151,7 @@ export const object = {
     {
       ...encoding,
       name: 'idletime',
-      summary: 'Tells how long a key was not used.',
+      summary: 'Reports how long a key was not used.',
       run: runIdletime,
     },
     {
