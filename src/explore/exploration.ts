@@ -206,7 +206,14 @@ class Exploration {
     }
   }
 
-  #run(schedule: Schedule): Promise<Run> {
+  /** A timeout before any fault is more likely a busy machine than a flaky scenario, so it gets a second chance. */
+  async #run(schedule: Schedule): Promise<Run> {
+    const run = await this.#runOnce(schedule);
+    const isSlow = run.failure?.source === 'hang' && run.triggered.length === 0 && this.#runs > 1;
+    return isSlow ? await this.#runOnce(schedule) : run;
+  }
+
+  #runOnce(schedule: Schedule): Promise<Run> {
     this.#plan.signal?.throwIfAborted();
     this.#progress.update(++this.#runs, this.#tally.coverage, this.#failures.size);
     const timeoutMs = Math.min(this.#plan.runTimeoutMs ?? this.#runTimeoutMs, LONGEST_TIMER_MS);

@@ -69,7 +69,7 @@ export function idText({ name, signature, nth }: CommandId): string {
   return `${name}.${signature}.${nth}`;
 }
 
-export function faultsText(faults: readonly PlannedFault[]): string {
+function faultsText(faults: readonly PlannedFault[]): string {
   return faults
     .map(({ kind, at, stage, wait }) => {
       const detail = wait === undefined ? stage : `${wait.commands}x${wait.ms}`;

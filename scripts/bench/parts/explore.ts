@@ -7,11 +7,12 @@ const AIM_MS = 5000;
 const AIM_RUN_CPU_MS = 25;
 
 export async function benchExplore(): Promise<Row[]> {
-  const [first, , later] = await runChild<[Explored, Explored, Explored]>('explore', [1, 3]);
+  const [first, later, direct] = await runChild<[Explored, Explored, Explored]>('explore', [1, 2]);
   const [overlapping] = await runChild<[Explored]>('explore', [8, 1]);
   return [
     ...rowsOf('first in a process', first),
-    ...rowsOf('third in a process', later),
+    ...rowsOf('second in a process', later),
+    { what: '  the same run without explore() and faults', ours: ms(direct.cpuMs / direct.runs) },
     ...rowsOf('first, concurrency 8', overlapping),
   ];
 }

@@ -45,6 +45,7 @@ export function diagnose(run: Run): Diagnosis {
     overtakenRetry,
     finalError,
     hang,
+    interleaved,
   ]) {
     const diagnosis = explain(evidence);
     if (diagnosis !== null) return diagnosis;
@@ -210,6 +211,31 @@ function lostMessage({ run, sent, last: { fault, exchange } }: Evidence): Diagno
     );
   if (next?.name.endsWith('PUBLISH') !== true) return null;
   return found('lost-message', next, `${next.text} ran while a subscriber was disconnected`);
+}
+
+/** A fault changed the timing, and another connection wrote a key between a read of it and the write that followed. */
+function interleaved({ run, sent }: Evidence): Diagnosis | null {
+  if (run.failure?.source === 'action') return null;
+  const reads = new Map<string, number>();
+  const writes = new Map<string, { readonly position: number; readonly connection: number }>();
+  for (const [position, one] of sent.entries()) {
+    const {
+      keys: [key],
+      connection,
+    } = one;
+    if (key === undefined || one.phase !== 'during') continue;
+    if (!one.mayWrite) reads.set(`${connection} ${key}`, position);
+    if (!one.mayWrite || one.errorCode !== null || one.lost === 'request') continue;
+    const other = writes.get(key);
+    if (
+      other !== undefined &&
+      other.connection !== connection &&
+      other.position > (reads.get(`${connection} ${key}`) ?? position)
+    )
+      return found('race', one, `Another connection got ahead of ${one.text}`);
+    writes.set(key, { position, connection });
+  }
+  return null;
 }
 
 function hang({ run, last }: Evidence): Diagnosis | null {
