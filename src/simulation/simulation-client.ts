@@ -73,14 +73,14 @@ export class SimulationClient {
 
   async #commandWithRetries(args: readonly CommandArgument[]): Promise<CommandReply> {
     const { cluster, runUntil } = this.#owner;
-    const endMs = cluster.now() + this.#retryForMs;
+    const endMs = cluster.parts.time.now() + this.#retryForMs;
     for (;;) {
       try {
         return await this.#command(args);
       } catch (error) {
-        if (cluster.now() + RETRY_AFTER_MS > endMs || !mayPass(error)) throw error;
-        const againMs = cluster.now() + RETRY_AFTER_MS;
-        await runUntil(() => cluster.now() >= againMs, RETRY_AFTER_MS);
+        if (cluster.parts.time.now() + RETRY_AFTER_MS > endMs || !mayPass(error)) throw error;
+        const againMs = cluster.parts.time.now() + RETRY_AFTER_MS;
+        await runUntil(() => cluster.parts.time.now() >= againMs, RETRY_AFTER_MS);
       }
     }
   }

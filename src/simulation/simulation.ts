@@ -109,7 +109,7 @@ export class Simulation {
       replace: (node, data) => replaced.replace(node, data),
     });
     this.#waiters = new Waiters(
-      () => cluster.now(),
+      () => cluster.parts.time.now(),
       (condition, limitMs) => this.#moveTime(condition, limitMs),
     );
     this.client = this.newClient();
@@ -143,8 +143,10 @@ export class Simulation {
     await this.#faults.next();
     this.#check();
     const endMs =
-      this.cluster.now() + SHORTEST_STEP_MS + this.random.below(LONGEST_STEP_MS - SHORTEST_STEP_MS);
-    while (this.cluster.now() < endMs) {
+      this.cluster.parts.time.now() +
+      SHORTEST_STEP_MS +
+      this.random.below(LONGEST_STEP_MS - SHORTEST_STEP_MS);
+    while (this.cluster.parts.time.now() < endMs) {
       round();
       await this.advance(1 + this.random.below(LONGEST_ROUND_MS));
       this.#afterRound();
@@ -194,8 +196,11 @@ export class Simulation {
 
   /** Advances virtual time, and checks the invariants after every instant. */
   async advance(duration: Duration): Promise<void> {
-    const untilMs = this.cluster.now() + toMilliseconds(duration, 'advance(duration)');
-    await this.#runUntil(() => this.cluster.now() >= untilMs, untilMs - this.cluster.now());
+    const untilMs = this.cluster.parts.time.now() + toMilliseconds(duration, 'advance(duration)');
+    await this.#runUntil(
+      () => this.cluster.parts.time.now() >= untilMs,
+      untilMs - this.cluster.parts.time.now(),
+    );
   }
 
   /** Adds a line to the list of actions that a failure prints. */
@@ -358,8 +363,8 @@ export class Simulation {
   }
 
   async #advanceInRounds(durationMs: number): Promise<void> {
-    const endMs = this.cluster.now() + durationMs;
-    while (this.cluster.now() < endMs) {
+    const endMs = this.cluster.parts.time.now() + durationMs;
+    while (this.cluster.parts.time.now() < endMs) {
       await this.advance(LONGEST_ROUND_MS);
       this.#afterRound();
     }
@@ -398,7 +403,7 @@ export class Simulation {
 
   /** After every instant at which something happened, the invariants are checked. */
   async #moveTime(condition: () => boolean, limitMs: number): Promise<void> {
-    await this.cluster.runUntil(
+    await this.cluster.parts.time.runUntil(
       () => {
         this.#monitor.observe();
         this.#clients.courier.drain();
@@ -416,7 +421,7 @@ export class Simulation {
   #failure(cause?: unknown): SimulationFailure {
     const text = cause instanceof Error ? cause.message : String(cause);
     const own = cause === undefined ? [] : [{ invariant: 'workload', atMs: this.#elapsedMs, text }];
-    const now = new Date(this.cluster.now()).toISOString();
+    const now = new Date(this.cluster.parts.time.now()).toISOString();
     const events = this.cluster.timeline({ last: SHOWN_EVENTS });
     const { masters, replicas } = this.#plan;
     const calls = this.#calls.slice(-SHOWN_CALLS).join('\n');
@@ -444,6 +449,6 @@ export class Simulation {
   }
 
   get #elapsedMs(): number {
-    return this.cluster.now() - START_TIME;
+    return this.cluster.parts.time.now() - START_TIME;
   }
 }

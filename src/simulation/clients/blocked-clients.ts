@@ -57,7 +57,7 @@ export class BlockedClients implements Invariant {
     for (const client of this.#clients.values()) {
       this.#look(client);
       const { node, lostAtMs } = client;
-      const forMs = lostAtMs === null ? 0 : this.#watched.cluster.now() - lostAtMs;
+      const forMs = lostAtMs === null ? 0 : this.#watched.cluster.parts.time.now() - lostAtMs;
       if (forMs > BOUND_MS)
         this.#watched.report(
           'S21',
@@ -84,6 +84,6 @@ export class BlockedClients implements Invariant {
     }
     const slot = slotForKey(key);
     const isServed = ok && (slots.ownerOf(slot) === myself || slots.importingFrom.has(slot));
-    client.lostAtMs = isServed ? null : (client.lostAtMs ?? this.#watched.cluster.now());
+    client.lostAtMs = isServed ? null : (client.lostAtMs ?? this.#watched.cluster.parts.time.now());
   }
 }

@@ -78,7 +78,7 @@ export class Availability implements Invariant {
     const wentOnAtMs = Math.max(
       this.#countsFromMs.get(node) ?? 0,
       this.#startedAtMs.get(node) ?? 0,
-      node.process.frozenUntilMs - this.#watched.cluster.now() + nowMs,
+      node.process.frozenUntilMs - this.#watched.cluster.parts.time.now() + nowMs,
     );
     if (wentOnAtMs >= sinceMs) return;
     const heard = seesMajority(

@@ -31,7 +31,7 @@ export class Takeover {
     this.#master = master;
     this.#replicas = master.replicas;
     this.#nodeTimeoutMs = nodeTimeoutMs;
-    this.#startedAtMs = cluster.now();
+    this.#startedAtMs = cluster.parts.time.now();
     this.#unwatch = cluster.parts.log.onEvent(({ event, atMs }) => {
       if (event.kind === 'election-started') this.#elections++;
       if (event.kind === 'promoted' && event.formerMaster === master.id) this.#endedAtMs ??= atMs;
@@ -53,7 +53,7 @@ export class Takeover {
 
   /** What is wrong; null = a replica took its place in time. */
   get problem(): string | null {
-    const tookMs = (this.#endedAtMs ?? this.#cluster.now()) - this.#startedAtMs;
+    const tookMs = (this.#endedAtMs ?? this.#cluster.parts.time.now()) - this.#startedAtMs;
     const boundMs = this.#boundFor(this.#elections);
     if (this.#endedAtMs !== null && tookMs <= boundMs) return null;
     const names = this.#replicas.map(({ name }) => name).join(', ');

@@ -240,10 +240,10 @@ export class WriteLedger implements Invariant {
     const isReplacedAlready = myself.isReplica && !votesSeldom(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // It won with the votes of an earlier time: the others do not follow it, and what it accepts is lost.
-      this.#replacedAtMs.set(winner, this.#cluster.now());
+      this.#replacedAtMs.set(winner, this.#cluster.parts.time.now());
       return;
     }
-    if (former !== undefined) this.#replacedAtMs.set(former, this.#cluster.now());
+    if (former !== undefined) this.#replacedAtMs.set(former, this.#cluster.parts.time.now());
     this.#replacedAtMs.delete(winner);
     if (former === undefined) return;
     const got = replication.secondReplicationOffset - 1;
