@@ -126,3 +126,20 @@ for (const release of [redisServer(), server('valkey-server-9.1')])
     await moved;
     expect(await cluster.nodeForSlot(16_383).command('DBSIZE')).toBe(keys.length);
   });
+
+const valkey = server('valkey-server-9.1');
+
+it(
+  'adds a replica in a zone, and replicates to it while clients are partitioned',
+  needs(valkey),
+  async () => {
+    const cluster = await startFor({ engine: valkey.path, masters: 1, replicas: 0 });
+    const master = cluster.nodeForKey('b');
+    const replica = await cluster.addNode({ replicaOf: master, zone: 'east' });
+    expect(replica.zone).toBe('east');
+    cluster.isolate(master, { scope: 'clients' });
+    await master.command('SET', 'b', 1);
+    await cluster.waitFor('in-sync');
+    expect(await replica.command('DBSIZE')).toBe(1);
+  },
+);
