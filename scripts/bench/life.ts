@@ -62,7 +62,7 @@ async function live(path: string, masters: number | null): Promise<Record<string
   };
   if (masters !== null) {
     const cluster = await measure('form', () => startCluster(masters, 1, { clock: 'manual' }));
-    await measure('60 s of life', () => cluster.advance('60s'));
+    await measure('60 s of life', () => cluster.advance('60s', { skipIdle: false }));
     await measure('failover', () => failOver(cluster));
     steps['memory'] = process.memoryUsage().rss / 1e6;
     await cluster.stop();

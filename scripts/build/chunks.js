@@ -1,6 +1,9 @@
 /** Groups the modules of a start into few files: every file costs a look-up, a read and a table of exports. */
 import { resolve } from 'node:path';
 
+/** Re-exports the error replies of all commands, of which a start needs few. */
+const ERRORS = resolve('src/resp/errors/index.ts');
+
 /**
  * @param {Record<'imported' | 'started' | 'served', readonly string[]>} roots the modules that an import of the package, the
  *   start of a cluster and the `server` command load
@@ -13,9 +16,7 @@ export function startChunks(roots) {
     name: 'start-chunks',
     buildEnd() {
       for (const [use, files] of Object.entries(roots)) {
-        const ids = new Set(files.map((file) => resolve(file)));
-        for (const id of ids)
-          for (const imported of this.getModuleInfo(id)?.importedIds ?? []) ids.add(imported);
+        const ids = importedBy(files, this);
         reached[use] = new Set([...ids].filter((id) => this.getModuleInfo(id)?.isEntry !== true));
       }
     },
@@ -33,4 +34,24 @@ export function startChunks(roots) {
   }));
   // Otherwise it stays in the command line's entry point, and whatever imports it runs the program.
   return { plugin, groups: [...groups, { name: 'command-line-error', test: /command-line-error/ }] };
+}
+
+/** The files and all that they import statically. @param {readonly string[]} files @param {import('rolldown').PluginContext} bundler */
+function importedBy(files, bundler) {
+  const ids = new Set(files.map((file) => resolve(file)));
+  const errors = (bundler.getModuleInfo(ERRORS)?.importedIds ?? []).map((id) => ({
+    id,
+    names: bundler.getModuleInfo(id)?.exports ?? [],
+  }));
+  for (const id of ids) {
+    const module = bundler.getModuleInfo(id);
+    for (const imported of module?.importedIds ?? []) {
+      if (imported !== ERRORS) ids.add(imported);
+      else {
+        const words = new Set(module?.code?.match(/\w+/g));
+        for (const group of errors) if (group.names.some((name) => words.has(name))) ids.add(group.id);
+      }
+    }
+  }
+  return ids;
 }

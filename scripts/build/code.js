@@ -38,7 +38,12 @@ export async function buildCode(plugins) {
     started: START.map((path) => `src/${path}.ts`),
     served: ['src/cli.ts', 'src/io/server/run-server.ts'],
   });
-  await bundle('src/io/code-cache.ts', { ...PLAIN, file: `${TARGET}/code-cache.cjs`, format: 'cjs' });
+  await bundle(
+    'src/io/code-cache.ts',
+    { ...PLAIN, file: `${TARGET}/code-cache.cjs`, format: 'cjs' },
+    EXTERNAL,
+    [lazyImports({}, ['node:zlib']).plugin],
+  );
   await bundle(
     { ...FOR_BOTH, 'of-hooks': OF_HOOKS, cli: 'src/cli.ts', ...lazy.entries },
     {
@@ -50,8 +55,6 @@ export async function buildCode(plugins) {
       codeSplitting: { groups: chunks.groups },
       // Neither Jest nor code from the cache can run import().
       dynamicImportInCjs: false,
-      // The bundler exports by getters, which are slow to read. No exported variable is ever reassigned.
-      footer: 'module.exports = { ...exports };',
     },
     EXTERNAL,
     [lazy.plugin, chunks.plugin, ofHooks(), builtCodeCache(), ...plugins],

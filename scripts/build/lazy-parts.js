@@ -11,8 +11,8 @@ const COMMAND_GROUPS =
   'array bitmap cluster connection generic geo hash hyperloglog list pubsub scripting set sorted-set stream string transactions vector-set';
 
 export const LAZY_PARTS = {
-  // What the constructors of the exported classes use.
-  kit: ['testkit/kit', 'backends/tls'],
+  // What the exported classes and start functions use synchronously.
+  kit: ['testkit/kit', 'backends/tls', 'start/cluster-options'],
   'cluster-topology': ['topologies/cluster/cluster-topology'],
   standalone: ['topologies/standalone/standalone-topology'],
   'server-failover': ['topologies/standalone/server-failover'],
@@ -28,6 +28,9 @@ export const LAZY_PARTS = {
   ...Object.fromEntries(COMMAND_GROUPS.split(' ').map((group) => [group, [`commands/${group}/index`]])),
   everyday: ['commands/server/everyday'],
   'nodes-conf-reader': ['cluster/nodes-conf/nodes-conf-reader'],
+  'blocking-connections': ['io/blocking-sockets', 'network/blocking-connection'],
+  'long-double': ['resp/long-double'],
+  digests: within('structures', 'sha1 sha256'),
   grisu: ['resp/grisu'],
   timeline: ['testkit/events/timeline'],
   increx: ['commands/string/increx/index'],
@@ -38,7 +41,7 @@ export const LAZY_PARTS = {
   'slot-migration': within('cluster/slot-migration', 'redis-migrations valkey-migrations'),
   'tcp-bus': ['io/bus-tcp-link', ...within('cluster/wire', 'decode-message encode-message packet-reader')],
   tls: within('io', 'certificate tls-server tls-settings'),
-  aof: within('persistence', 'rewrite-commands'),
+  aof: within('persistence', 'aof-loader rewrite-commands'),
   scripts: [
     'lua/engine',
     'node/scripts/script-calls',

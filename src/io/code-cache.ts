@@ -123,6 +123,8 @@ function openCache(entries: string): CodeCache | null {
   if ('bun' in process.versions || 'deno' in process.versions || runInThisContext('Object') !== Object)
     return null;
   if (!existsSync(join(entries, 'code-cache.cjs'))) return null;
+  // Node.js 21, 22.0 and 22.1 lack it.
+  if (typeof crc32 !== 'function') return null;
   const at = entries.indexOf(`${sep}node_modules${sep}`);
   const modules = join(at < 0 ? resolve(entries, '../..') : entries.slice(0, at + 1), 'node_modules');
   if (!existsSync(modules)) return null;

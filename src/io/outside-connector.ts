@@ -34,7 +34,7 @@ export class TcpConnector implements OutsideConnector {
   readonly #processes = new Map<string, NodeProcess>();
   readonly #busHandlers = new Map<BusTcpLink, BusTransportHandlers>();
   readonly #streams = new Map<Socket, NodeProcess>();
-  readonly #blockingSockets = new BlockingSockets();
+  #blockingSockets: BlockingSockets | undefined;
   /** Whose bus port a link belongs to, by link. */
   readonly #receivers = new Map<BusTcpLink, NodeProcess>();
   /** Null until the first process is attached. */
@@ -108,7 +108,7 @@ export class TcpConnector implements OutsideConnector {
     for (const socket of this.#streams.keys()) socket.destroy();
     this.#streams.clear();
     connectors.delete(this);
-    await this.#blockingSockets.stop();
+    await this.#blockingSockets?.stop();
   }
 
   dropStreamsOf(process: NodeProcess): void {
@@ -205,6 +205,7 @@ export class TcpConnector implements OutsideConnector {
       return connectBlocking(route, timeoutMs);
     }
     const tls = process.node.config.values['tls-cluster'] ? this.#tls : null;
+    this.#blockingSockets ??= new BlockingSockets();
     return this.#blockingSockets.connect({ host, port, localAddress: sourceOf(process), timeoutMs, tls });
   }
 

@@ -29,7 +29,7 @@ export class Persistence {
   readonly aof: AppendOnlyFile;
   readonly rewriter: AofRewriter;
   readonly #files: AofFiles;
-  readonly #loader: AofLoader;
+  #loader: AofLoader | undefined;
   lastLoad: LastLoad = { startedAtMs: 0, bytes: 0, keys: 0, expired: 0 };
   /** The last child that sent a snapshot straight to replicas. */
   #streaming: Child | null = null;
@@ -41,7 +41,6 @@ export class Persistence {
     this.rdb = new RdbSaver(host, this.child);
     this.aof = new AppendOnlyFile(host, this.#files, this.child);
     this.rewriter = new AofRewriter(host, this.#files, this.aof, this.child);
-    this.#loader = new AofLoader(host, this.#files);
   }
 
   /** No child runs, and none is going to by itself: nothing waits to be saved. */
@@ -292,6 +291,7 @@ export class Persistence {
 
   #loadAof(): ReturnType<AofLoader['load']> {
     const startedAtMs = this.#host.clock.nowMs();
+    this.#loader ??= new AofLoader(this.#host, this.#files);
     const result = this.#loader.load();
     if (result === 'ok' || result === 'truncated') {
       this.aof.currentSize = this.#loader.totalBytes;

@@ -28,7 +28,7 @@ export async function scale([
   let speedByCpu = 0;
   let speedByWall = 0;
   for (let round = 0; round < ROUNDS; round++) {
-    const cost = await costOf(() => cluster.advance(Number(seconds) * 1000));
+    const cost = await costOf(() => cluster.advance(Number(seconds) * 1000, { skipIdle: false }));
     speedByCpu = Math.max(speedByCpu, (Number(seconds) * 1000) / cost.cpuMs);
     speedByWall = Math.max(speedByWall, (Number(seconds) * 1000) / cost.wallMs);
   }

@@ -49,7 +49,7 @@ function workloads(): Record<string, Workload> {
     'import and first start': { before: '', measured: started('3, 1') },
     '300 nodes: a minute with a failover': {
       before: started("150, 1, { clock: 'manual' }"),
-      measured: "await cluster.masters[0].kill(); await cluster.advance('60s');",
+      measured: "await cluster.masters[0].kill(); await cluster.advance('60s', { skipIdle: false });",
     },
     'SET, pipeline of 1': requests(['-n', '50000', ...set]),
     'SET, pipeline of 100': requests(['-n', '800000', '-P', '100', ...set]),
