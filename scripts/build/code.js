@@ -34,7 +34,7 @@ module.createRequire(import.meta.url)('./shared/cli.cjs');
 export async function buildCode(plugins) {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS);
   const chunks = startChunks({
-    imported: Object.values(FOR_BOTH),
+    imported: [FOR_BOTH.index],
     started: START.map((path) => `src/${path}.ts`),
     served: ['src/cli.ts', 'src/io/server/run-server.ts'],
   });

@@ -8,6 +8,7 @@ import { loadArrayCommands } from './array/index.js';
 import { loadBitmapCommands } from './bitmap/index.js';
 import { loadClusterCommands } from './cluster/index.js';
 import type { CommandGroupTable } from './command.js';
+import { basicCommands } from './connection/connection.js';
 import { loadConnectionCommands } from './connection/index.js';
 import { loadGenericCommands } from './generic/index.js';
 import { waitCommands } from './generic/wait.js';
@@ -40,8 +41,13 @@ export interface LateCommands {
 
 export const COMMAND_GROUPS: readonly LateCommands[] = [
   {
-    names: 'auth client hello ping echo select reset quit',
+    names: 'auth client hello',
     load: loadConnectionCommands,
+  },
+  {
+    // Every replica sends PING as it starts.
+    names: 'ping echo select reset quit',
+    load: () => basicCommands,
   },
   {
     names:

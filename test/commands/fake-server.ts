@@ -1,6 +1,7 @@
 /** A node with sessions, without sockets and dispatch: for unit tests of the connection, server and transaction handlers. */
 
 import { AccessControl } from '../../src/commands/acl/access-control.js';
+import { basicCommands } from '../../src/commands/connection/connection.js';
 import { connectionCommands } from '../../src/commands/connection/index.js';
 import type { CommandContext, ConfigFile, DebugSwitches, NodeContext } from '../../src/commands/context.js';
 import { serverCommands } from '../../src/commands/server/index.js';
@@ -62,6 +63,7 @@ export class FakeServer {
     this.config = new Config(config, version);
     this.commands = new CommandTable(version, [
       connectionCommands,
+      basicCommands,
       serverCommands,
       transactionCommands,
       stringCommands,

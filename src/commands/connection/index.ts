@@ -7,7 +7,6 @@ import { clientModeCommands } from './client-modes.js';
 import { clientNameCommands } from './client-name.js';
 import { clientPauseCommands } from './client-pause.js';
 import { clientTrackingCommands } from './client-tracking.js';
-import { basicCommands } from './connection.js';
 import { auth, hello } from './hello.js';
 
 const client = {
@@ -29,7 +28,7 @@ const client = {
   ],
 } as const satisfies Command;
 
-export const connectionCommands: CommandGroupTable = [auth, client, hello, ...basicCommands];
+export const connectionCommands: CommandGroupTable = [auth, client, hello];
 
 /** For the table, which asks for them with the first of their names. */
 export function loadConnectionCommands(): CommandGroupTable {
