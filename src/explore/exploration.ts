@@ -151,7 +151,10 @@ class Exploration {
         : { ...first, schedule };
     this.#commands = targetsOf(baseline).length;
     if (this.#commands === 0) throw this.#reporter.noCommands(baseline);
-    this.#runTimeoutMs = Math.max(LATER_RUN_MS, Math.ceil(SLOWDOWN * baseline.durationMs));
+    this.#runTimeoutMs = Math.max(
+      LATER_RUN_MS,
+      Math.ceil(SLOWDOWN * this.#plan.concurrency * baseline.durationMs),
+    );
     return baseline;
   }
 

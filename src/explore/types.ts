@@ -19,7 +19,7 @@ export interface ExploreSettings {
   readonly timeout?: Duration;
   /**
    * Real time after which a run counts as hung. Default: 10 seconds for the first run and for a replay. Later runs get five
-   * times as long as a run without faults, at least 5 seconds, and twice that to confirm a hang.
+   * times as long as a run without faults (times `concurrency`), at least 5 seconds, and twice that to confirm a hang.
    */
   readonly runTimeout?: Duration;
   /** Chooses the sample when not all schedules fit, and seeds the cluster. Default 1. */
