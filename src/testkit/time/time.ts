@@ -147,7 +147,8 @@ export class Time {
     const isNamed = typeof condition === 'string';
     const what = options.what ?? (isNamed ? NAMED[condition] : 'a condition');
     const reason = isNamed ? `: ${this.problem(condition) ?? ''}` : '';
-    throw this.#owner.failure('TIMEOUT', `waited ${limitMs} ms of virtual time for ${what}${reason}`);
+    const kind = this.#control === this.#owner.control ? 'virtual' : 'real';
+    throw this.#owner.failure('TIMEOUT', `waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
