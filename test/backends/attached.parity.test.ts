@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/resp/request-encoder.js';
 import { needs, redisServer, server } from '../support/needs.js';
-import { startSixServers } from '../testkit/engines/six-servers.js';
 import { failure, openSocket, read, startFor } from '../testkit/testkit.js';
 import { attach, exchange } from './relay.js';
+import { startSixServers } from './six-servers.js';
 
 const library = (name: string) =>
   `#!lua name=${name}\nredis.register_function('${name}', function() return 1 end)`;

@@ -156,7 +156,7 @@ async function clientFaults(call, cluster, local) {
       ...Object.values(local([[{ handler: () => 1 }, 'handled']])),
     ]) {
       const { description } = await call(`${prefix}inject`, { fault, ...filter });
-      for (const part of [words, `GET of ${key} in slot 0,9 from client /^ON/i`, HITS_TEXT])
+      for (const part of [words, `GET on key ${key} in slot 0,9 from client /^ON/i`, HITS_TEXT])
         expect(description).toContain(part);
     }
     for (const [message, ending] of [
