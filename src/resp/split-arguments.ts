@@ -5,6 +5,7 @@ import { asCString, type ByteString } from './byte-string.js';
 
 /** An argument goes on behind a closing quote, and may have several parts in quotes: `a"b c"d`. */
 const joinsParts = since({ valkey: '9.0.0' });
+const missesLastEscape = since({ valkey: '9.1.0' });
 /** A byte 0xff is a char of -1, by which its parser says that there is none. Only `"\xff"` makes one. */
 const dropsByte255 = inValkey;
 
@@ -20,7 +21,7 @@ const QUOTE = /["']/;
 const PLAIN_ARGUMENT = /[^ \t\n\r\v\f][^ \t\n\r]*/g;
 
 /**
- * The arguments of `line`, none for a blank one; null where quotes are unbalanced or (but in Valkey 9.1) a closing quote
+ * The arguments of `line`, none for a blank one; null where quotes are unbalanced or (but in Valkey 9) a closing quote
  * is not followed by space. Arguments are plain, "with \n \r \t \b \a \xHH escapes" or 'with \' only'.
  */
 export function splitArguments(
@@ -32,7 +33,7 @@ export function splitArguments(
 
 /** As `splitArguments`, of a request in one line. */
 export function splitRequestLine(line: ByteString, version: RedisVersion): ByteString[] | null {
-  return split(asCString(line), version, joinsParts(version));
+  return split(asCString(line), version, missesLastEscape(version));
 }
 
 function split(text: ByteString, version: RedisVersion, isRequest: boolean): ByteString[] | null {

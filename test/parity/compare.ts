@@ -16,6 +16,7 @@ import {
 } from '../support/real-redis.js';
 import { startStandaloneNode } from './standalone-node.js';
 import { parseTypedReply, type TypedReply } from './typed-reply.js';
+import { stallsPipelines } from './valkey-faults.js';
 
 /** A command with its arguments; text goes as UTF-8. */
 export type Call = readonly Argument[];
@@ -84,8 +85,18 @@ export class Pair {
 
   /** Sends all of them to both in one go, text as latin1; gives the bytes of all replies. */
   async exchange(calls: readonly (readonly string[])[]): Promise<{ theirs: Buffer[]; ours: Buffer[] }> {
-    const [theirs, ours] = await Promise.all([this.#theirs.rawAll(calls), this.#ours.rawAll(calls)]);
+    const [theirs, ours] = await Promise.all([this.#askTheirs(calls), this.#ours.rawAll(calls)]);
     return { theirs, ours };
+  }
+
+  async #askTheirs(calls: readonly (readonly string[])[]): Promise<Buffer[]> {
+    const mayBlock = (call: readonly string[]): boolean => /^(B[LRZ]|XREAD|WAIT)/.test(call[0] ?? '');
+    const end = stallsPipelines(this.version) ? calls.findIndex(mayBlock) + 1 : 0;
+    if (end === 0) return this.#theirs.rawAll(calls);
+    return [
+      ...(await this.#theirs.rawAll(calls.slice(0, end))),
+      ...(await this.#askTheirs(calls.slice(end))),
+    ];
   }
 
   /** Sends to both and gives both replies. Calls in flight at the same time are pipelined. */

@@ -9,3 +9,6 @@ export const remembersTwoSlots = since({ valkey: '9.0.0' });
 
 /** Valkey 9.0.3 answers HPERSIST on a key of another type with an array that it never completes. */
 export const truncatesHpersist = allOf(inValkey, until({ valkey: '9.1.0' }));
+
+/** After a command that blocked, Valkey 9.0.3 can leave the rest of a pipeline unanswered until more input arrives. */
+export const stallsPipelines = allOf(since({ valkey: '9.0.0' }), until({ valkey: '9.1.0' }));

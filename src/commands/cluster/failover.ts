@@ -14,7 +14,7 @@ import { loggedRequester } from '../connection/logged-client.js';
 import type { CommandContext } from '../context.js';
 import { inClusterMode, tooManyArguments } from './subcommand.js';
 
-const takesBothWords = since({ valkey: '9.1.0' });
+const takesBothWords = since({ valkey: '9.0.0' });
 
 function failover(
   cluster: ClusterBrain,
