@@ -78,6 +78,9 @@ const COMMON: Readonly<Record<string, string>> = {
   'ifdne-digest': DIGESTS,
   timeout: '0.001',
   cursor: '0',
+  // How far a smaller count gets in a hash table is not defined.
+  'hscan count': '1000',
+  'sscan count': '1000',
   pattern: '*',
   start: '0 1',
   end: '3 9',
