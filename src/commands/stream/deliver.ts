@@ -124,7 +124,10 @@ export function claimableEntries(
     if (nowMs - pending.deliveredAtMs >= minIdleMs && stream.entries.get(id) !== undefined)
       found.push([id, pending]);
   }
-  found.sort(([, one], [, other]) => one.deliveredAtMs - other.deliveredAtMs);
+  found.sort(
+    ([, one], [, other]) =>
+      one.deliveredAtMs - other.deliveredAtMs || (one.sequence ?? 0) - (other.sequence ?? 0),
+  );
   return count === 0 ? found : found.slice(0, Number(count));
 }
 

@@ -16,6 +16,8 @@ export interface PendingEntry {
   consumer: Consumer | null;
   deliveredAtMs: number;
   deliveries: Int64;
+  /** Orders the entries of a group that were delivered in the same millisecond. */
+  sequence?: number;
 }
 
 export interface Consumer {
@@ -37,6 +39,8 @@ export class ConsumerGroup {
   /** The pending entries without a consumer, in the order in which XNACK released them. */
   readonly released = new Map<StreamId, PendingEntry>();
   readonly consumers = new Map<ByteString, Consumer>();
+
+  #assignments = 0;
 
   constructor(name: ByteString, lastId: StreamId, entriesRead: bigint) {
     this.name = name;
@@ -70,6 +74,7 @@ export class ConsumerGroup {
   assign(id: StreamId, entry: PendingEntry, consumer: Consumer): void {
     if (entry.consumer !== consumer) entry.consumer?.pending.delete(id);
     entry.consumer = consumer;
+    entry.sequence = ++this.#assignments;
     this.released.delete(id);
     this.pending.set(id, entry);
     consumer.pending.set(id, entry);

@@ -33,6 +33,11 @@ const PREPARED: Partial<Record<CommandGroup, Prepared>> = {
     fill: 'XADD K 1 f v; XADD K 2 f v; XADD K 3 f v; XADD K 4 f v; XGROUP CREATE K g1 3; XCLAIM K g1 alice 0 1 FORCE IDLE 5000000; XCLAIM K g1 alice 0 2 FORCE IDLE 9000000',
     words: {
       group: 'g1',
+      groupname: 'g1',
+      'xgroup|create groupname': 'g2',
+      consumername: 'alice bob',
+      entries_added: '9',
+      max_deleted_entry_id: '1',
       'xgroup|create group': 'g2',
       consumer: 'alice bob',
       id: '1 2 3',
