@@ -231,7 +231,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       });`;
     const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
     expect(imported).toBeLessThan(240_000);
-    expect(started).toBeLessThan(1_420_000);
+    expect(started).toBeLessThan(1_350_000);
     expect(costly).toEqual([]);
   });
 
