@@ -100,3 +100,12 @@ describe('ioredis without sockets', () => {
     expect(await redis.set(keyForSlot(0), 1)).toBe('OK');
   });
 });
+
+it('serves a client that is configured for TLS through the Connector', async () => {
+  const cluster = await startStill({ tls: true });
+  const redis = new IoRedis(cluster.seeds, {
+    redisOptions: { Connector: cluster.Connector, tls: { ca: cluster.tls!.ca } },
+  });
+  onTestFinished(() => redis.disconnect());
+  expect(await redis.set('cart', 'book')).toBe('OK');
+});

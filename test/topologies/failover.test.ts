@@ -127,3 +127,15 @@ it('is told what is wrong', async () => {
   await master!.kill();
   await expect(bad(master)).rejects.toMatchObject(refuses('is not running'));
 });
+
+it.each(['force', 'takeover'] as const)('replaces a master that is already stopped by %s', async (mode) => {
+  const cluster = await startStill();
+  const master = cluster.nodeForSlot(0);
+  await master.kill();
+  await expect(cluster.failover(master, { mode, oldMaster: 'replica' })).rejects.toMatchObject(
+    failure('INVALID_ARGUMENT', 'restart() it after'),
+  );
+  const { promoted } = await cluster.failover(master, { mode });
+  expect(cluster.nodeForSlot(0)).toBe(promoted);
+  expect(master.state).toBe('stopped');
+});

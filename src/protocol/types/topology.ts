@@ -18,7 +18,7 @@ export interface FailoverOptions {
   /**
    * What happens to the old master. `replica`: it replicates the new master, after a restart if it crashed. `dead`: it is
    * killed. `partitioned`: clients still reach it but nodes do not, so it does not learn of the failover.
-   * Default: `dead` with `crash`, otherwise `replica`.
+   * Default: `dead` with `crash` or if it is already stopped, otherwise `replica`.
    */
   readonly oldMaster?: 'replica' | 'dead' | 'partitioned';
   /** Starts after clients have sent the master a number of commands. Later commands wait until the failover has begun. */

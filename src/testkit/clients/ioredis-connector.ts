@@ -28,8 +28,11 @@ export function memoryConnector(
     connect(): Promise<Duplex> {
       this.connecting = true;
       try {
-        this.#stream = nodeAt(this.#port).createConnection();
-        return Promise.resolve(this.#stream);
+        const stream = nodeAt(this.#port).createConnection();
+        // With its option `tls`, ioredis waits for this event instead.
+        stream.once('connect', () => stream.emit('secureConnect'));
+        this.#stream = stream;
+        return Promise.resolve(stream);
       } catch (error) {
         return Promise.reject(error);
       }

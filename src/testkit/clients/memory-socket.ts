@@ -91,6 +91,7 @@ export class MemorySocket extends Duplex {
       this.#link = ClientLink.accept(this.#node.instance, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,
         localAddress: this.#node.instance.name,
+        tls: this.#node.instance.ports.isSecure,
         pendingBytes: 0,
         write: (bytes) => this.#receive(bytes),
         end: () => this.#closedByNode(),

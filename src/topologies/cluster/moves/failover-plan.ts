@@ -38,9 +38,11 @@ export function planFailover(node: TestNode, options: FailoverOptions): Failover
   if (master.state === 'paused') invalid(CALL, `${master.name} is paused; resume() it first`);
   if (!master.isRunning && (mode === 'graceful' || mode === 'crash' || oldMaster === 'partitioned'))
     invalid(CALL, `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`);
+  if (!master.isRunning && options.oldMaster === 'replica')
+    invalid(CALL, `${master.name} is not running; omit oldMaster, and restart() it after the failover`);
   return {
     mode,
-    oldMaster,
+    oldMaster: master.isRunning ? oldMaster : 'dead',
     after: checkAfter(options.after),
     master,
     candidate: candidateOf(node, master, mode),

@@ -124,7 +124,8 @@ export class Failover {
     const { mode, oldMaster, master, candidate } = this.#plan;
     if (oldMaster === 'partitioned')
       this.#partition = this.#owner.links.partition('failover()', [master], undefined, {});
-    else if (mode === 'crash' || (oldMaster === 'dead' && mode !== 'graceful')) await master.kill();
+    else if (mode === 'crash' || (oldMaster === 'dead' && mode !== 'graceful' && master.isRunning))
+      await master.kill();
     if (mode === 'crash' || candidate === null) return;
     await this.#ask(candidate);
   }
