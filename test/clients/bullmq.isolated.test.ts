@@ -207,8 +207,12 @@ describe('BullMQ', () => {
     const queue = openQueue('scheduled');
     await queue.upsertJobScheduler('every minute', { every: 60_000 }, { name: 'tick' });
     const { names } = await startRecorder('scheduled');
-    await cluster.advance('3m');
-    await vi.waitFor(() => expect(names.length).toBeGreaterThanOrEqual(3), SOON);
+    // BullMQ skips the runs that fall due while its worker is not waiting.
+    for (let minutes = 1; minutes <= 3; minutes++) {
+      await cluster.whenBlocked();
+      await cluster.advance('1m');
+      await vi.waitFor(() => expect(names).toHaveLength(minutes + 1), SOON);
+    }
     expect(await queue.removeJobScheduler('every minute')).toBe(true);
     const count = names.length;
     await cluster.advance('5m');
