@@ -54,9 +54,12 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (reads instanceof ErrorReply) return reads;
   const isServed = servedCommands.has(argv);
   const replies: Reply[] = [];
+  let { minIdleMs } = options;
   for (const read of reads) {
+    // A read of the history switches CLAIM off, for the streams after it too.
+    if (read.after !== null) minIdleMs = null;
     const consumers = read.group?.consumers.size;
-    const entries = readOne(context, read, options, isServed);
+    const entries = readOne(context, read, { ...options, minIdleMs }, isServed);
     if (read.group?.consumers.size !== consumers)
       propagateConsumer(context, read, options, entries?.length ?? 0);
     if (entries === null) continue;
@@ -137,7 +140,7 @@ function readOne(
 ): Reply[] | null {
   const stream = streamForRead(context, key);
   if (stream === null || stream instanceof ErrorReply) return null;
-  const { count, noAck } = options;
+  const { count, noAck, minIdleMs } = options;
   const topId = isServed ? stream.lastId : stream.topId;
   const hasNew = (isServed || stream.length > 0) && topId > (after ?? group?.lastId ?? MIN_STREAM_ID);
   if (group === null || options.group === null) {
@@ -145,7 +148,6 @@ function readOne(
     return entriesReply(stream.range(after + 1n, MAX_STREAM_ID), count);
   }
   const isPendingRead = after !== null;
-  const minIdleMs = isPendingRead ? null : options.minIdleMs;
   const claimable = minIdleMs === null ? [] : claimableEntries(context, stream, group, minIdleMs, count);
   if (!isPendingRead && !hasNew && createsConsumersLate(context.node.version)) return null;
   const place = { key, stream, group };
