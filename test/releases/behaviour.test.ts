@@ -53,6 +53,7 @@ const ANSWERS: readonly (readonly [
     {
       '8.6': ':2\r\n$3\r\nlag\r\n:2\r\n',
       '8.8': ':2\r\n$3\r\nlag\r\n:2\r\n',
+      '7.4': ':9\r\n$3\r\nlag\r\n:2\r\n',
       others: ':9\r\n$3\r\nlag\r\n:-7\r\n',
     },
   ],

@@ -135,7 +135,8 @@ it.each([
     level,
     level,
   ]);
-  expect(() =>
-    new World().start({ version, config: { 'cluster-enabled': 'yes' }, files: { 'nodes.conf': 'bad' } }),
-  ).toThrow(corrupt);
+  const machine = new World().start({ version, cluster: true });
+  machine.process.kill();
+  machine.storage.write('nodes.conf', Buffer.from('bad'), true);
+  expect(() => machine.process.start()).toThrow(corrupt);
 });
