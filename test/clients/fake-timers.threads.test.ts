@@ -137,7 +137,7 @@ describe('with everything faked that vitest fakes by default', () => {
     vi.useFakeTimers();
     const hanging = order === 'before' ? redis.get('key') : redis.connect();
     hanging.catch(() => undefined);
-    expect((await warned)[0].message).toContain('setImmediate is faked; node-redis, for one, sends by it');
+    expect((await warned)[0].message).toContain('setImmediate is faked. node-redis needs it to send');
     expect((await warned)[0].message).toContain("vi.useFakeTimers({ toFake: ['setTimeout'");
   });
 

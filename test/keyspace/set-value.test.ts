@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { type SetLimits, SetValue } from '../../src/keyspace/values/set-value.js';
 import { compareIntegers, IntSet } from '../../src/structures/int-set.js';
@@ -27,13 +28,13 @@ describe('SetValue', () => {
           const number = String(random.below(1200) - 600);
           const member = texts && random.below(3) === 0 ? `m${number}` : number;
           if (random.below(4) > 0) {
-            expect(set.add(member, limits)).toBe(!model.has(member));
+            assert.equal(set.add(member, limits), !model.has(member));
             model.add(member);
           } else {
-            expect(set.delete(member)).toBe(model.delete(member));
+            assert.equal(set.delete(member), model.delete(member));
           }
-          expect(set.has(member)).toBe(model.has(member));
-          expect(set.size).toBe(model.size);
+          assert.equal(set.has(member), model.has(member));
+          assert.equal(set.size, model.size);
         }
         expect(set.toArray().sort()).toEqual([...model].sort());
         const copy = set.copy();

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { encodeListpack } from '../../src/rdb/listpack.js';
 import { Deque } from '../../src/structures/deque.js';
@@ -26,10 +27,10 @@ describe('Deque', () => {
           model.splice(index, 0, step);
           break;
         case 3:
-          if (model.length > 0) expect(deque.popHead()).toBe(model.shift());
+          if (model.length > 0) assert.equal(deque.popHead(), model.shift());
           break;
         case 4:
-          if (model.length > 0) expect(deque.popTail()).toBe(model.pop());
+          if (model.length > 0) assert.equal(deque.popTail(), model.pop());
           break;
         default: {
           const count = random.below(Math.min(8, model.length - index + 1));
@@ -37,7 +38,7 @@ describe('Deque', () => {
           model.splice(index, count);
         }
       }
-      if (step % 50 === 0) expect(deque.toArray()).toEqual(model);
+      if (step % 50 === 0) assert.deepEqual(deque.toArray(), model);
     }
   });
 });
@@ -77,15 +78,15 @@ describe('QuickList', () => {
             const pivot = element();
             const at = model.indexOf(pivot);
             const after = random.below(2) === 0;
-            expect(list.insertBeside(pivot, value, after)).toBe(at >= 0);
+            assert.equal(list.insertBeside(pivot, value, after), at >= 0);
             if (at >= 0) model.splice(after ? at + 1 : at, 0, value);
             break;
           }
           case 4:
-            if (model.length > 0) expect(list.popHead()).toBe(model.shift());
+            if (model.length > 0) assert.equal(list.popHead(), model.shift());
             break;
           case 5:
-            if (model.length > 0) expect(list.popTail()).toBe(model.pop());
+            if (model.length > 0) assert.equal(list.popTail(), model.pop());
             break;
           case 6:
             if (model.length === 0) break;
@@ -104,22 +105,22 @@ describe('QuickList', () => {
             let left = limit;
             const source = fromTail ? model.toReversed() : model;
             const kept = source.filter((item) => item !== value || left-- <= 0);
-            expect(list.remove(value, limit, fromTail)).toBe(model.length - kept.length);
+            assert.equal(list.remove(value, limit, fromTail), model.length - kept.length);
             model = fromTail ? kept.reverse() : kept;
           }
         }
         if (step % 40 !== 0) continue;
-        expect(list.slice(0, list.size)).toEqual(model);
-        if (model.length > 0) expect(list.at(index % model.length)).toBe(model[index % model.length]);
+        assert.deepEqual(list.slice(0, list.size), model);
+        if (model.length > 0) assert.equal(list.at(index % model.length), model[index % model.length]);
         let elementBytes = 0;
         for (let node = 0; node < list.nodeCount; node++) {
           elementBytes += list.node(node).elementBytes;
           const elements = list.node(node).toArray();
-          expect(elements.length).toBeGreaterThan(0);
+          assert.ok(elements.length > 0);
           const { bytes, isPlain } = list.node(node);
-          expect(bytes).toBe(isPlain ? elements[0]?.length : encodeListpack(elements).length);
+          assert.equal(bytes, isPlain ? elements[0]?.length : encodeListpack(elements).length);
         }
-        expect(list.elementBytes).toBe(elementBytes);
+        assert.equal(list.elementBytes, elementBytes);
       }
     });
   }

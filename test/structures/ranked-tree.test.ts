@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { type RankedEntry, RankedTree } from '../../src/structures/ranked-tree.js';
 import { Random } from '../../src/time/random.js';
@@ -20,15 +21,18 @@ class SortedArray {
 function expectSame(tree: RankedTree, model: SortedArray): void {
   const { entries } = model;
   expect(tree.size).toBe(entries.length);
-  expect([...tree.entries()]).toEqual(entries);
-  expect(tree.slice(0, tree.size)).toEqual(entries);
+  assert.deepEqual([...tree.entries()], entries);
+  assert.deepEqual(tree.slice(0, tree.size), entries);
   for (let rank = 0; rank < entries.length; rank += 7) {
     const entry = entries[rank]!;
-    expect(tree.at(rank)).toBe(entry);
-    expect(tree.rankOf(entry.score, entry.member)).toBe(rank);
-    expect(tree.slice(rank, rank + 150)).toEqual(entries.slice(rank, rank + 150));
+    assert.equal(tree.at(rank), entry);
+    assert.equal(tree.rankOf(entry.score, entry.member), rank);
+    assert.deepEqual(tree.slice(rank, rank + 150), entries.slice(rank, rank + 150));
     const firstOfScore = entries.findIndex(({ score }) => score >= entry.score);
-    expect(tree.rankOfFirst(({ score }) => score >= entry.score)).toBe(firstOfScore);
+    assert.equal(
+      tree.rankOfFirst(({ score }) => score >= entry.score),
+      firstOfScore,
+    );
   }
   expect(tree.rankOfFirst(() => false)).toBe(entries.length);
   expect(tree.rankOfFirst(() => true)).toBe(0);
@@ -58,8 +62,8 @@ describe('RankedTree', () => {
           model.insert(entry);
         } else {
           const { score, member } = model.entries[random.below(model.entries.length)]!;
-          expect(tree.remove(score, member)).toBe(true);
-          expect(tree.remove(score, member)).toBe(false);
+          assert.equal(tree.remove(score, member), true);
+          assert.equal(tree.remove(score, member), false);
           model.remove(member);
         }
       }
@@ -92,7 +96,7 @@ describe('RankedTree', () => {
       for (let index = 0; index < count; index += 2) {
         const score = scoreOf(index);
         const rank = tree.rankOf(score, String(index));
-        expect(tree.at(rank).score === score).toBe(true);
+        assert.equal(tree.at(rank).score === score, true);
         tree.remove(score, String(index));
       }
       expect(tree.size).toBe(count / 2);
