@@ -20,9 +20,9 @@ export function examplesIn(root: string, language: 'ts' | 'js' | 'text') {
   );
 }
 
-/** It imports its runner and defines a test. Other blocks are fragments, which are only type checked. */
+/** It imports a test function and calls it. Other blocks are fragments, which are only type checked. */
 export function isCompleteTest({ code }: { code: string }): boolean {
-  return /^import .* from '[^']*vitest/m.test(code) && /^\w*[tT]est\(/m.test(code);
+  return /^import \{.*[tT]est\b.*\} from '[^']*vitest/m.test(code) && /^\w*[tT]est\(/m.test(code);
 }
 
 /** README shows how explore() reports a bug. */
