@@ -34,7 +34,24 @@ export const SERVICES: Services = {
   },
 };
 
+const START_ATTEMPTS = 3;
+
+/** A real server binds its own ports, so one that was free when it was chosen can be taken by then. */
 export async function launch<Handle extends Deployment>(
+  options: ResolvedClusterOptions,
+  how: Launch<Handle>,
+): Promise<Handle> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await launchOnce(options, how);
+    } catch (error) {
+      const lostPort = options.engine !== null && /bind: Address (?:already )?in use/.test(String(error));
+      if (!lostPort || attempt === START_ATTEMPTS) throw error;
+    }
+  }
+}
+
+async function launchOnce<Handle extends Deployment>(
   options: ResolvedClusterOptions,
   how: Launch<Handle>,
 ): Promise<Handle> {
