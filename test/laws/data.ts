@@ -96,6 +96,9 @@ export async function readKeys(handle, keys: Iterable<string>) {
     const replies = await onKey(handle, Number(db), key, ['PTTL K', ...READS[type]]);
     if (type === 'set') replies[1].sort();
     if (type === 'zset') replies[1] = replies[1].map((item) => Number(item) || item);
+    // HLEN counts expired fields until they are deleted, but they are no longer data.
+    if (type === 'hash' && replies[1] <= 3) replies[1] = replies[2].filter((value) => value !== null).length;
+    if (type === 'hash' && replies[1] === 0) continue;
     // A release without HPTTL has no field with a TTL.
     if (type === 'hash' && !replies[3].some?.((ttl) => ttl >= 0)) replies.pop();
     content[entry] = [type, ...replies.filter((reply) => !(reply instanceof Error))];

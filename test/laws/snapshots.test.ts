@@ -111,3 +111,17 @@ it('notices a snapshot that was edited between two restores', async () => {
   await cluster.restore(saved);
   expect(await cluster.nodes[0].command('GET', '{a}1')).toBe('two');
 });
+
+it('does not copy functions to a master that disputes a slot', async () => {
+  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const [first, , last] = cluster.masters;
+  await first.command(
+    'FUNCTION',
+    'LOAD',
+    "#!lua name=one\nredis.register_function('one', function() return 1 end)",
+  );
+  await cluster.disputeSlot(15_495, [last, first], { epochs: [9, 1] });
+  await cluster.restore(await cluster.snapshot());
+  expect(await first.command('FUNCTION', 'LIST')).toHaveLength(1);
+  expect(await last.command('FUNCTION', 'LIST')).toEqual([]);
+});

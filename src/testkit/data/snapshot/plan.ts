@@ -128,6 +128,9 @@ function refuseKey(name: ByteString, problem: string): never {
 /** A library of some masters follows their slots. If no master has those, every master gets it. */
 function librariesFor(node: TestNode, saved: ClusterSnapshot, masters: Masters): ByteString[] {
   const inherited = (saved.masterFunctions ?? []).filter(({ slots }) => {
+    // Two masters can claim one slot, so a master that still has exactly these slots goes first.
+    const isSame = (master: TestNode): boolean => String(slotsOf(master)) === String(slots);
+    if (masters.nodes.some(isSame)) return isSame(node);
     const inherits = (master: TestNode): boolean => overlap(slots, slotsOf(master));
     return inherits(node) || !masters.nodes.some(inherits);
   });
