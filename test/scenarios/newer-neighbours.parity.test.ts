@@ -103,6 +103,15 @@ describe.each<[name: string, version: RedisVersion]>([
       [ourReplica, theirs],
       [theirReplica, ours],
     ] as const) {
+      // A master votes only for a node that it knows as a replica, and only in a new epoch.
+      const masterId = String(await master.command('CLUSTER', 'MYID'));
+      await eventually(async () => {
+        const { cluster_current_epoch } = await infoOf(replica, 'CLUSTER', 'INFO');
+        for (const member of [...masters, ourReplica, theirReplica]) {
+          expect(await member.command('CLUSTER', 'REPLICAS', masterId)).toHaveLength(1);
+          expect(await infoOf(member, 'CLUSTER', 'INFO')).toMatchObject({ cluster_current_epoch });
+        }
+      });
       expect(await replica.command('CLUSTER', 'FAILOVER')).toBe('OK');
       await expectReplicaOf(master, replica);
     }
