@@ -39,7 +39,7 @@ export default defineConfig({
   test: {
     pool: 'forks',
     isolate: false,
-    maxWorkers: 8,
+    maxWorkers: 6,
     tags: [{ name: 'needs' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,

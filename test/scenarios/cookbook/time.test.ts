@@ -1,6 +1,6 @@
 // Recipes: time in the hand of the test.
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { keyForSlot } from '../../../src/index.js';
+import { type Cluster, keyForSlot } from '../../../src/index.js';
 import { ioredis, needsVirtualTime, start } from './cookbook.js';
 
 const key = keyForSlot(0);
@@ -9,13 +9,18 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
+/** On real servers, the test's own duration passes too. */
+function expectSeconds({ hasVirtualTime }: Cluster, ttl: number, seconds: number) {
+  expect(ttl).toBeCloseTo(seconds, hasVirtualTime ? 0 : -1);
+}
+
 describe('time', () => {
   it('a session of half an hour expires in no time', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
     await redis.set(key, 'token', 'EX', 1800);
     await cluster.advance('29m');
-    expect(await redis.ttl(key)).toBe(60);
+    expectSeconds(cluster, await redis.ttl(key), 60);
     await cluster.advance('1m');
     expect(await redis.get(key)).toBeNull();
   });
@@ -25,7 +30,7 @@ describe('time', () => {
     const redis = ioredis(cluster);
     await redis.set(key, 'remember me', 'EX', 7 * 86_400);
     await cluster.advance('6d');
-    expect(await redis.ttl(key)).toBe(86_400);
+    expectSeconds(cluster, await redis.ttl(key), 86_400);
     await cluster.advance('1d');
     expect(await redis.get(key)).toBeNull();
   });
@@ -46,16 +51,16 @@ describe('time', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] });
     const cluster = await start({ startTime: Date.now() });
     const redis = ioredis(cluster);
-    await redis.set(key, 'lock', 'PX', 3000);
-    // Renews its lock every 2 s, three times.
+    await redis.set(key, 'lock', 'PX', 30_000);
+    // Renews its lock every 20 s, three times.
     let renewals = 0;
     const renewing = setInterval(() => {
       if (++renewals === 3) clearInterval(renewing);
-      void redis.pexpire(key, 3000);
-    }, 2000);
-    await cluster.advance('8s', { timers: vi });
+      void redis.pexpire(key, 30_000);
+    }, 20_000);
+    await cluster.advance('80s', { timers: vi });
     expect(await redis.exists(key)).toBe(1);
-    await cluster.advance('1s', { timers: vi });
+    await cluster.advance('10s', { timers: vi });
     expect(await redis.exists(key)).toBe(0);
   });
 

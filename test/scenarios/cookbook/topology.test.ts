@@ -63,10 +63,14 @@ describe('2. views that are stale or partial', () => {
   it('a slot missing from the map: ioredis finds its master, node-redis throws a TypeError', async () => {
     const cluster = await start({ replicas: 0 });
     const full = (await cluster.nodes[0]!.command('CLUSTER', 'SLOTS')) as CommandReply[];
-    cluster.inject({ handler: () => full.slice(1) }, { command: 'CLUSTER SLOTS' });
+    const hole = cluster.inject({ handler: () => full.slice(1) }, { command: 'CLUSTER SLOTS' });
     const redis = ioredis(cluster);
     const client = await nodeRedis(cluster);
+    await redis.ping();
+    // Otherwise the refresh after MOVED races with the command, and can close its new connection.
+    hole.dispose();
     expect(await redis.set(key, 1)).toBe('OK');
+    expect(cluster.counters.redirects.moved).toBeGreaterThan(0);
     expect(await client.set(keyForSlot(16_383), 1)).toBe('OK');
     await expect(client.set(key, 2)).rejects.toThrow(TypeError);
     expect(await cluster.nodeForSlot(0).command('GET', key)).toBe('1');
