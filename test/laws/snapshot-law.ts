@@ -12,7 +12,7 @@ export function snapshotLaw(run) {
   /** The model: what clients could read when each snapshot was taken. */
   const contents = new Map();
   const read = async () => {
-    if (!run.isResponsive) return null;
+    if (!run.isResponsive || migratesDisputedSlot(handle)) return null;
     try {
       const keys = await readKeys(handle, run.keys);
       return (
@@ -117,6 +117,16 @@ function isHealthy({ handle, isResponsive }): boolean {
     handle.problem('ok') === null &&
     handle.nodes.every(isSettled)
   );
+}
+
+/** Then it depends on the claimant whether a client is sent on to the keys that have moved. */
+function migratesDisputedSlot({ nodes }): boolean {
+  const claimants = (slot) =>
+    nodes.filter(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
+  return nodes
+    .filter(({ isRunning }) => isRunning)
+    .flatMap(({ process }) => [...(process.node.cluster?.state.slots.migratingTo.keys() ?? [])])
+    .some((slot) => claimants(slot).length > 1);
 }
 
 function hasDeadOwner(handle): boolean {
