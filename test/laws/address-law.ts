@@ -52,9 +52,11 @@ export function addressLaw(run) {
   return async (step, next) => {
     if (setup.topology !== 'cluster') return await next();
     const master = step.call === 'addNode' ? run.resolve(step.params.replicaOf) : undefined;
+    // A replaced master can rejoin the shard after the new node has got its zone.
+    const before = [master, ...(master?.replicas ?? [])];
     const outcome = await next();
     const shard =
-      master === undefined ? [] : [master, ...master.replicas].filter((node) => node !== outcome.value);
+      master === undefined ? [] : [master, ...master.replicas].filter((node) => before.includes(node));
     checkZones(
       step,
       outcome.value,

@@ -157,3 +157,13 @@ it('is told what is wrong', async () => {
   await master.kill();
   await expect(cluster.removeNode(master)).rejects.toMatchObject(refuses('failover() first'));
 });
+
+it('does not remove the last master while it is stopped', async () => {
+  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const master = cluster.nodeForSlot(0);
+  await master.kill();
+  await expect(cluster.removeNode(master)).rejects.toMatchObject(
+    failure('INVALID_ARGUMENT', 'no node is running'),
+  );
+  expect(cluster.nodes).toEqual([master]);
+});

@@ -131,6 +131,9 @@ export class ClusterMembers {
         })),
       );
     }
+    // A stopped node's slots are known only from the views of running ones.
+    if (!this.#owner.members.some(({ isRunning }) => isRunning))
+      invalid(call, 'no node is running; restart() one first');
     const heir = others.toSorted((one, other) => one.replicas.length - other.replicas.length)[0] ?? null;
     await leave(this.#membershipOwner, node, node.role === 'master' || slots.length > 0 ? heir : null);
     await node.kill();
