@@ -39,7 +39,7 @@ export type { ClusterSummary, NodeSummary } from './protocol/shown.js';
 export type { HandlerReply, RefuseOptions } from './protocol/types/client-faults.js';
 export type { CallingClient, ClientFilter, ConnectionFilter, LossReason } from './protocol/types/clients.js';
 export type { Control, ControlOptions } from './protocol/types/control.js';
-export type { ClusterLogEntry, EventFilter, EventKind, KitEvent } from './protocol/types/events.js';
+export type { ClusterLogEntry, EventFilter, EventKind, KitEvent, LogLine } from './protocol/types/events.js';
 export type { Delay, HitOptions, LinkScope, MessageType, PartitionOptions } from './protocol/types/faults.js';
 export type { AcceptedHazard, ClusterHazard, HazardKind } from './protocol/types/hazards.js';
 export type {
@@ -116,46 +116,17 @@ export type { AttachOptions, ClusterSeed } from './start/attach-options.js';
 export type { ClusterOptions } from './start/cluster-options.js';
 export { startCluster } from './start/start-cluster.js';
 export { type ServerOptions, startServer } from './start/start-server.js';
-export type {
-  BlockedClient,
-  RecordOptions,
-  WhenBlockedOptions,
-  WhenCommandOptions,
-} from './testkit/clients/clients.js';
 export type { Counters } from './testkit/clients/counters.js';
-export type { PushMessage } from './testkit/clients/pushes.js';
-export type { LostWrite } from './testkit/data/write-ledger.js';
-export type { LogLine, LogListener } from './testkit/events/logging.js';
-export type { CallFilter } from './testkit/faults/call-filter.js';
-export type {
-  ClientFault,
-  ClientFaultSpec,
-  CommandHandler,
-  HeldCall,
-  RefusedConnection,
-} from './testkit/faults/client-fault.js';
-export type { CommandCall } from './testkit/faults/command-call.js';
+export type { LogListener } from './testkit/events/logging.js';
+export type { ClientFault } from './testkit/faults/client-faults.js';
 export { Fault } from './testkit/faults/fault.js';
-export type { Hold, InFlightMessage, Partition } from './testkit/faults/link-faults.js';
-export type { Message } from './testkit/faults/message.js';
-export type { MessageFilter } from './testkit/faults/message-filter.js';
-export type { ClientAddresses } from './testkit/nodes/addresses.js';
+export type { Hold, Partition } from './testkit/faults/link-faults.js';
 export type { TestNode } from './testkit/nodes/test-node.js';
-export type { NamedMoment } from './testkit/time/conditions.js';
+export type * from './testkit/types.js';
 export type { Random } from './time/random.js';
 export { Cluster, type Cluster as TestCluster } from './topologies/cluster/cluster.js';
-export type {
-  AddNodeOptions,
-  RebalanceOptions,
-  Replacement,
-  ReshardOptions,
-  RollingReplaceOptions,
-} from './topologies/cluster/cluster-members.js';
-export type { AtomicMigrateOptions, MigrateSlotOptions } from './topologies/cluster/cluster-moves.js';
-export type { MissedNews } from './topologies/cluster/cluster-views.js';
 export type { AtomicMove } from './topologies/cluster/moves/atomic-move.js';
 export type { FailoverResult } from './topologies/cluster/moves/failover.js';
 export type { SlotMove } from './topologies/cluster/moves/slot-move.js';
 export type { Deployment } from './topologies/deployment.js';
 export { Server } from './topologies/standalone/server.js';
-export type { ServerFailoverOptions } from './topologies/standalone/server-failover.js';

@@ -17,10 +17,7 @@ export const LAZY_PARTS = {
   standalone: ['topologies/standalone/standalone-topology'],
   'server-failover': ['topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.
-  moves: within(
-    'topologies/cluster/moves',
-    'atomic-move calm failover failover-plan membership resharding slot-move',
-  ),
+  moves: within('topologies/cluster', 'cluster-members cluster-views migrate-slot moves/failover'),
   remote: within('remote', 'remote-nodes remote-time'),
   'reply-parser': ['testkit/nodes/reply-parser'],
   'slot-keys': ['../fixtures/slot-keys'],

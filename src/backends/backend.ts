@@ -16,8 +16,9 @@ import type { ClientHost } from '../network/client-link.js';
 import type { Network } from '../network/network.js';
 import type { ClientDoor, NodeProcess, ProcessState } from '../network/node-process.js';
 import type { ClientSession } from '../node/clients/client-session.js';
-import type { LogLevel, NodeEvent } from '../node/ports.js';
+import type { NodeEvent } from '../node/ports.js';
 import type { Abilities, TopologyKind } from '../protocol/capabilities.js';
+import type { LogLine } from '../protocol/types/events.js';
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
@@ -60,15 +61,15 @@ export interface BackendOptions {
   readonly formed: boolean;
 }
 
+/** The value that the user gave a directive, in any case. Empty if it is not set. */
+export function directive(config: BackendOptions['config'], wanted: string): string {
+  return String(Object.entries(config).find(([name]) => name.toLowerCase() === wanted)?.[1] ?? '');
+}
+
 /** Receives what nodes report. `node` is `host:port`. */
 export interface NodeObserver {
   onEvent(entry: { readonly atMs: number; readonly node: string; readonly event: NodeEvent }): void;
-  onLog(line: {
-    readonly atMs: number;
-    readonly node: string;
-    readonly level: LogLevel;
-    readonly text: string;
-  }): void;
+  onLog(line: LogLine): void;
 }
 
 export interface NodeAddress {

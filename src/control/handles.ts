@@ -1,9 +1,10 @@
 /** Numbers the faults, migrations, recordings and messages that a caller in another process refers to. */
 import { invalid, show } from '../base/arguments.js';
 import type { HandleType, MoveProgress } from '../protocol/protocol.js';
-import { ClientFault, type HeldCall } from '../testkit/faults/client-fault.js';
+import { ClientFault } from '../testkit/faults/client-faults.js';
 import { Fault } from '../testkit/faults/fault.js';
-import { Hold, type InFlightMessage, Partition } from '../testkit/faults/link-faults.js';
+import { Hold, Partition } from '../testkit/faults/link-faults.js';
+import type { HeldCall, InFlightMessage } from '../testkit/types.js';
 import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
 import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
 

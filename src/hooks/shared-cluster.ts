@@ -1,6 +1,6 @@
 /** One cluster for all test files, workers and processes of a run: started in the global setup, used by a file at a time. */
 
-import { checkOptions } from '../base/arguments.js';
+import * as v from 'valibot';
 import { variable } from '../base/environment.js';
 import {
   ADDRESS_VARIABLE,
@@ -16,6 +16,8 @@ import {
   startCluster,
   startServer,
 } from '../index.js';
+import { checkValue } from '../protocol/check-value.js';
+import { oneOf, optional, type Schema, text } from '../protocol/schema.js';
 import { type Connect, type Remote, takeTurn } from './shared-turn.js';
 import { standingFor } from './standing-for.js';
 import {
@@ -24,7 +26,6 @@ import {
   checkBetweenTests,
   hooksOf,
   prepareTest,
-  refuse,
   type TestHooks,
 } from './test-hooks.js';
 
@@ -33,7 +34,14 @@ export const PROVIDED = 'redis-test-cluster';
 /** Real time for which a file waits for its turn. */
 const TURN_TIMEOUT_MS = 600_000;
 
-const OPTIONS = ['betweenTests', 'turn', 'address', 'timeout', 'timeoutMs'];
+const sharedOptions = (): Record<keyof UseSharedClusterOptions, Schema> => ({
+  betweenTests: optional(v.unknown()),
+  turn: optional(oneOf('exclusive', 'shared')),
+  address: optional(text()),
+  // The runner gets it as the timeout of a hook.
+  timeout: optional(v.unknown()),
+  timeoutMs: optional(v.unknown()),
+});
 
 /** The functions of a global setup. Export them under the names that your runner expects. */
 export interface SharedClusterSetup {
@@ -163,10 +171,8 @@ function useShared<Handle extends Remote>(
 ): Handle {
   const hooks = given.find(areHooks);
   const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
-  checkOptions(call, options, OPTIONS);
+  checkValue(call, v.strictObject(sharedOptions()), options);
   const { turn = 'exclusive', address } = options;
-  if (turn !== 'exclusive' && turn !== 'shared')
-    refuse(call, `turn must be 'exclusive' or 'shared', got '${String(turn)}'`);
   const limitMs = options.timeout ?? options.timeoutMs ?? TURN_TIMEOUT_MS;
   const { betweenTests = turn === 'exclusive' ? 'reset' : 'nothing' } = options;
   checkBetweenTests(call, betweenTests);

@@ -175,6 +175,6 @@ export class ClientListener {
 }
 
 /** As CLIENT LIST shows it (anetFormatAddr of anet.c). */
-function addressOf(ip = '', port = 0): string {
+export function addressOf(ip = '', port = 0): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

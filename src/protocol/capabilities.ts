@@ -42,15 +42,18 @@ export const CAPABILITIES: Readonly<Record<BackendKind, readonly Capability[]>> 
  * - `kill`: `kill()`, SHUTDOWN, DEBUG, CLIENT PAUSE, CLIENT KILL, SAVE, BGSAVE
  * - `unclassified`: commands that are not known to be harmless and belong to none of the above, such as FT.CREATE
  */
-export type AttachPermission =
-  | 'flush'
-  | 'expire'
-  | 'failover'
-  | 'move'
-  | 'members'
-  | 'config'
-  | 'kill'
-  | 'unclassified';
+export type AttachPermission = (typeof PERMISSIONS)[number];
+
+export const PERMISSIONS = [
+  'flush',
+  'expire',
+  'failover',
+  'move',
+  'members',
+  'config',
+  'kill',
+  'unclassified',
+] as const;
 
 /** What a backend can do and may do. Every call of a handle is checked against it before it has any effect. */
 export interface Abilities {

@@ -17,8 +17,8 @@ export interface Demands extends Required<Requirements> {
 
 /** The deployment that a handle belongs to. */
 export interface CallTarget {
-  readonly topology: TopologyKind;
-  readonly nodes: readonly object[];
+  readonly topology: { readonly kind: TopologyKind };
+  readonly members: readonly object[];
   /** @throws RedisTestClusterError STOPPED, FAKED_TIMERS, UNSUPPORTED, NOT_ALLOWED */
   admit(call: string, demands: Demands): void;
 }
@@ -42,14 +42,12 @@ export function checkCalls<Handle extends object>(
     const checked = function (this: Handle, ...args: unknown[]): unknown {
       return trace(call, checked, () => {
         const target = targetOf?.(this);
-        const method = methodOf(prefix + key, target?.topology) ?? declared;
+        const method = methodOf(prefix + key, target?.topology.kind) ?? declared;
         const params = paramsOf(call, method, args);
         checkCall(call, method, params, target);
         // Omitted options are passed as an empty object.
-        return body.apply(
-          this,
-          (args[signatureOf(method).positional.length] ?? null) === null ? argumentsOf(method, params) : args,
-        );
+        const hasOptions = args[signatureOf(method).positional.length] != null;
+        return body.apply(this, hasOptions ? args : argumentsOf(method, params));
       });
     };
     Object.defineProperty(prototype, key, { value: Object.defineProperty(checked, 'name', { value: key }) });
@@ -59,7 +57,7 @@ export function checkCalls<Handle extends object>(
 /** @throws RedisTestClusterError if the call must not run. */
 function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
   const { needs = [], allow = [], cases = [], worksStopped = false } = method;
-  if (target !== undefined) checkTopology(call, method, target.topology);
+  if (target !== undefined) checkTopology(call, method, target.topology.kind);
   const { schema } = signatureOf(method);
   checkValue(call, schema, params);
   if (target === undefined) return;
@@ -80,7 +78,7 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
       kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];
     for (const given of nodes)
       if (
-        !target.nodes.includes(given) &&
+        !target.members.includes(given) &&
         !(method.acceptsRemovedNodes && Reflect.get(given, 'state') === 'stopped')
       )
         invalid(

@@ -30,7 +30,7 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
   const meant = typeof value === 'string' ? didYouMean(value, wordsOf(schema)) : '';
   throw new RedisTestClusterError(
     code,
-    `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && typeof value === 'string' ? 'a string' : show(value)}${meant}`,
+    `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && ['string', 'number'].includes(typeof value) ? `a ${typeof value}` : show(value)}${meant}`,
   );
 }
 

@@ -37,8 +37,3 @@ export function findNode<Node extends NamedNode>(nodes: readonly Node[], which: 
       (host === undefined || host === node.host || (host === 'localhost' && LOOPBACK.test(node.host))),
   );
 }
-
-/** @returns its `host:port`; null when no node is meant. */
-export function nameOfNode(nodes: readonly NamedNode[], which: unknown): string | null {
-  return findNode(nodes, which)?.name ?? null;
-}

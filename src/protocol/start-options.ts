@@ -1,6 +1,7 @@
-/** The options of startCluster(), from which the flags of `start` derive too. Rules that involve several options are in start/. */
+/** The options of startCluster() and attachCluster(). The flags of `start` derive from them. Rules that involve several options are in start/. */
 import * as v from 'valibot';
 import { DEFAULT_VERSION } from '../releases/releases.js';
+import { PERMISSIONS } from './capabilities.js';
 import { address } from './methods/clients.js';
 import {
   callback,
@@ -65,3 +66,18 @@ export const startOptions = () => ({
   onLog: nullish(callback()),
   report: nullish(name("the name of a folder, such as 'reports'"), 'Folder for HTML failure reports.'),
 });
+
+export function attachOptions() {
+  const { host, onLog, hazards } = startOptions();
+  const secret = nullish(noted(text(), { isSecret: true }));
+  return {
+    username: secret,
+    password: secret,
+    tls: optional(v.union([dictionary('{ ca }'), flag()])),
+    natMap: optional(v.union([dictionary("{ '10.0.0.1:6379': { host, port } }"), callback()])),
+    allow: optional(list(oneOf(...PERMISSIONS))),
+    host,
+    onLog,
+    hazards,
+  };
+}

@@ -46,7 +46,7 @@ export async function writeReport(
   failure: string,
 ): Promise<string | null> {
   if ('writeReport' in cluster) return await cluster.writeReport(String(failure));
-  cluster.parts.running.assertRunning();
+  cluster.parts.assertRunning();
   return await reportOf(cluster, String(failure));
 }
 
@@ -60,7 +60,7 @@ async function reportOf(
   failure: string,
   details: ReportDetails = {},
 ): Promise<string | null> {
-  const folder = reportFolderOf(cluster.parts.reportFolder);
+  const folder = reportFolderOf(cluster.parts.foundation.reportFolder);
   if (folder === null) return null;
   const { writePage } = await import('./write-page.js');
   return await writePage(folder, cluster, failure, details);

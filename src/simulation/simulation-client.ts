@@ -1,9 +1,12 @@
 /** A client of a simulated cluster, without sockets: it follows redirections, and virtual time passes while it waits. */
 
-import { checkOptions } from '../base/arguments.js';
+import * as v from 'valibot';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { redactArguments } from '../base/secrets.js';
+import { checkValue } from '../protocol/check-value.js';
+import { commandArguments } from '../protocol/methods/nodes.js';
+import { duration, nullish } from '../protocol/schema.js';
 import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
 import { CommandClient } from '../testkit/nodes/command-client.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
@@ -46,7 +49,11 @@ export class SimulationClient {
 
   /** @param name by which the record of the run knows it. */
   constructor(owner: SimulationClientOwner, name: string, options: SimulationClientOptions = {}) {
-    checkOptions('newClient()', options, ['timeout', 'retryFor']);
+    checkValue(
+      'newClient()',
+      v.strictObject({ timeout: nullish(duration()), retryFor: nullish(duration()) }),
+      options,
+    );
     this.#owner = owner;
     this.#name = name;
     this.#timeoutMs = toMilliseconds(options.timeout ?? DEFAULT_TIMEOUT_MS, 'timeout');
@@ -60,6 +67,7 @@ export class SimulationClient {
    *   arrives in time, which closes the connection.
    */
   async command(...args: readonly CommandArgument[]): Promise<CommandReply> {
+    checkValue('command()', commandArguments(), args, 'args');
     const sent = `${this.#name} ${redactArguments(args.map(String)).join(' ')}`;
     try {
       const reply = await this.#commandWithRetries(args);

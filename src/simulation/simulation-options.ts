@@ -1,9 +1,22 @@
 /** The options of simulate(), checked and completed. */
 
-import { checkOptions, type OptionNames, show } from '../base/arguments.js';
+import * as v from 'valibot';
+import { invalid } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { variable } from '../base/environment.js';
-import { RedisTestClusterError } from '../base/error.js';
+import { checkValue } from '../protocol/check-value.js';
+import {
+  callback,
+  duration,
+  integer,
+  nonEmpty,
+  nullish,
+  oneOf,
+  optional,
+  pair,
+  type Schema,
+} from '../protocol/schema.js';
+import { startOptions } from '../protocol/start-options.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import { hasSecrets } from '../start/repeat-line.js';
 import { Random } from '../time/random.js';
@@ -19,34 +32,14 @@ import { Random } from '../time/random.js';
  * - `delay`, `drop`: delays or drops cluster bus messages.
  * - `clock`: sets a node's clock forward or back. `identity`: restarts a node without its nodes.conf.
  */
-export type FaultKind =
-  | 'crash'
-  | 'pause'
-  | 'suspend'
-  | 'partition'
-  | 'reconnect'
-  | 'failover'
-  | 'migrate'
-  | 'config'
-  | 'delay'
-  | 'drop'
-  | 'clock'
-  | 'identity';
+export type FaultKind = (typeof FAULT_KINDS)[number];
 
-const USUAL_FAULTS: readonly FaultKind[] = [
-  'crash',
-  'pause',
-  'suspend',
-  'partition',
-  'reconnect',
-  'failover',
-  'migrate',
-  'config',
-  'delay',
-  'drop',
-];
+const USUAL_FAULTS = [
+  ...(['crash', 'pause', 'suspend', 'partition', 'reconnect'] as const),
+  ...(['failover', 'migrate', 'config', 'delay', 'drop'] as const),
+] as const;
 
-export const FAULT_KINDS: readonly FaultKind[] = [...USUAL_FAULTS, 'clock', 'identity'];
+export const FAULT_KINDS = [...USUAL_FAULTS, 'clock', 'identity'] as const;
 
 /** A number, or a range, both ends inclusive, from which each seed draws one. */
 export type CountOrRange = number | readonly [least: number, most: number];
@@ -120,37 +113,37 @@ export interface RunPlan {
   readonly report?: string;
 }
 
-const OPTIONS: OptionNames<SimulateOptions> = {
-  seeds: true,
-  masters: true,
-  replicas: true,
-  steps: true,
-  faults: true,
-  nodeTimeout: true,
-  bound: true,
-  cluster: true,
-  report: true,
-  onRun: true,
-};
+const CALL = 'simulate()';
 const SEED_VARIABLE = 'REDIS_SIM_SEED';
-/** A majority needs three masters. */
-const FEWEST_MASTERS = 3;
-const MOST_MASTERS = 50;
-const MOST_REPLICAS = 10;
+
+const seedCount = () => integer(1, 10_000_000);
+const countOrRange = (count: Schema<number>) => nullish(v.union([count, pair(count)]));
+
+const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
+  seeds: optional(
+    v.union([seedCount(), nonEmpty(integer(0)), v.strictObject({ from: integer(0), count: seedCount() })]),
+  ),
+  // A majority needs three masters.
+  masters: countOrRange(integer(3, 50)),
+  replicas: countOrRange(integer(0, 10)),
+  steps: nullish(integer(0, 100_000)),
+  faults: nullish(nonEmpty(oneOf(...FAULT_KINDS))),
+  nodeTimeout: nullish(duration()),
+  bound: nullish(duration()),
+  cluster: nullish(v.strictObject(startOptions())),
+  report: startOptions().report,
+  onRun: nullish(callback()),
+});
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan[] {
-  checkOptions('simulate()', options, OPTIONS);
-  const masters = range('masters', options.masters ?? 3, FEWEST_MASTERS, MOST_MASTERS);
-  const replicas = range('replicas', options.replicas ?? 1, 0, MOST_REPLICAS);
-  const faults = options.faults ?? USUAL_FAULTS;
-  const unknown = faults.find((kind) => !FAULT_KINDS.includes(kind));
-  if (unknown !== undefined || faults.length === 0)
-    fail(`faults must be some of ${FAULT_KINDS.join(', ')}, got ${unknown ?? 'none'}`);
+  checkValue(CALL, v.strictObject(simulateOptions()), options);
+  const masters = range('masters', options.masters ?? 3);
+  const replicas = range('replicas', options.replicas ?? 1);
   const shared = {
     hasWorkload,
-    steps: integer('steps', options.steps ?? 14, 0, 100_000),
-    faults,
+    steps: options.steps ?? 14,
+    faults: options.faults ?? USUAL_FAULTS,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
     boundMs: toMilliseconds(options.bound ?? '120s', 'bound'),
     cluster: options.cluster ?? {},
@@ -192,36 +185,16 @@ export function repeatLine(plan: RunPlan): string {
 function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {
   // 0 is a seed here, not a switch.
   const only = process.env[SEED_VARIABLE]?.trim() === '0' ? '0' : variable(SEED_VARIABLE);
-  if (only !== undefined)
-    return [
-      Number.isNaN(Number(only))
-        ? fail(`${SEED_VARIABLE} must be an integer, got ${show(only)}`)
-        : seed(Number(only)),
-    ];
-  if (Array.isArray(seeds)) {
-    if (seeds.length === 0) fail('seeds needs at least one seed, got an empty list');
-    return seeds.map(seed);
+  if (only !== undefined) {
+    checkValue(CALL, integer(0), Number.isNaN(Number(only)) ? only : Number(only), SEED_VARIABLE);
+    return [Number(only)];
   }
-  const { from, count } =
-    typeof seeds === 'number' ? { from: 1, count: seeds } : (seeds as { from: number; count: number });
-  const first = seed(from);
-  return Array.from({ length: integer('seeds', count, 1, 10_000_000) }, (_, index) => first + index);
+  if (typeof seeds === 'number') return seedsOf({ from: 1, count: seeds });
+  return 'from' in seeds ? Array.from({ length: seeds.count }, (_, index) => seeds.from + index) : seeds;
 }
 
-function seed(value: number): number {
-  return integer('seeds: a seed', value, 0, Number.MAX_SAFE_INTEGER);
-}
-
-function range(name: string, given: CountOrRange, min: number, max: number): readonly [number, number] {
+function range(name: string, given: CountOrRange): readonly [number, number] {
   const [least, most] = typeof given === 'number' ? [given, given] : given;
-  return [integer(name, least, min, max), integer(name, most, least, max)];
-}
-
-function integer(name: string, value: number, min: number, max: number): number {
-  if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
-  return fail(`${name} must be an integer from ${min} to ${max}, got ${String(value)}`);
-}
-
-function fail(message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', `simulate(): ${message}`);
+  if (most < least) invalid(CALL, `the range of ${name} is reversed: write [${most}, ${least}]`);
+  return [least, most];
 }

@@ -47,7 +47,7 @@ async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: Atta
       const { parts } = cluster;
       await backend.discover({
         onAdded: (instance) => parts.addNode(instance),
-        onRemoved: (instance) => parts.topology.members.drop(instance),
+        onRemoved: (instance) => parts.topology.drop(instance),
       });
       if (resolved.hazards) {
         const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');

@@ -2,12 +2,14 @@
 
 import { unescape as unescapeUrl } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
+import * as v from 'valibot';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
-import { permissionsOf } from '../backends/attached/permissions.js';
-import { checkOptions, show } from '../base/arguments.js';
+import { show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { AttachPermission } from '../protocol/capabilities.js';
+import { checkValue } from '../protocol/check-value.js';
+import { attachOptions } from '../protocol/start-options.js';
 import type { AddressMap } from '../protocol/types/nodes.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
 
@@ -64,39 +66,16 @@ export function resolveAttachOptions(
   seeds: ClusterSeed | readonly ClusterSeed[],
   options: AttachOptions,
 ): ResolvedAttachOptions {
-  checkOptions('attachCluster()', options, [
-    'username',
-    'password',
-    'tls',
-    'natMap',
-    'allow',
-    'host',
-    'onLog',
-    'hazards',
-  ]);
+  const entries = attachOptions() satisfies Record<keyof AttachOptions, unknown>;
+  checkValue('attachCluster()', v.strictObject(entries), options);
   const list = Array.isArray(seeds) ? seeds : [seeds];
   if (list.length === 0) fail("needs an address, such as 'localhost:7000'");
   const found = list.map(seedOf);
   const [first] = found;
   const username = options.username ?? first?.username ?? '';
   const password = options.password ?? first?.password ?? '';
-  for (const [name, value] of Object.entries({ username, password }))
-    if (typeof value !== 'string') fail(`${name} must be a string`);
   if (username !== '' && password === '') fail(`the user ${username} needs a password`);
-  const {
-    tls = found.some(({ isSecure }) => isSecure),
-    natMap = {},
-    allow = [],
-    hazards = false,
-    host = '127.0.0.1',
-  } = options;
-  if (typeof hazards !== 'boolean') fail(`hazards must be true or false, got ${show(hazards)}`);
-  if (typeof tls !== 'boolean' && (typeof tls !== 'object' || tls === null))
-    fail(`tls must be true or options for tls.connect(), got ${show(tls)}`);
-  if (typeof natMap !== 'function' && (typeof natMap !== 'object' || natMap === null))
-    fail(
-      `natMap must be an object such as { '10.0.0.1:6379': { host, port } } or a function, got ${show(natMap)}`,
-    );
+  const { tls = found.some(({ isSecure }) => isSecure), natMap = {} } = options;
   return {
     seeds: found.map(({ host: name, port }) => ({ host: name, port })),
     login: password === '' ? [] : username === '' ? [password] : [username, password],
@@ -105,9 +84,9 @@ export function resolveAttachOptions(
       const key = `${announced.host}:${announced.port}`;
       return (typeof natMap === 'function' ? natMap(key) : natMap[key]) ?? announced;
     },
-    hazards,
-    allowed: permissionsOf(allow),
-    host,
+    hazards: options.hazards ?? false,
+    allowed: new Set(options.allow),
+    host: options.host ?? '127.0.0.1',
     onLog: options.onLog ?? logListenerOfEnvironment(),
   };
 }

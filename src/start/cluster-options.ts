@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import { types } from 'node:util';
 import * as v from 'valibot';
+import { type BackendOptions, directive } from '../backends/backend.js';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
 import { checkOptions, isPlainObject, show } from '../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../base/duration.js';
@@ -15,9 +16,10 @@ import { checkValue } from '../protocol/check-value.js';
 import { MOST_NODES, startOptions } from '../protocol/start-options.js';
 import { readVersion, type VersionInput } from '../releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
-import { since } from '../releases/since.js';
 import type { LogListener } from '../testkit/events/logging.js';
-import type { ClientAddresses } from '../testkit/nodes/addresses.js';
+import { hasZones } from '../testkit/nodes/zones.js';
+import type { ClientAddresses } from '../testkit/types.js';
+import type { ClusterShape } from '../topologies/cluster/form-cluster.js';
 
 /** The options of startCluster(). Every field has a default. */
 export interface ClusterOptions {
@@ -106,26 +108,14 @@ export interface ClusterOptions {
   readonly hazards?: boolean;
 }
 
-export interface ResolvedClusterOptions {
+export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>, ClusterShape {
   /** The options as the caller wrote them. */
   readonly given: ClusterOptions;
-  readonly masters: number;
-  readonly replicas: number;
-  readonly host: string;
-  readonly port: number | null;
   readonly clock: ClockMode | 'skipping';
   readonly startTimeMs: number | null;
-  readonly seed: number;
-  readonly bus: 'memory' | 'tcp';
-  readonly formed: boolean;
-  readonly tls: boolean;
   readonly hazards: boolean;
-  readonly version: RedisVersion;
-  readonly zones: readonly string[];
   /** Null: nodes in this process. */
   readonly engine: Engine | null;
-  readonly config: Readonly<Record<string, ConfigValue>>;
-  readonly files: Readonly<Record<string, Uint8Array>>;
   readonly mapAddresses: ClientAddresses | null;
   readonly onLog: LogListener | null;
   /** Null: what the environment says. */
@@ -251,8 +241,6 @@ function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigVa
   return config;
 }
 
-const hasZones = since({ valkey: '8.0' });
-
 function zonesOf({ zones = [] }: ClusterOptions, version: RedisVersion): readonly string[] {
   if (zones.length > 0 && !hasZones(version))
     fail(`zones need Valkey: use version: 'valkey-9.1' (this is ${version})`);
@@ -271,10 +259,7 @@ function filesOf(files: ClusterOptions['files'] = {}): Readonly<Record<string, U
 
 /** Replicas that may not log in to their masters try for ever, and the cluster never forms. */
 function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
-  const text = (directive: string): string => {
-    const given = Object.entries(config).find(([name]) => name.toLowerCase() === directive);
-    return given === undefined ? '' : String(given[1]);
-  };
+  const text = (name: string): string => directive(config, name);
   if (text('requirepass') === '' || text('masteruser') !== '') return;
   if (text('masterauth') !== text('requirepass'))
     fail(

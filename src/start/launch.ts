@@ -1,6 +1,7 @@
 /** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
 
 import type { Backend, NodeObserver } from '../backends/backend.js';
+import { directive } from '../backends/backend.js';
 import { configProblem } from '../backends/tls.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { ConfigError } from '../config/config-error.js';
@@ -9,10 +10,11 @@ import { currentNowMs, realNowMs } from '../io/natives.js';
 import { EARLIEST_START_MS } from '../io/real-time-pump.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
 import { reported } from '../report/reported.js';
+import type { Foundation } from '../testkit/core.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import type { LogListener } from '../testkit/events/logging.js';
 import { logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
-import type { Foundation, Kit } from '../testkit/kit.js';
+import type { Kit } from '../testkit/kit.js';
 import { Random } from '../time/random.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
@@ -113,8 +115,8 @@ async function openBackend(
   return await openProcessBackend({ ...options, topology }, engine, masters * (1 + replicas), observer);
 }
 
-function startClock({ pump, time, network }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
-  if (clock === 'skipping') time.skip(network);
+function startClock({ pump, time }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
+  if (clock === 'skipping') time.skip();
   // Exactly on the wall clock: clients compute the deadlines of EXPIREAT from their own Date.now().
   else if (clock === 'flowing' && startTimeMs === null) pump.flowWithRealTime();
   else if (clock === 'follow') pump.followDate(startTimeMs === null);
@@ -133,9 +135,9 @@ function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
  * repl-diskless-sync-delay and an offset with the next ping of its master; it ends where the start time is.
  */
 function formationMs(config: ResolvedClusterOptions['config']): number {
-  const seconds = (directive: string, otherwise: number): number => {
-    const given = Object.entries(config).find(([name]) => name.toLowerCase() === directive)?.[1];
-    return given === undefined || Number.isNaN(Number(given)) ? otherwise : Number(given);
+  const seconds = (name: string, otherwise: number): number => {
+    const given = directive(config, name);
+    return given === '' || Number.isNaN(Number(given)) ? otherwise : Number(given);
   };
   return (
     1000 * (1 + Math.max(seconds('repl-ping-replica-period', 10), seconds('repl-diskless-sync-delay', 5)))

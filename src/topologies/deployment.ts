@@ -13,27 +13,30 @@ import type { Delay, HitOptions, PartitionOptions } from '../protocol/types/faul
 import type { ClusterHazard } from '../protocol/types/hazards.js';
 import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
 import type { AdvanceOptions, WaitCondition, WaitOptions, WhenOptions } from '../protocol/types/time.js';
+import type { Counters } from '../testkit/clients/counters.js';
+import type { Foundation } from '../testkit/core.js';
+import type { ClientFault } from '../testkit/faults/client-faults.js';
+import type { Fault } from '../testkit/faults/fault.js';
+import type { Hold, Partition } from '../testkit/faults/link-faults.js';
+import { Kit } from '../testkit/kit.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+import { momentOf } from '../testkit/time/conditions.js';
+import type { Topology } from '../testkit/topology.js';
 import type {
   BlockedClient,
+  CallFilter,
+  ClientFaultSpec,
+  CommandCall,
+  InFlightMessage,
+  LostWrite,
+  Message,
+  MessageFilter,
+  NamedMoment,
+  PushMessage,
   RecordOptions,
   WhenBlockedOptions,
   WhenCommandOptions,
-} from '../testkit/clients/clients.js';
-import type { Counters } from '../testkit/clients/counters.js';
-import type { PushMessage } from '../testkit/clients/pushes.js';
-import type { LostWrite } from '../testkit/data/write-ledger.js';
-import type { CallFilter } from '../testkit/faults/call-filter.js';
-import type { ClientFault, ClientFaultSpec } from '../testkit/faults/client-fault.js';
-import type { CommandCall } from '../testkit/faults/command-call.js';
-import type { Fault } from '../testkit/faults/fault.js';
-import type { Hold, InFlightMessage, Partition } from '../testkit/faults/link-faults.js';
-import type { Message } from '../testkit/faults/message.js';
-import type { MessageFilter } from '../testkit/faults/message-filter.js';
-import type { Foundation } from '../testkit/kit.js';
-import { Kit } from '../testkit/kit.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
-import { momentOf, type NamedMoment } from '../testkit/time/conditions.js';
-import type { Topology } from '../testkit/topology.js';
+} from '../testkit/types.js';
 
 /** @internal What a handle needs from the layers above it. */
 export interface Services {
@@ -45,7 +48,7 @@ export interface Services {
 /** The base class of `Cluster` and `Server`: nodes, time, faults, clients, events and data. */
 export abstract class Deployment extends ShownCluster implements AsyncDisposable {
   static {
-    checkCalls(Deployment, '', ({ parts }) => parts.callTarget);
+    checkCalls(Deployment, '', ({ parts }) => parts);
   }
 
   /** The seed of all randomness. Pass it as the option `seed` to repeat a run. */
@@ -109,7 +112,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * @param node default: a server's primary, or a cluster's first running master.
    */
   connect(node?: TestNode): Duplex {
-    return this.parts.clients.connect(node ?? this.parts.topology.endpoint?.primary);
+    return this.parts.clients.connect(node);
   }
 
   // Time
@@ -207,7 +210,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * @returns null when it holds.
    */
   problem(condition: 'ok' | 'converged' | 'in-sync'): string | null {
-    return this.parts.time.problem(condition);
+    return this.parts.topology.problem(condition);
   }
 
   /** Stops the clock, so that only advance() and the waits move it. To suspend one node, use `node.pause()`. */
@@ -224,7 +227,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /** The active faults, oldest first. */
   get faults(): readonly Fault[] {
-    return this.parts.faults.faults;
+    return this.parts.faults.active;
   }
 
   /**
@@ -232,7 +235,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * reset().
    */
   heal(): void {
-    this.parts.faults.heal();
+    this.parts.faults.disposeAll();
   }
 
   /**
@@ -248,17 +251,18 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   partition(group: readonly TestNode[], others?: readonly TestNode[], options?: PartitionOptions): Partition;
   partition(group: readonly TestNode[], options: PartitionOptions): Partition;
-  partition(
-    group: readonly TestNode[],
-    othersOrOptions?: readonly TestNode[] | PartitionOptions,
-    options?: PartitionOptions,
-  ): Partition {
-    return this.parts.faults.partition(group, othersOrOptions, options);
+  partition(group: readonly TestNode[], others?: unknown, options: PartitionOptions = {}): Partition {
+    return this.parts.links.partition(
+      'partition()',
+      group,
+      Array.isArray(others) ? others : undefined,
+      options,
+    );
   }
 
   /** Partitions one node from all others. */
   isolate(node: TestNode, options: PartitionOptions = {}): Partition {
-    return this.parts.faults.isolate(node, options);
+    return this.parts.links.partition('isolate()', [node], undefined, options);
   }
 
   /**
@@ -270,7 +274,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * cluster.delayMessages({ min: 10, max: 200 }, { from: master });
    */
   delayMessages(by: Delay, filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    return this.parts.faults.delayMessages(by, filter);
+    return this.parts.links.delay('delayMessages()', by, filter);
   }
 
   /**
@@ -282,12 +286,12 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * hold.held[0].deliver();
    */
   holdMessages(filter: MessageFilter & HitOptions = {}): Hold {
-    return this.parts.faults.holdMessages(filter);
+    return this.parts.links.hold('holdMessages()', filter);
   }
 
   /** The messages between nodes that have been sent but not delivered: held, delayed or partitioned. */
   inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
-    return this.parts.faults.inFlight(filter);
+    return this.parts.links.inFlight('inFlight()', filter);
   }
 
   // Clients
@@ -306,7 +310,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * cluster.inject({ handler: ({ args }) => `hello ${args[0]}` }, { command: 'ECHO' });
    */
   inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
-    return this.parts.clients.inject(fault, filter);
+    return this.parts.clients.faults.inject(null, fault, filter);
   }
 
   /**
@@ -405,7 +409,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /** The event log, oldest first: failure detection, elections, role and slot changes, replication and faults. */
   get events(): readonly ClusterLogEntry[] {
-    return this.parts.events.events;
+    return this.parts.log.entries;
   }
 
   /**
@@ -467,8 +471,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * const saved = await cluster.snapshot();
    * beforeEach(() => cluster.restore(saved));
    */
-  snapshot(): Promise<ClusterSnapshot> {
-    return this.parts.data.snapshot();
+  async snapshot(): Promise<ClusterSnapshot> {
+    return (await import('../testkit/data/snapshot/snapshots.js')).takeSnapshot(this.parts);
   }
 
   /**
@@ -477,8 +481,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * first: if it does not fit the release, the databases or the state of a master, nothing is changed.
    * @throws RedisTestClusterError INVALID_ARGUMENT; NO_SUCH_NODE when a slot is unassigned; COMMAND_FAILED; STOPPED.
    */
-  restore(saved: ClusterSnapshot): Promise<void> {
-    return this.parts.data.restore(saved);
+  async restore(saved: ClusterSnapshot): Promise<void> {
+    return (await import('../testkit/data/snapshot/snapshots.js')).restoreSnapshot(this.parts, saved);
   }
 
   /**

@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { catalogOfTable, refusalOf } from '../../src/backends/attached/command-guard.js';
-import { permissionsOf } from '../../src/backends/attached/permissions.js';
 import { commandTableOf } from '../../src/commands/index.js';
 import type { AttachPermission } from '../../src/protocol/capabilities.js';
 
@@ -33,13 +32,13 @@ const COMMANDS: readonly (readonly [string, AttachPermission])[] = [
   ['CLIENT PAUSE 10000', 'kill'],
 ];
 const catalog = catalogOfTable(commandTableOf('valkey-9.1'));
-const nothing = permissionsOf([]);
+const nothing = new Set<never>();
 
 describe('a command to a cluster that somebody else runs', () => {
   it.each(COMMANDS)('%s needs %s', (text, permission) => {
     const argv = text.split(' ');
     expect(refusalOf(argv, catalog, nothing)?.text).toMatch(`allow: ['${permission}']`);
-    expect(refusalOf(argv, catalog, permissionsOf([permission]))).toBeNull();
+    expect(refusalOf(argv, catalog, new Set([permission]))).toBeNull();
   });
 
   it.each([

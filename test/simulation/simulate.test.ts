@@ -144,10 +144,10 @@ describe('simulate()', () => {
   });
 
   it.each([
-    [{ masters: 2 }, 'masters must be an integer from 3 to 50, got 2'],
-    [{ replicas: [2, 1] as const }, 'replicas must be an integer from 2 to 10, got 1'],
+    [{ masters: 2 }, 'masters must be an integer from 3 to 50 or a pair of these, got 2'],
+    [{ replicas: [2, 1] as const }, 'the range of replicas is reversed: write [1, 2]'],
     [{ seeds: 0 }, 'seeds must be an integer from 1'],
-    [{ faults: [] }, 'faults must be some of crash, pause'],
+    [{ faults: [] }, 'faults must be a non-empty array'],
     [{ master: 5 } as never, 'unknown option master; valid options: seeds, masters,'],
   ])('refuses %j', async (options, message) => {
     await expect(simulate(options)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });

@@ -27,6 +27,7 @@ import type {
   NodePlan,
   UnderWay,
 } from '../backend.js';
+import { directive } from '../backend.js';
 import { ContainerMachine } from '../container/container-machine.js';
 import { BusProxy } from '../proxy/bus-proxy.js';
 import { identityFor, tlsFor } from '../tls.js';
@@ -249,11 +250,6 @@ class ProcessBackend implements Backend {
 /** Servers connect to each other from there, where a system has more than one address of its own. */
 function peerSourceOf(host: string): string | null {
   return process.platform === 'linux' && host === '127.0.0.1' ? '127.0.0.99' : null;
-}
-
-/** Empty if it is not set. */
-function directive(config: BackendOptions['config'], wanted: string): string {
-  return String(Object.entries(config).find(([name]) => name.toLowerCase() === wanted)?.[1] ?? '');
 }
 
 function withNodeTimeout(

@@ -1,5 +1,6 @@
 /** One connection to a real server, on behalf of a client or of the test kit. */
 import type { Socket } from 'node:net';
+import { addressOf } from '../../io/client-listener.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { dial, type Place } from './place.js';
 
@@ -83,8 +84,4 @@ export class ServerLink {
     this.#state = 'closed';
     this.#socket?.destroy();
   }
-}
-
-function addressOf(ip = '', port = 0): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

@@ -1,16 +1,7 @@
 /** Sockets and servers of a cluster keep no process alive; who waits for them does. */
-import { nextLoopTurn, startRealTimer, withRealTimers } from '../../io/natives.js';
+import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../io/natives.js';
 
-const LONG_MS = 1_000_000;
-
-export async function whileAwake<Result>(work: () => Promise<Result>): Promise<Result> {
-  const timer = withRealTimers(() => setInterval(() => undefined, LONG_MS));
-  try {
-    return await work();
-  } finally {
-    withRealTimers(() => clearInterval(timer));
-  }
-}
+export const whileAwake = <Result>(work: () => Promise<Result>): Promise<Result> => holdProcessFor(work());
 
 export function pause(durationMs: number): Promise<void> {
   return new Promise((resolve) => {

@@ -19,7 +19,7 @@ const MOST_UNREAD_BYTES = 32 * 1024 * 1024;
 
 /** See Cluster.openControl(). */
 export async function openControl(cluster: Deployment, options: ControlOptions = {}): Promise<Control> {
-  cluster.parts.running.assertRunning();
+  cluster.parts.assertRunning();
   const { port = 0 } = options;
   const session = new ApiSession(cluster);
   let server: LocalHttpServer;

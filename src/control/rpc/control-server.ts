@@ -62,14 +62,14 @@ export function shareCluster(
 
 async function share(cluster: Deployment, options: ShareOptions): Promise<SharedCluster<Deployment>> {
   const call = 'shareCluster()';
-  const given = cluster as { readonly parts?: { readonly running?: unknown } } | undefined;
-  if (given?.parts?.running === undefined)
+  const given = cluster as { readonly parts?: { readonly life?: unknown } } | undefined;
+  if (given?.parts?.life === undefined)
     invalid(call, `takes a cluster of this process, as startCluster() returns it, got ${show(cluster)}`);
   checkValue(call, v.strictObject(portOption()), options);
   const { port = 0 } = options;
   const { ControlSession } = await import('./control-session.js');
   const { JsonLinesServer } = await import('../../io/json-lines.js');
-  cluster.parts.running.assertRunning();
+  cluster.parts.assertRunning();
   const secret = randomBytes(16).toString('hex');
   const owner = { cluster, secret, keys: new NodeKeys(), leases: new Leases() };
   const sessions = new Set<ControlSession>();

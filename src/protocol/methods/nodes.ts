@@ -30,10 +30,11 @@ const argument = () =>
     (value) => ['string', 'number', 'bigint'].includes(typeof value) || ArrayBuffer.isView(value),
   );
 
+export const commandArguments = () =>
+  noted(nonEmpty(argument()), { expects: "a command name and its arguments, such as 'GET', 'key'" });
+
 const command = {
-  params: () => ({
-    args: noted(nonEmpty(argument()), { expects: "a command name and its arguments, such as 'GET', 'key'" }),
-  }),
+  params: () => ({ args: commandArguments() }),
   options: () => ({ follow: optional(flag(), 'Follow MOVED and ASK redirects, like redis-cli -c.') }),
   isVariadic: true,
 } as const;

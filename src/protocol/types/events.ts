@@ -1,5 +1,5 @@
 /** Entries of the event log, and filters for them. */
-import type { NodeEvent } from '../../node/ports.js';
+import type { LogLevel, NodeEvent } from '../../node/ports.js';
 import type { MessageType } from './faults.js';
 
 /** An event recorded by the test kit rather than by a node. */
@@ -78,4 +78,14 @@ export interface EventFilter {
    * cluster.eventsWith({ match: ({ event }) => event.kind === 'vote-granted' && event.epoch > 7 });
    */
   readonly match?: (entry: ClusterLogEntry) => boolean;
+}
+
+/** A line as redis-server would write it to its log. */
+export interface LogLine {
+  /** Virtual time, Unix milliseconds. */
+  readonly atMs: number;
+  /** `host:port` of the node. */
+  readonly node: string;
+  readonly level: LogLevel;
+  readonly text: string;
 }

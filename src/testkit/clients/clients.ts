@@ -3,59 +3,38 @@
 import type { Duplex } from 'node:stream';
 import { invalid } from '../../base/arguments.js';
 import { limitOf } from '../../base/limit.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { Network } from '../../network/network.js';
 import { noSuchNode } from '../../protocol/node-directory.js';
-import type {
-  BlockedClientOf,
-  RecordOptionsOf,
-  WhenBlockedOptionsOf,
-  WhenCommandOptionsOf,
-} from '../../protocol/types/clients.js';
-import type { HitOptions } from '../../protocol/types/faults.js';
-import { type LostWrite, WriteLedger } from '../data/write-ledger.js';
-import type { EventLog } from '../events/event-log.js';
-import { type CallFilter, callPredicate } from '../faults/call-filter.js';
+import { fromByteString } from '../../resp/byte-string.js';
+import type { Core } from '../core.js';
+import { WriteLedger } from '../data/write-ledger.js';
+import { callPredicate } from '../faults/call-filter.js';
 import { type CallWatcher, NodeDoor } from '../faults/client-door.js';
-import type { ClientFault, ClientFaultSpec } from '../faults/client-fault.js';
 import { ClientFaults } from '../faults/client-faults.js';
-import { type CommandCall, shownArguments } from '../faults/command-call.js';
+import { shownArguments } from '../faults/command-call.js';
 import type { FaultBook } from '../faults/fault-book.js';
 import type { LatestCommand } from '../faults/latest-commands.js';
-import { type MessageNames, messageOf } from '../faults/message.js';
-import { framePredicate, type MessageFilter, withDefaultScope } from '../faults/message-filter.js';
+import { messageOf } from '../faults/message.js';
+import { framePredicate, withDefaultScope } from '../faults/message-filter.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { type ClientCounters, Counters } from './counters.js';
+import type { Time } from '../time/time.js';
+import type {
+  BlockedClient,
+  CallFilter,
+  CommandCall,
+  LostWrite,
+  MessageFilter,
+  RecordOptions,
+  WhenBlockedOptions,
+  WhenCommandOptions,
+} from '../types.js';
+import { Counters } from './counters.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-/** Options of `whenCommand()`. */
-export type WhenCommandOptions = WhenCommandOptionsOf<TestNode>;
-
-/** Options of `whenBlocked()`. */
-export type WhenBlockedOptions = WhenBlockedOptionsOf<TestNode>;
-
-/** What `record()` adds to the event log. */
-export type RecordOptions = RecordOptionsOf<TestNode>;
-
-/** A client that is waiting in a blocking command. */
-export type BlockedClient = BlockedClientOf<TestNode>;
-
-/** What the clients' part needs of its cluster. */
-export interface ClientsOwner {
-  readonly pump: RealTimePump;
-  readonly network: Network;
-  readonly log: EventLog;
-  readonly book: FaultBook;
-  readonly names: MessageNames;
-  readonly nodes: readonly TestNode[];
-  /** By its id, `host:port` or port. */
-  node(which: string | number): TestNode;
-  waitInRealTime(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
-}
+type Parts = Core & { readonly time: Time; readonly faults: FaultBook };
 
 export class Clients {
-  readonly #owner: ClientsOwner;
+  readonly #kit: Parts;
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;
   readonly #watchers = new Set<CallWatcher>();
@@ -64,27 +43,25 @@ export class Clients {
   #hazards: HazardDetector | null = null;
   readonly counters = new Counters(() => [...this.#doors.values()].map(({ counters }) => counters));
 
-  constructor(owner: ClientsOwner) {
-    this.#owner = owner;
-    this.faults = new ClientFaults(owner.network, owner.book);
-    this.#ledger = new WriteLedger(() => owner.nodes);
-    owner.log.onEvent((entry) => this.#ledger.onEvent(entry));
-  }
-
-  inject(fault: ClientFaultSpec, filter: CallFilter & HitOptions = {}): ClientFault {
-    return this.faults.inject(null, fault, filter);
+  constructor(kit: Parts) {
+    this.#kit = kit;
+    this.faults = new ClientFaults(kit.network, kit.faults);
+    this.#ledger = new WriteLedger(() => kit.members);
+    kit.log.onEvent((entry) => this.#ledger.onEvent(entry));
   }
 
   connect(node?: TestNode): Duplex {
+    const { topology, nodes } = this.#kit;
     const to =
-      node ??
-      this.#owner.nodes.find(({ isRunning, role }) => isRunning && role === 'master') ??
-      noSuchNode('there is no running master');
+      node ?? topology.endpoint?.primary ?? nodes.masters[0] ?? noSuchNode('there is no running master');
     return to.createConnection();
   }
 
   get Connector(): never {
-    return memoryConnector((port) => this.#owner.node(port)) as never;
+    const { topology, nodes } = this.#kit;
+    return memoryConnector((port) =>
+      port === topology.endpoint?.port ? topology.endpoint.primary : nodes.node(port),
+    ) as never;
   }
 
   async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
@@ -98,7 +75,7 @@ export class Clients {
     };
     this.#watchers.add(watch);
     try {
-      await this.#owner.waitInRealTime(
+      await this.#kit.time.waitInRealTime(
         () => calls.length >= times,
         () => `${times} ${command}, saw ${calls.length}`,
         limitOf(call, options),
@@ -116,7 +93,7 @@ export class Clients {
         ({ node, keys }) =>
           (options.node === undefined || node === options.node) && (key === undefined || keys.includes(key)),
       );
-    await this.#owner.waitInRealTime(
+    await this.#kit.time.waitInRealTime(
       () => found().length > 0,
       () => `a client to block on ${key ?? 'any key'}`,
       limitOf(call, options),
@@ -125,29 +102,29 @@ export class Clients {
   }
 
   get blockedClients(): readonly BlockedClient[] {
-    return this.#owner.nodes
+    return this.#kit.members
       .filter(({ isRunning }) => isRunning)
       .flatMap((node) =>
         node.instance.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
           node,
           client: { id: session.id, name: session.name, address: session.address },
           command: command.fullName.toUpperCase(),
-          keys: wait.keys.map((key) => Buffer.from(key, 'latin1').toString('utf8')),
+          keys: wait.keys.map((key) => fromByteString(key)),
         })),
       );
   }
 
-  record(options: RecordOptions): Disposable {
-    if (options.commands === undefined && options.messages === undefined)
+  record({ commands, messages }: RecordOptions): Disposable {
+    if (commands === undefined && messages === undefined)
       invalid('record()', 'needs commands or messages, as in { commands: true }');
-    const ends: (() => void)[] = [];
-    if (options.commands !== undefined)
-      ends.push(this.#recordCommands(options.commands === true ? {} : options.commands));
-    if (options.messages !== undefined)
-      ends.push(this.#recordMessages(options.messages === true ? {} : options.messages));
+    // Both filters are checked before either recording starts.
+    const watch = commands && this.#commandRecorder(commands === true ? {} : commands);
+    const removeTap = messages && this.#recordMessages(messages === true ? {} : messages);
+    if (watch !== undefined) this.#watchers.add(watch);
     return {
       [Symbol.dispose]: () => {
-        for (const end of ends) end();
+        if (watch !== undefined) this.#watchers.delete(watch);
+        removeTap?.();
       },
     };
   }
@@ -172,12 +149,12 @@ export class Clients {
   }
 
   countersOf(node: TestNode): Counters {
-    return new Counters(() => this.#countersOf(node));
+    return new Counters(() => [this.#doors.get(node)?.counters ?? []].flat());
   }
 
   /** Counts and gates the clients of a node that came to the cluster. */
   watch(node: TestNode): void {
-    const nowMs = (): number => this.#owner.pump.clock.nowMs();
+    const nowMs = (): number => this.#kit.pump.clock.nowMs();
     const door = new NodeDoor(node, this.faults, this.#watchers, nowMs, (session, command, argv) =>
       this.#ledger.onWrite(node, session, command, argv, nowMs()),
     );
@@ -189,7 +166,7 @@ export class Clients {
   /** Forgets counters and lost writes. */
   reset(): void {
     this.#ledger.clear();
-    const members = new Set(this.#owner.nodes);
+    const members = new Set(this.#kit.members);
     for (const node of this.#doors.keys()) if (!members.has(node)) this.#doors.delete(node);
     this.#hazards?.reset();
     for (const { counters, latest } of this.#doors.values()) {
@@ -203,42 +180,23 @@ export class Clients {
     return this.#doors.get(node)?.latest.list ?? [];
   }
 
-  #countersOf(node: TestNode): readonly ClientCounters[] {
-    const door = this.#doors.get(node);
-    return door === undefined ? [] : [door.counters];
-  }
-
-  #recordCommands(filter: CallFilter): () => void {
+  #commandRecorder(filter: CallFilter): CallWatcher {
     const isMeant = callPredicate('record()', filter);
-    const watch: CallWatcher = (incoming) => {
+    return (incoming) => {
       if (!isMeant(incoming)) return;
-      const { atMs, node, command, client } = incoming.call;
+      const { node, command, client } = incoming.call;
       const args = shownArguments(incoming);
-      const who = client.name === '' ? client.address : client.name;
-      this.#owner.log.record({
-        atMs,
-        node: node.name,
-        event: { kind: 'command', command, args, client: who },
-      });
+      this.#kit.record(node.name, { kind: 'command', command, args, client: client.name || client.address });
     };
-    this.#watchers.add(watch);
-    return () => this.#watchers.delete(watch);
   }
 
   #recordMessages(filter: MessageFilter): () => void {
-    const isMeant = framePredicate(
-      'record()',
-      withDefaultScope(filter, this.#owner.nodes),
-      this.#owner.names,
-    );
-    return this.#owner.network.addTap((frame, fate) => {
+    const { members, names, network } = this.#kit;
+    const isMeant = framePredicate('record()', withDefaultScope(filter, members), names);
+    return network.addTap((frame, fate) => {
       if (!isMeant(frame)) return false;
-      const { type, to, summary } = messageOf(frame, this.#owner.names);
-      this.#owner.log.record({
-        atMs: this.#owner.pump.clock.nowMs(),
-        node: this.#owner.names.nodeOfHost(frame.from)?.name ?? frame.from,
-        event: { kind: 'message', type, to: to?.name ?? frame.to, fate, summary },
-      });
+      const { type, summary } = messageOf(frame, names);
+      this.#kit.record(frame.from, { kind: 'message', type, to: frame.to, fate, summary });
       return true;
     });
   }

@@ -1,11 +1,10 @@
 /** What a cluster tells its clients without being asked, and connections that it ends while nothing goes over them. */
 
 import { invalid, show } from '../../base/arguments.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import type { HandlerReply } from '../../protocol/types/client-faults.js';
 import type { ConnectionFilter } from '../../protocol/types/clients.js';
-import type { MaintenanceNotice, Place, PushItem, PushMessageOf } from '../../protocol/types/pushes.js';
+import type { MaintenanceNotice, PushItem } from '../../protocol/types/pushes.js';
 import { bytesToByteString, toByteString } from '../../resp/byte-string.js';
 import {
   BooleanReply,
@@ -15,22 +14,15 @@ import {
   type Reply,
   SimpleString,
 } from '../../resp/reply.js';
-import { type CallPredicate, callPredicate } from '../faults/call-filter.js';
-import type { ClientFault } from '../faults/client-fault.js';
-import type { ClientFaults } from '../faults/client-faults.js';
-import type { CommandCall } from '../faults/command-call.js';
+import type { Core } from '../core.js';
+import { clientPredicate } from '../faults/call-filter.js';
+import type { ClientFault } from '../faults/client-faults.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { CommandCall, PushMessage } from '../types.js';
+import type { Clients } from './clients.js';
 import { itemsOfNotice } from './maintenance-notices.js';
 
-/** The items of any push message, or a maintenance notice. */
-export type PushMessage<Node extends Place = TestNode> = PushMessageOf<Node>;
-
-/** What the pushes need of their cluster. */
-export interface PushesOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  readonly clients: ClientFaults;
-}
+type Parts = Core & { readonly clients: Clients };
 
 interface Connection {
   readonly node: TestNode;
@@ -38,18 +30,18 @@ interface Connection {
 }
 
 export class Pushes {
-  readonly #owner: PushesOwner;
+  readonly #kit: Parts;
   /** Those that sent CLIENT MAINT_NOTIFICATIONS ON. */
   readonly #notified = new WeakSet<ClientSession>();
   #lastSequence = 0;
 
-  constructor(owner: PushesOwner) {
-    this.#owner = owner;
+  constructor(kit: Parts) {
+    this.#kit = kit;
   }
 
   push(nodes: readonly TestNode[], message: PushMessage, filter: ConnectionFilter = {}): number {
     const call = 'push()';
-    const chosen = this.#connections(call, nodes, filter);
+    const chosen = this.#connections(nodes, filter);
     const isNotice = !Array.isArray(message);
     const push = new PushReply(this.#itemsOf(message));
     const listening = chosen.filter(({ session }) => session.protocol === 3);
@@ -71,14 +63,13 @@ export class Pushes {
   }
 
   resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter = {}): number {
-    const call = 'resetConnections()';
-    const chosen = this.#connections(call, nodes, filter);
+    const chosen = this.#connections(nodes, filter);
     this.#each(chosen, (session) => session.endWith('reset'));
     return chosen.length;
   }
 
   offerMaintenanceNotices(): ClientFault {
-    return this.#owner.clients.inject(
+    return this.#kit.clients.faults.inject(
       null,
       { handler: (call) => this.#answerOf(call) },
       { command: 'CLIENT' },
@@ -105,35 +96,23 @@ export class Pushes {
     return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
   }
 
-  #connections(call: string, nodes: readonly TestNode[], filter: ConnectionFilter): Connection[] {
-    const isMeant = callPredicate(call, filter);
+  #connections(nodes: readonly TestNode[], filter: ConnectionFilter): Connection[] {
+    const isMeant = clientPredicate(filter.client);
     return nodes
       .filter(({ isRunning }) => isRunning)
       .flatMap((node) =>
         [...node.instance.node.sessions.values()]
-          .filter((session) => session.isGated && !session.isReplica && isMeant(idle(session)))
+          .filter((session) => session.isGated && !session.isReplica && isMeant(session))
           .map((session) => ({ node, session })),
       );
   }
 
   /** A paused node does it when it goes on. */
   #each(connections: readonly Connection[], run: (session: ClientSession) => void): void {
-    this.#owner.pump.input(() => {
+    this.#kit.pump.input(() => {
       for (const { node, session } of connections) node.instance.deliver(() => run(session), session);
     });
   }
-}
-
-/** For a filter that asks about the client alone. */
-function idle(session: ClientSession): Parameters<CallPredicate>[0] {
-  return {
-    session,
-    argv: [],
-    command: undefined,
-    get call(): never {
-      throw new Error('an idle connection has no command');
-    },
-  };
 }
 
 function replyOf(item: PushItem): Reply {

@@ -11,16 +11,14 @@ import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import { slotOfCommand } from '../../node/execution/slot-of-command.js';
-import type { LossReason, LostWriteOf } from '../../protocol/types/clients.js';
+import type { LossReason } from '../../protocol/types/clients.js';
 import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { type ByteString, detached } from '../../resp/byte-string.js';
 import { truncateFields } from '../events/truncation.js';
 import { callOf } from '../faults/command-call.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { LostWrite } from '../types.js';
 import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
-
-/** A write that was executed and is gone, although no client overwrote or deleted it. Long `args` are truncated. */
-export type LostWrite = LostWriteOf<TestNode>;
 
 const KEPT_WRITES = 50_000;
 /** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */

@@ -4,7 +4,7 @@ import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import { BoundedLog } from '../../base/bounded-log.js';
 import { toUnixMs } from '../../base/duration.js';
-import { type NamedNode, nameOfNode } from '../../protocol/node-names.js';
+import { findNode, type NamedNode } from '../../protocol/node-names.js';
 import type { ClusterLogEntry, EventFilter } from '../../protocol/types/events.js';
 import { truncateFields } from './truncation.js';
 
@@ -81,8 +81,8 @@ function reporterOf(
 ): string {
   const name = typeof given === 'object' ? given?.name : given;
   if (name === 'cluster') return name;
-  const known = nameOfNode(nodes, name);
-  if (known !== null) return known;
+  const known = findNode(nodes, name);
+  if (known !== undefined) return known.name;
   if (typeof name === 'string' && entries.some(({ node }) => node === name)) return name;
   return invalid(
     call,

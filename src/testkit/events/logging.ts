@@ -5,17 +5,8 @@ import { variable } from '../../base/environment.js';
 import { redactText } from '../../base/secrets.js';
 import { closest } from '../../base/spelling.js';
 import type { LogLevel } from '../../node/ports.js';
+import type { LogLine } from '../../protocol/types/events.js';
 import { fromByteString } from '../../resp/byte-string.js';
-
-/** A line as redis-server would write it to its log. */
-export interface LogLine {
-  /** Virtual time, Unix milliseconds. */
-  readonly atMs: number;
-  /** `host:port` of the node. */
-  readonly node: string;
-  readonly level: LogLevel;
-  readonly text: string;
-}
 
 export type LogListener = (line: LogLine) => void;
 

@@ -5,16 +5,12 @@ import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import type { CallFilterOf } from '../../protocol/types/clients.js';
+import type { ClientFilter } from '../../protocol/types/clients.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { TestNode } from '../nodes/test-node.js';
-import type { CommandCall } from './command-call.js';
+import type { CallFilter, CommandCall } from '../types.js';
 import { commandNameOf, isKeyless } from './command-names.js';
-import { listOf } from './message-filter.js';
-
-/** Selects commands. A command must match every field that is given. */
-export type CallFilter = CallFilterOf<TestNode>;
+import { describeHits, listOf } from './message-filter.js';
 
 /** A command as it comes in; `call` is made when it is asked for. */
 export interface IncomingCall {
@@ -35,7 +31,8 @@ export function callPredicate(
   filter: CallFilter & HitOptions,
   takesAnyCommand = false,
 ): CallPredicate {
-  const { key, client = {}, match } = filter;
+  const { key, match } = filter;
+  const isClient = clientPredicate(filter.client);
   const commands =
     filter.command === undefined
       ? null
@@ -49,9 +46,7 @@ export function callPredicate(
       const name = command?.fullName ?? (argv[0] ?? '').toLowerCase();
       if (!commands.some((wanted) => name === wanted || name.startsWith(`${wanted}|`))) return false;
     }
-    if (client.id !== undefined && client.id !== session.id) return false;
-    if (client.address !== undefined && client.address !== session.address) return false;
-    if (client.name !== undefined && !fits(client.name, session.name)) return false;
+    if (!isClient(session)) return false;
     if (key !== undefined && !incoming.call.keys.some((one) => fits(key, one))) return false;
     if (slots !== null) {
       const { slot } = incoming.call;
@@ -61,21 +56,23 @@ export function callPredicate(
   };
 }
 
+export function clientPredicate({ id, address, name }: ClientFilter = {}): (session: Session) => boolean {
+  return (session) =>
+    (id === undefined || id === session.id) &&
+    (address === undefined || address === session.address) &&
+    (name === undefined || fits(name, session.name));
+}
+
 /** In words, for the timeline. */
 export function describeCalls(filter: CallFilter & HitOptions): string {
-  const { command, key, slot, client, match, times, after, probability } = filter;
-  return [
+  const { command, key, slot, client, match } = filter;
+  return describeHits(filter, [
     command === undefined ? 'any command' : listOf(command).join(', ').toUpperCase(),
     key === undefined ? '' : `on key ${String(key)}`,
     slot === undefined ? '' : `in slot ${String(slot)}`,
     client === undefined ? '' : `from client ${String(client.name ?? client.id ?? client.address ?? '')}`,
     match === undefined ? '' : 'that matches',
-    probability === undefined ? '' : `with probability ${probability}`,
-    times === undefined ? '' : `${times} time(s)`,
-    after === undefined ? '' : `after the first ${after}`,
-  ]
-    .filter((part) => part !== '')
-    .join(' ');
+  ]);
 }
 
 /** Refuses what no command can fulfil. */

@@ -9,9 +9,10 @@ import type { ErrorReply, Reply } from '../../resp/reply.js';
 import { ClientCounters } from '../clients/counters.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { CommandCall } from '../types.js';
 import type { IncomingCall } from './call-filter.js';
 import type { ClientFaults } from './client-faults.js';
-import { type CommandCall, callOf, commandName } from './command-call.js';
+import { callOf, commandName } from './command-call.js';
 import { LatestCommands } from './latest-commands.js';
 
 /** Sees every command of a client before any fault strikes. */

@@ -11,22 +11,28 @@ import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
 import { clientAddressOf } from '../nodes/client-address.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { type CallFilter, callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
-import {
-  ClientFault,
-  type ClientFaultSpec,
-  type CommandHandler,
-  type RefusedConnection,
-} from './client-fault.js';
+import type {
+  CallFilter,
+  ClientFaultSpec,
+  CommandCall,
+  CommandHandler,
+  HeldCall,
+  RefusedConnection,
+} from '../types.js';
+import { callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
 import { shownArguments } from './command-call.js';
 import { errorOf } from './error-words.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
+import { HoldingFault } from './fault-handles.js';
 import { HeldCalls } from './held-calls.js';
 import { delayRange } from './link-faults.js';
 import { HitRule } from './message-filter.js';
 
 const CALL = 'inject()';
+
+/** A fault on clients. Its hits are the commands that triggered it. */
+export class ClientFault extends HoldingFault<CommandCall, HeldCall> {}
 
 /** A fault as the doors of the nodes ask it. */
 interface Installed {
@@ -48,7 +54,7 @@ interface InstalledRefusal {
   readonly nodes: readonly TestNode[];
   readonly how: 'reset' | 'stall';
   readonly hit: HitRule;
-  readonly fault: () => Fault<RefusedConnection> | null;
+  readonly fault: Fault<RefusedConnection>;
 }
 
 export class ClientFaults {
@@ -76,7 +82,6 @@ export class ClientFaults {
     const isMeant = callPredicate(CALL, filter, Object.hasOwn(Object(spec), 'handler'));
     const hit = new HitRule(filter, this.#book.random);
     const effect = this.#effectOf(spec);
-    let fault: ClientFault | null = null;
     const installed: Installed = {
       nodes,
       fateOf: (incoming) => {
@@ -84,13 +89,13 @@ export class ClientFaults {
         if (effect.decidesItself !== true && !hit.takesEffect()) return null;
         const fate = effect.fateOf(incoming);
         if (fate === null || (effect.decidesItself === true && !hit.takesEffect())) return null;
-        fault?.count({ ...incoming.call, args: shownArguments(incoming) });
+        fault.count({ ...incoming.call, args: shownArguments(incoming) });
         return fate;
       },
     };
     this.#installed = [installed, ...this.#installed];
     const where = nodes === null ? '' : ` at ${nodes.map(({ name }) => name).join(', ')}`;
-    fault = new ClientFault(this.#book, `${effect.words}: ${describeCalls(filter)}${where}`, () => {
+    const fault = new ClientFault(this.#book, `${effect.words}: ${describeCalls(filter)}${where}`, () => {
       this.#installed = this.#installed.filter((other) => other !== installed);
       effect.held?.end();
     });
@@ -106,14 +111,15 @@ export class ClientFaults {
   ): Fault<RefusedConnection> {
     const where = nodes.map(({ name }) => name).join(', ');
     if (how === 'refuse') return this.#closePorts(nodes, where, options);
-    let fault: Fault<RefusedConnection> | null = null;
-    const hit = new HitRule(options, this.#book.random);
-    const refusal: InstalledRefusal = { nodes, how, hit, fault: () => fault };
-    this.#refusals = [refusal, ...this.#refusals];
     const words = how === 'reset' ? 'resets new connections' : 'never replies on new connections';
-    fault = new Fault<RefusedConnection>(this.#book, `${words}: ${where}`, () => {
-      this.#refusals = this.#refusals.filter((other) => other !== refusal);
-    });
+    const fault: Fault<RefusedConnection> = new Fault<RefusedConnection>(
+      this.#book,
+      `${words}: ${where}`,
+      () => {
+        this.#refusals = this.#refusals.filter((other) => other.fault !== fault);
+      },
+    );
+    this.#refusals.unshift({ nodes, how, hit: new HitRule(options, this.#book.random), fault });
     return fault;
   }
 
@@ -142,7 +148,7 @@ export class ClientFaults {
   onConnect(node: TestNode, address: string): 'accept' | 'reset' | 'stall' {
     for (const { nodes, how, hit, fault } of this.#refusals) {
       if (!nodes.includes(node) || !hit.takesEffect()) continue;
-      fault()?.count({ atMs: this.#book.nowMs, node, address });
+      fault.count({ atMs: this.#book.nowMs, node, address });
       return how;
     }
     return 'accept';

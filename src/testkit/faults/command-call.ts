@@ -4,16 +4,14 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import type { CommandCallOf } from '../../protocol/types/clients.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import { fromByteString } from '../../resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
-
-/** A command that a client sent. */
-export type CommandCall = CommandCallOf<TestNode>;
+import type { CommandCall } from '../types.js';
 
 /** The name of a command as users write it: `CLUSTER SLOTS`. */
 export function commandName(command: KnownCommand | undefined, argv: readonly ByteString[]): string {
-  return (command?.fullName ?? text(argv[0] ?? '')).replace('|', ' ').toUpperCase();
+  return (command?.fullName ?? fromByteString(argv[0] ?? '')).replace('|', ' ').toUpperCase();
 }
 
 export function callOf(
@@ -29,10 +27,10 @@ export function callOf(
     atMs,
     node,
     command: commandName(command, argv),
-    args: argv.slice(command?.fullName.includes('|') === true ? 2 : 1).map(text),
-    keys: positions.map((position) => text(argv[position] as ByteString)),
+    args: argv.slice(command?.fullName.includes('|') === true ? 2 : 1).map(fromByteString),
+    keys: positions.map((position) => fromByteString(argv[position] as ByteString)),
     slot: first === undefined ? null : hashSlotOfBytes(argv[first] as ByteString),
-    client: { id: session.id, name: text(session.name), address: session.address },
+    client: { id: session.id, name: fromByteString(session.name), address: session.address },
   };
 }
 
@@ -45,10 +43,5 @@ export function shownArguments({
   readonly argv: readonly ByteString[];
 }): readonly string[] {
   const shown = redactArguments(argv, command?.fullName.split('|')[0]);
-  return shown.slice(command?.fullName.includes('|') === true ? 2 : 1).map(text);
-}
-
-/** Bytes as the UTF-8 text that they mostly are. */
-function text(bytes: ByteString): string {
-  return Buffer.from(bytes, 'latin1').toString('utf8');
+  return shown.slice(command?.fullName.includes('|') === true ? 2 : 1).map(fromByteString);
 }

@@ -1,61 +1,54 @@
 /** The faults that are in force in a cluster. */
 
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { Random } from '../../time/random.js';
+import { Random } from '../../time/random.js';
+import type { Core } from '../core.js';
+import type { Time } from '../time/time.js';
 import type { Fault, FaultRegistry } from './fault.js';
 
-/** What the faults need of their cluster. */
-export interface FaultBookOwner {
-  readonly pump: RealTimePump;
-  /** Its own generator, from the cluster's seed: a fault does not change what the nodes draw. */
-  readonly random: Random;
-  assertRunning(): void;
-  recordFault(step: 'begins' | 'ends', description: string): void;
-  /** Waits in real time. Rejects with TIMEOUT or STOPPED. */
-  when(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
-}
+const FAULT_SEED = 0x5eed_fa17;
+
+type Parts = Core & { readonly time: Time };
 
 export class FaultBook implements FaultRegistry {
-  readonly #owner: FaultBookOwner;
+  /** Separate from the nodes' generator, so that a fault does not change what they draw. */
+  readonly random: Random;
+  readonly #kit: Parts;
   readonly #active = new Set<Fault>();
 
-  constructor(owner: FaultBookOwner) {
-    this.#owner = owner;
+  constructor(kit: Parts) {
+    this.#kit = kit;
+    this.random = new Random(kit.foundation.seed ^ FAULT_SEED);
   }
 
   get active(): readonly Fault[] {
     return [...this.#active];
   }
 
-  get random(): Random {
-    return this.#owner.random;
-  }
-
   get nowMs(): number {
-    return this.#owner.pump.clock.nowMs();
+    return this.#kit.pump.clock.nowMs();
   }
 
   /** Runs something that changes what the nodes see, at the present of a flowing clock. */
   input(run: () => void): void {
-    this.#owner.pump.input(run);
+    this.#kit.pump.input(run);
   }
 
   begin(fault: Fault): void {
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
     this.#active.add(fault);
-    this.#owner.recordFault('begins', fault.description);
+    this.#kit.record('cluster', { kind: 'fault', step: 'begins', what: fault.description });
   }
 
   end(fault: Fault, takeOut: () => void): void {
     this.#active.delete(fault);
-    this.#owner.pump.input(() => {
-      this.#owner.recordFault('ends', fault.description);
+    this.#kit.pump.input(() => {
+      this.#kit.record('cluster', { kind: 'fault', step: 'ends', what: fault.description });
       takeOut();
     });
   }
 
   when(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void> {
-    return this.#owner.when(condition, what, timeoutMs);
+    return this.#kit.time.waitInRealTime(condition, what, timeoutMs);
   }
 
   /** The latest first, as `using` would. */

@@ -3,15 +3,13 @@ import { startRealTimer } from '../../io/natives.js';
 import type { FrameInfo, Network } from '../../network/network.js';
 import type { CommandFate } from '../../node/clients/client-gate.js';
 import type { StrikesAt } from '../../protocol/types/client-faults.js';
-import type { HeldCall } from './client-fault.js';
-import type { CommandCall } from './command-call.js';
+import type { CommandCall, HeldCall } from '../types.js';
 import type { FaultBook } from './fault-book.js';
 
 /** When a held call goes on by itself. */
 export type ReleaseTime = 'by-hand' | { readonly clock: 'virtual' | 'real'; readonly afterMs: number };
 
 interface Waiting extends HeldCall {
-  goesOn: boolean;
   /** Of a command: what runs it. */
   resume: (() => void) | null;
 }
@@ -27,7 +25,7 @@ export class HeldCalls {
     this.#network = network;
     this.#book = book;
     this.#removeCut = network.addCut((frame: FrameInfo) =>
-      frame.mark !== undefined && this.#waiting.get(frame.mark)?.goesOn === false ? 'hold' : 'pass',
+      frame.mark !== undefined && this.#waiting.has(frame.mark) ? 'hold' : 'pass',
     );
   }
 
@@ -40,7 +38,6 @@ export class HeldCalls {
     const mark = {};
     const waiting: Waiting = {
       call,
-      goesOn: false,
       resume: null,
       release: () => this.#book.input(() => this.#letGo(mark)),
     };
@@ -75,7 +72,6 @@ export class HeldCalls {
     if (waiting === undefined) return;
     this.#waiting.delete(mark);
     this.#network.heldUntil.delete(mark);
-    waiting.goesOn = true;
     if (waiting.resume === null) this.#network.rulesChanged();
     else waiting.resume();
   }

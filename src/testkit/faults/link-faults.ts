@@ -3,29 +3,24 @@
 import { invalid } from '../../base/arguments.js';
 import { toMilliseconds } from '../../base/duration.js';
 import type { WaitingFrame } from '../../network/lane.js';
-import type { Network } from '../../network/network.js';
 import { CLIENTS, type FrameInfo, type Rule, type Traffic } from '../../network/network.js';
-import type {
-  Delay,
-  HitOptions,
-  InFlightMessageOf,
-  LinkScope,
-  PartitionOptions,
-} from '../../protocol/types/faults.js';
+import type { Delay, HitOptions, LinkScope, PartitionOptions } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
+import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { InFlightMessage, Message, MessageFilter } from '../types.js';
 import { Fault } from './fault.js';
 import type { FaultBook } from './fault-book.js';
 import { HealableFault, HoldingFault } from './fault-handles.js';
-import { type Message, type MessageNames, messageOf } from './message.js';
+import { messageOf } from './message.js';
 import {
   describeFilter,
   type FramePredicate,
   framePredicate,
   HitRule,
   listOf,
-  type MessageFilter,
   scopesOfFilter,
+  withDefaultScope,
 } from './message-filter.js';
 
 /** The names of the nodes on each side. With `oneWay`, only traffic from `group` is blocked. */
@@ -44,29 +39,21 @@ export class Partition extends HealableFault<Message> {
 /** Holds messages between nodes. Each one in `held` can be delivered or dropped manually. */
 export class Hold extends HoldingFault<Message, InFlightMessage> {}
 
-/** A message that has been sent but not delivered. */
-export type InFlightMessage = InFlightMessageOf<TestNode>;
-
 const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients'];
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
 const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
 
-export interface LinkFaultsOwner {
-  readonly network: Network;
-  readonly book: FaultBook;
-  readonly nodes: readonly TestNode[];
-  readonly names: MessageNames;
-}
+type Parts = Core & { readonly faults: FaultBook };
 
 export class LinkFaults {
-  readonly #owner: LinkFaultsOwner;
+  readonly #kit: Parts;
   /** Each message is the same object as long as it is on its way. */
   readonly #messages = new WeakMap<WaitingFrame, InFlightMessage>();
 
   #cuts = 0;
 
-  constructor(owner: LinkFaultsOwner) {
-    this.#owner = owner;
+  constructor(kit: Parts) {
+    this.#kit = kit;
   }
 
   /** Something that goes between nodes is held until a test lets it go. */
@@ -80,44 +67,41 @@ export class LinkFaults {
     others: readonly TestNode[] | undefined,
     options: PartitionOptions,
   ): Partition {
-    const { nodes, book } = this.#owner;
+    const { members: nodes } = this.#kit;
     const scopes = scopesOf(options.scope);
     const { here, there } = sidesOf(call, nodes, group, others, scopes);
     const oneWay = options.oneWay ?? false;
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
       scopes.has(traffic) &&
       ((here.has(from) && there.has(to)) || (!oneWay && there.has(from) && here.has(to)));
-    const add = this.#cutting(crosses, null);
     const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is partitioned from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
-    const partition = add(
-      (end) => new Partition(book, `partition: ${words} (${[...scopes].join(', ')})`, end),
-    );
+    const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses, null);
     partition.sides = { group: [...here], others: [...there], oneWay };
     return partition;
   }
 
-  delay(call: string, by: Delay, filter: MessageFilter & HitOptions): Fault<Message> {
-    const { book, network, names } = this.#owner;
+  delay(call: string, by: Delay, given: MessageFilter & HitOptions): Fault<Message> {
+    const filter = withDefaultScope(given, this.#kit.members);
+    const { faults, network, names } = this.#kit;
     const { minMs, maxMs } = delayRange(call, by);
     const isMeant = framePredicate(call, filter, names);
-    const hit = new HitRule(filter, book.random);
-    let fault: Fault<Message> | null = null;
+    const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (!isMeant(frame)) return 'pass';
       // Heartbeats that are always late are heartbeats as ever: long stretches of them can be left out.
       if (hit.isFickle) network.notable++;
       if (!hit.takesEffect()) return 'pass';
-      fault?.count(messageOf(frame, names));
-      return { delayMs: minMs + (maxMs > minMs ? book.random.below(maxMs - minMs + 1) : 0) };
+      fault.count(messageOf(frame, names));
+      return { delayMs: minMs + (maxMs > minMs ? faults.random.below(maxMs - minMs + 1) : 0) };
     });
     const range = minMs === maxMs ? `${minMs} ms` : `${minMs} to ${maxMs} ms`;
-    fault = new Fault(book, `delays ${describeFilter(filter)} by ${range}`, remove);
+    const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${range}`, remove);
     return fault;
   }
 
   drop(call: string, filter: MessageFilter & HitOptions): Fault<Message> {
-    const { book, network, names } = this.#owner;
-    if (scopesOfFilter(filter ?? {}).has('replication')) {
+    const { faults, network, names } = this.#kit;
+    if (scopesOfFilter(filter).has('replication')) {
       invalid(
         call,
         'a replication stream is a TCP connection, so parts of it cannot be dropped: delay or hold it, or partition the nodes',
@@ -129,39 +113,43 @@ export class LinkFaults {
         call,
         'CONNECT, ACCEPT and CLOSE cannot be dropped: delay or hold them, or partition the nodes',
       );
-    const hit = new HitRule(filter, book.random);
-    let fault: Fault<Message> | null = null;
+    const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (frame.step !== 'data' || !isMeant(frame)) return 'pass';
       const isFickle = hit.isFickle;
       const takesEffect = hit.takesEffect();
       if (isFickle || takesEffect) network.notable++;
       if (!takesEffect) return 'pass';
-      fault?.count(messageOf(frame, names));
+      fault.count(messageOf(frame, names));
       return 'drop';
     });
-    fault = new Fault(book, `drops ${describeFilter(filter)}`, remove);
+    const fault: Fault<Message> = new Fault(faults, `drops ${describeFilter(filter)}`, remove);
     return fault;
   }
 
-  hold(call: string, filter: MessageFilter & HitOptions): Hold {
-    const { book, names } = this.#owner;
+  hold(call: string, given: MessageFilter & HitOptions): Hold {
+    const filter = withDefaultScope(given, this.#kit.members);
+    const { faults, names } = this.#kit;
     const isMeant = framePredicate(call, filter, names);
-    const hit = new HitRule(filter, book.random);
-    const hold = this.#cutting(isMeant, hit)((end) => new Hold(book, `holds ${describeFilter(filter)}`, end));
+    const hit = new HitRule(filter, faults.random);
+    const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isMeant, hit);
     hold.holding = () => this.#inFlight((frame) => isMeant(frame)).filter(({ dueAtMs }) => dueAtMs === null);
     return hold;
   }
 
   /** Messages on their way that the filter lets through, link by link in the order of sending. */
   inFlight(call: string, filter: MessageFilter): InFlightMessage[] {
-    const { names } = this.#owner;
-    const isMeant = framePredicate(call, { scope: ['bus', 'replication'], ...filter }, names);
+    const { names, members } = this.#kit;
+    const isMeant = framePredicate(
+      call,
+      { scope: ['bus', 'replication'], ...withDefaultScope(filter, members) },
+      names,
+    );
     return this.#inFlight(isMeant);
   }
 
   #inFlight(isMeant: FramePredicate): InFlightMessage[] {
-    return this.#owner.network.waiting
+    return this.#kit.network.waiting
       .filter(({ frame }) => frame.traffic !== 'clients' && isMeant(frame))
       .map((waiting) => {
         const message = this.#messages.get(waiting) ?? this.#inFlightMessage(waiting);
@@ -171,7 +159,7 @@ export class LinkFaults {
   }
 
   #inFlightMessage(waiting: WaitingFrame): InFlightMessage {
-    const { book, names } = this.#owner;
+    const { faults, names } = this.#kit;
     const message = messageOf(waiting.frame, names);
     return {
       ...message,
@@ -179,23 +167,24 @@ export class LinkFaults {
       get dueAtMs() {
         return waiting.dueAtMs;
       },
-      deliver: () => book.input(() => waiting.deliver()),
+      deliver: () => faults.input(() => waiting.deliver()),
       drop: () => {
         if (message.scope !== 'bus' || waiting.frame.step !== 'data')
           invalid('drop()', 'only cluster bus messages can be dropped, not parts of a TCP stream');
-        book.input(() => void waiting.drop());
+        faults.input(() => void waiting.drop());
       },
     };
   }
 
   /** Adds a rule that holds what is meant, and counts each frame once. */
-  #cutting(
+  #cut<F extends Fault<Message>>(
+    Type: new (...args: ConstructorParameters<typeof Fault>) => F,
+    description: string,
     isMeant: FramePredicate,
     hitRule: HitRule | null,
-  ): <F extends Fault<Message>>(make: (end: () => void) => F) => F {
-    const { names, network } = this.#owner;
+  ): F {
+    const { names, network, faults } = this.#kit;
     const decided = new WeakMap<FrameInfo, boolean>();
-    let fault: Fault<Message> | null = null;
     const rule: Rule = (frame) => {
       if (!isMeant(frame)) return 'pass';
       let holds = decided.get(frame);
@@ -203,20 +192,17 @@ export class LinkFaults {
         if (hitRule?.isFickle === true) network.notable++;
         holds = hitRule === null || hitRule.takesEffect();
         decided.set(frame, holds);
-        if (holds) fault?.count(messageOf(frame, names));
+        if (holds) fault.count(messageOf(frame, names));
       }
       return holds ? 'hold' : 'pass';
     };
-    return (make) => {
-      const remove = network.addCut(rule);
-      const made = make(() => {
-        this.#cuts--;
-        remove();
-      });
-      this.#cuts++;
-      fault = made;
-      return made;
-    };
+    const fault = new Type(faults, description, () => {
+      this.#cuts--;
+      remove();
+    });
+    const remove = network.addCut(rule);
+    this.#cuts++;
+    return fault;
   }
 }
 

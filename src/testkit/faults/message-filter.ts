@@ -4,14 +4,12 @@ import { invalid } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { FrameInfo } from '../../network/network.js';
-import type { HitOptions, MessageFilterOf } from '../../protocol/types/faults.js';
+import type { HitOptions } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { Random } from '../../time/random.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { MessageFilter } from '../types.js';
 import { type MessageNames, messageOf, typeOfFrame } from './message.js';
-
-/** Selects messages between nodes. A message must match every field that is given. */
-export type MessageFilter = MessageFilterOf<TestNode>;
 
 export type FramePredicate = (frame: FrameInfo) => boolean;
 
@@ -100,17 +98,24 @@ export function listOf<T>(given: OneOrMore<T>): readonly T[] {
 
 /** In words, for the timeline. */
 export function describeFilter(filter: MessageFilter & HitOptions): string {
-  const { from, to, between, scope = 'bus', type, match, times, after, probability } = filter;
+  const { from, to, between, scope = 'bus', type, match } = filter;
   const names = (nodes: OneOrMore<TestNode>): string =>
     listOf(nodes)
       .map(({ name }) => name)
       .join(', ');
-  return [
+  return describeHits(filter, [
     type === undefined ? `${listOf(scope).join(' and ')} messages` : `${listOf(type).join(', ')} messages`,
     from === undefined ? '' : `from ${names(from)}`,
     to === undefined ? '' : `to ${names(to)}`,
     between === undefined ? '' : `between ${names(between)}`,
     match === undefined ? '' : 'that match',
+  ]);
+}
+
+/** Joins the parts of a description, and adds how often the fault triggers. */
+export function describeHits({ times, after, probability }: HitOptions, parts: readonly string[]): string {
+  return [
+    ...parts,
     probability === undefined ? '' : `with probability ${probability}`,
     times === undefined ? '' : `${times} time(s)`,
     after === undefined ? '' : `after the first ${after}`,

@@ -3,10 +3,11 @@
 import { redactArguments } from '../../base/secrets.js';
 import type { BusMessage, MessageType as WireType } from '../../cluster/bus/message.js';
 import type { FrameInfo } from '../../network/network.js';
-import type { MessageOf, MessageType } from '../../protocol/types/faults.js';
+import type { MessageType } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { readableText } from '../events/logging.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { Message } from '../types.js';
 
 const TYPES: Readonly<Record<WireType, MessageType>> = {
   ping: 'PING',
@@ -22,9 +23,6 @@ const TYPES: Readonly<Record<WireType, MessageType>> = {
   publishshard: 'PUBLISHSHARD',
 };
 const STEPS = { connect: 'CONNECT', accept: 'ACCEPT', close: 'CLOSE' } as const;
-
-/** One message between two nodes. */
-export type Message = MessageOf<TestNode>;
 
 /** Names for the hosts of the network and for node ids. */
 export interface MessageNames {

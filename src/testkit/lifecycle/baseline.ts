@@ -3,20 +3,12 @@
  * can be forgotten. Only nodes that did nothing but serve data take a shortcut (node/lifecycle/checkpoint.ts).
  */
 import type { Baseline } from '../../backends/backend.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
 import { Checkpoint } from '../../node/lifecycle/checkpoint.js';
-import type { EventLog } from '../events/event-log.js';
+import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Topology } from '../topology.js';
+import type { Time } from '../time/time.js';
 
-interface BaselineOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  readonly log: Pick<EventLog, 'total'>;
-  readonly topology: Pick<Topology, 'start'>;
-  readonly running: { assertRunning(): void };
-  settle(): Promise<void>;
-}
+type Parts = Core & { readonly time: Time };
 
 interface NodeBaseline {
   readonly node: TestNode;
@@ -24,24 +16,24 @@ interface NodeBaseline {
 }
 
 export class BuiltInBaseline implements Baseline {
-  readonly #owner: BaselineOwner;
+  readonly #kit: Parts;
   readonly #nodes: readonly NodeBaseline[];
   #checkpoints: readonly (readonly [TestNode, Checkpoint])[] = [];
   /** Any event (a fault, a restart, a role change) rules out the shortcut. */
   #eventCount = 0;
 
   /** Every node has to be running. */
-  constructor(owner: BaselineOwner) {
-    this.#owner = owner;
-    this.#nodes = owner.nodes.map((node) => ({ node, position: positionOf(node) }));
+  constructor(kit: Parts) {
+    this.#kit = kit;
+    this.#nodes = kit.members.map((node) => ({ node, position: positionOf(node) }));
     this.#takeCheckpoints();
   }
 
   async restore(): Promise<void> {
-    const { pump, log, running } = this.#owner;
+    const { pump, log } = this.#kit;
     // What clients have sent already belongs to the previous test.
-    if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#owner.settle();
-    running.assertRunning();
+    if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#kit.time.settle();
+    this.#kit.assertRunning();
     if (log.total === this.#eventCount && this.#checkpoints.every(([, { canRewind }]) => canRewind)) {
       pump.input(() => {
         for (const [{ process }, checkpoint] of this.#checkpoints) process.deliver(() => checkpoint.rewind());
@@ -53,7 +45,7 @@ export class BuiltInBaseline implements Baseline {
   }
 
   async #replaceNodes(): Promise<void> {
-    const { pump, nodes, topology, running } = this.#owner;
+    const { pump, members: nodes, topology } = this.#kit;
     // After a topology change, a closed connection is what makes a client refresh its slot map.
     const keepsClients = this.#nodes.every(
       ({ node, position }) => isServing(node) && positionOf(node) === position,
@@ -63,14 +55,14 @@ export class BuiltInBaseline implements Baseline {
     });
     // Clients that are kept must find a node at all times, so nothing is awaited for them before the start.
     if (!keepsClients) await Promise.all(nodes.map(({ ports }) => ports.reopen()));
-    running.assertRunning();
+    this.#kit.assertRunning();
     await topology.start();
     await Promise.all(nodes.map(({ ports }) => ports.reopen()));
   }
 
   #takeCheckpoints(): void {
     this.#checkpoints = this.#nodes.map(({ node }) => [node, new Checkpoint(node.process.node)]);
-    this.#eventCount = this.#owner.log.total;
+    this.#eventCount = this.#kit.log.total;
   }
 }
 

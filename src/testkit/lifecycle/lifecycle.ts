@@ -1,58 +1,43 @@
 /** The handle's flush(), reset() and stop(). */
 
-import type { Backend, Baseline, BaselineHost } from '../../backends/backend.js';
+import type { Baseline, BaselineHost } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { EventLog } from '../events/event-log.js';
-import { CommandClient } from '../nodes/command-client.js';
-import type { RunningState } from '../nodes/running-state.js';
+import type { Core } from '../core.js';
+import type { FaultBook } from '../faults/fault-book.js';
+import { runOn } from '../nodes/operator.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { awaitReply } from '../time/await-reply.js';
-import type { Topology } from '../topology.js';
+import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
 
-/** What the life of a cluster needs of it. */
-export interface LifeOwner {
-  readonly pump: RealTimePump;
-  readonly running: RunningState;
-  readonly backend: Backend;
-  readonly log: EventLog;
-  readonly topology: Topology;
-  readonly nodes: readonly TestNode[];
-  settle(): Promise<void>;
-  endWaits(): void;
-  endFaults(): void;
-  /** Forgets events, counters and lost writes; the timeline begins. */
-  forgetThePast(): void;
-}
+type Parts = Core & { readonly time: Time; readonly faults: FaultBook; clearHistory(): void };
 
 export class Lifecycle {
-  readonly #owner: LifeOwner;
+  readonly #kit: Parts;
   #stopping: Promise<void> | null = null;
   #resetting: Promise<void> | null = null;
   #baseline: Baseline | null = null;
   readonly #endings: (() => Promise<void>)[] = [];
 
-  constructor(owner: LifeOwner) {
-    this.#owner = owner;
+  constructor(kit: Parts) {
+    this.#kit = kit;
   }
 
   /** Records what reset() returns to. Called when the cluster is ready. */
   async rememberBaseline(): Promise<void> {
-    const { backend, topology, running, nodes } = this.#owner;
+    const { backend, topology, members: nodes } = this.#kit;
     const host: BaselineHost<TestNode> = {
       nodes,
-      assertRunning: () => running.assertRunning(),
-      settle: () => this.#owner.settle(),
+      assertRunning: () => this.#kit.assertRunning(),
+      settle: () => this.#kit.time.settle(),
       untilReady: () => topology.untilReady(),
       startNodes: async () => {
         await Promise.all(nodes.map((node) => node.ports.reopen()));
-        running.assertRunning();
+        this.#kit.assertRunning();
         await topology.start();
       },
     };
     topology.remember();
-    this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#owner);
+    this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#kit);
   }
 
   /** Calls that overlap share one reset. */
@@ -66,25 +51,25 @@ export class Lifecycle {
   async #reset(): Promise<void> {
     const baseline = this.#baseline;
     if (baseline === null) return;
-    this.#owner.endFaults();
-    if (this.#owner.backend.capabilities.has('start-nodes')) await this.#owner.topology.restore();
-    for (const node of this.#owner.nodes) {
+    this.#kit.faults.disposeAll();
+    if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
+    for (const node of this.#kit.members) {
       if (node.state === 'paused') node.resume();
       node.forgetConnection();
     }
-    await this.#owner.backend.retainOnly?.(this.#owner.nodes.map(({ instance }) => instance));
+    await this.#kit.backend.retainOnly?.(this.#kit.members.map(({ instance }) => instance));
     await baseline.restore();
-    this.#owner.forgetThePast();
+    this.#kit.clearHistory();
   }
 
   async flush(): Promise<void> {
-    const masters = this.#owner.nodes.filter(({ isRunning, role }) => isRunning && role === 'master');
+    const { masters } = this.#kit.nodes;
     for (const { name, state } of masters) {
       if (state === 'paused')
         throw new RedisTestClusterError('COMMAND_FAILED', `flush(): ${name} is paused; resume() it first`);
     }
-    await Promise.all(masters.map((node) => this.#flush(node)));
-    await this.#owner.settle();
+    await Promise.all(masters.map((node) => runOn(node, this.#kit.pump, 'FLUSHALL')));
+    await this.#kit.time.settle();
   }
 
   stop(): Promise<void> {
@@ -97,19 +82,9 @@ export class Lifecycle {
     this.#endings.push(ending);
   }
 
-  /** On a connection of its own: that of command() may be in the middle of something. */
-  async #flush(node: TestNode): Promise<void> {
-    const client = new CommandClient(node.instance, this.#owner.pump, { isOperator: true });
-    try {
-      await awaitReply(node.instance, this.#owner.pump, client.run(['FLUSHALL']));
-    } finally {
-      client.close();
-    }
-  }
-
   async #stop(): Promise<void> {
-    this.#owner.running.end();
-    this.#owner.endWaits();
-    await Promise.all([this.#owner.backend.close(), ...this.#endings.map((end) => end())]);
+    this.#kit.isStopped = true;
+    this.#kit.time.endWaits();
+    await Promise.all([this.#kit.backend.close(), ...this.#endings.map((end) => end())]);
   }
 }

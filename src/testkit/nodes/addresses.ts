@@ -2,26 +2,17 @@
 
 import { invalid, show } from '../../base/arguments.js';
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { AddressMap, ClientAddressesOf } from '../../protocol/types/nodes.js';
+import type { AddressMap } from '../../protocol/types/nodes.js';
 import { fromByteString, toByteString } from '../../resp/byte-string.js';
+import type { Core } from '../core.js';
+import type { ClientAddresses } from '../types.js';
 import type { TestNode } from './test-node.js';
-
-/** `host:port` for each node: an array in the order of `nodes`, or a function, which is also called for nodes added later. */
-export type ClientAddresses<Node = TestNode> = ClientAddressesOf<Node>;
-
-/** What the addresses need of their cluster. */
-export interface AddressesOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  assertRunning(): void;
-}
 
 const CALL = 'mapAddresses()';
 const FORM = /^(?:\[(.+)\]|(.+)):(\d{1,5})$/;
 
 export class Addresses {
-  readonly #owner: AddressesOwner;
+  readonly #kit: Core;
   #addresses: ClientAddresses | null = null;
   /** Also of nodes that have left, so that no address is given out twice. */
   #told = new Map<TestNode, ToldAddress>();
@@ -30,13 +21,13 @@ export class Addresses {
   /** Also former ids: peers go on listing a node that has left or lost its identity. */
   readonly #byId = new Map<string, TestNode>();
 
-  constructor(owner: AddressesOwner) {
-    this.#owner = owner;
+  constructor(kit: Core) {
+    this.#kit = kit;
   }
 
   map(addresses: ClientAddresses | null = null): AddressMap {
-    this.#owner.assertRunning();
-    const { nodes, pump } = this.#owner;
+    this.#kit.assertRunning();
+    const { members: nodes, pump } = this.#kit;
     if (Array.isArray(addresses) && addresses.length !== nodes.length)
       invalid(CALL, `needs an address for each of the ${nodes.length} nodes, got ${addresses.length}`);
     const told = new Map<TestNode, ToldAddress>();
@@ -59,7 +50,7 @@ export class Addresses {
     const address = addressFor(this.#addresses, node, this.#told.size);
     const name = `${fromByteString(address.host)}:${address.port}`;
     if (
-      this.#owner.nodes.some(
+      this.#kit.members.some(
         (other) =>
           this.#told.get(other)?.host === address.host && this.#told.get(other)?.port === address.port,
       )
@@ -73,7 +64,7 @@ export class Addresses {
 
   /** Where clients find the nodes that there are now. */
   get natMap(): AddressMap {
-    const told = this.#owner.nodes.map((node) => [node, this.of(node.id)] as const);
+    const told = this.#kit.members.map((node) => [node, this.of(node.id)] as const);
     return mapOf(told.filter((entry): entry is readonly [TestNode, ToldAddress] => entry[1] !== null));
   }
 
@@ -97,12 +88,12 @@ export class Addresses {
     const node = this.#byId.get(id);
     if (node === undefined) return null;
     // Nodes of an attached cluster appear without addNode().
-    if (!this.#told.has(node) && this.#owner.nodes.includes(node)) this.assign(node);
+    if (!this.#told.has(node) && this.#kit.members.includes(node)) this.assign(node);
     return this.#told.get(node) ?? null;
   };
 
   #noteIds(): void {
-    for (const node of this.#owner.nodes) this.#byId.set(node.id, node);
+    for (const node of this.#kit.members) this.#byId.set(node.id, node);
   }
 }
 

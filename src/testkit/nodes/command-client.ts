@@ -170,12 +170,6 @@ const CONTAINERS = new Set(
 const UNANSWERED = new Set(['monitor', 'psubscribe', 'psync', 'ssubscribe', 'subscribe', 'sync']);
 
 function requestOf(args: readonly CommandArgument[]): ByteString[] {
-  if (args.length === 0) {
-    throw new RedisTestClusterError(
-      'INVALID_ARGUMENT',
-      "command() needs a command name, as in command('PING')",
-    );
-  }
   const argv = argvOf(args.map(toBytes));
   refuseUnanswered(argv);
   return requestPieces(argv);
@@ -207,9 +201,5 @@ function toBytes(argument: CommandArgument): Bulk {
   if (typeof argument === 'string') return bytesToBulk(Buffer.from(argument, 'utf8'));
   // Of whatever realm, as in Jest.
   if (ArrayBuffer.isView(argument)) return bytesToBulk(asBuffer(argument));
-  if (typeof argument === 'number' || typeof argument === 'bigint') return String(argument);
-  throw new RedisTestClusterError(
-    'INVALID_ARGUMENT',
-    `the arguments of command() must be strings, numbers, bigints or bytes, got ${String(argument)}`,
-  );
+  return String(argument);
 }

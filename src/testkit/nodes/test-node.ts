@@ -54,25 +54,27 @@ export interface NodeRoles {
   slotsOf(node: TestNode): SlotRanges;
 }
 
-/** What a node needs of its deployment. */
-export interface NodeOwner {
+/** What a node needs of the kit. The parts import this file, so their types cannot be imported here. */
+interface NodeOwner extends CallTarget {
   readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  readonly callTarget: CallTarget;
-  readonly roles: NodeRoles;
+  readonly members: readonly TestNode[];
+  readonly topology: NodeRoles & CallTarget['topology'];
+  readonly time: { settle(): Promise<void> };
   assertRunning(): void;
-  settle(): Promise<void>;
   readonly clients: {
-    inject(
-      nodes: readonly TestNode[],
-      spec: ClientFaultSpecOf<TestNode>,
-      filter: CallFilterOf<TestNode> & HitOptions,
-    ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>>;
-    refuse(
-      nodes: readonly TestNode[],
-      how: NonNullable<RefuseOptions['how']>,
-      hits: HitOptions,
-    ): Fault<RefusedConnectionOf<TestNode>>;
+    countersOf(node: TestNode): Counters;
+    readonly faults: {
+      inject(
+        nodes: readonly TestNode[],
+        spec: ClientFaultSpecOf<TestNode>,
+        filter: CallFilterOf<TestNode> & HitOptions,
+      ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>>;
+      refuse(
+        nodes: readonly TestNode[],
+        how: NonNullable<RefuseOptions['how']>,
+        hits: HitOptions,
+      ): Fault<RefusedConnectionOf<TestNode>>;
+    };
   };
   readonly pushes: {
     push(nodes: readonly TestNode[], message: PushMessageOf<TestNode>, filter: ConnectionFilter): number;
@@ -91,8 +93,7 @@ export interface NodeOwner {
       filter: MessageFilterOf<TestNode>,
     ): HoldingFault<MessageOf<TestNode>, InFlightMessageOf<TestNode>>;
   };
-  countersOf(node: TestNode): Counters;
-  recordEvent(node: TestNode, event: KitEvent): void;
+  record(node: string, event: KitEvent): void;
 }
 
 /**
@@ -104,7 +105,7 @@ export interface NodeOwner {
  */
 export class TestNode extends ShownNode {
   static {
-    checkCalls(TestNode, 'node.', (node) => node.#owner.callTarget);
+    checkCalls(TestNode, 'node.', (node) => node.#owner);
   }
 
   readonly #owner: NodeOwner;
@@ -128,7 +129,7 @@ export class TestNode extends ShownNode {
 
   /** The node id: 40 hex digits. */
   get id(): string {
-    return this.#owner.roles.idOf(this);
+    return this.#owner.topology.idOf(this);
   }
 
   /** `host:port`: how logs and timelines name the node. */
@@ -158,24 +159,26 @@ export class TestNode extends ShownNode {
 
   /** Its role in its own view or, while it is stopped, in that of the other nodes. */
   get role(): 'master' | 'replica' {
-    return this.#owner.roles.isReplica(this) ? 'replica' : 'master';
+    return this.#owner.topology.isReplica(this) ? 'replica' : 'master';
   }
 
   /** The hash slots that it serves, as ascending inclusive ranges. Empty for a replica and without cluster mode. */
   get slots(): SlotRanges {
-    return this.#owner.roles.slotsOf(this);
+    return this.#owner.topology.slotsOf(this);
   }
 
   /** Its master; null for a master. */
   get master(): TestNode | null {
-    const id = this.#owner.roles.masterIdOf(this);
-    return id === undefined ? null : (this.#owner.nodes.find((node) => node.id === id) ?? null);
+    const id = this.#owner.topology.masterIdOf(this);
+    return id === undefined ? null : (this.#owner.members.find((node) => node.id === id) ?? null);
   }
 
   /** Its replicas, running or not. */
   get replicas(): TestNode[] {
     const { id } = this;
-    return this.#owner.nodes.filter((node) => node !== this && this.#owner.roles.masterIdOf(node) === id);
+    return this.#owner.members.filter(
+      (node) => node !== this && this.#owner.topology.masterIdOf(node) === id,
+    );
   }
 
   /** Its address in the form that ioredis and valkey-glide take. */
@@ -221,7 +224,7 @@ export class TestNode extends ShownNode {
     if (ending !== null) await ending;
     this.#owner.pump.input(() => this.#instance.kill());
     await this.ports.close();
-    await this.#owner.settle();
+    await this.#owner.time.settle();
   }
 
   /**
@@ -267,7 +270,7 @@ export class TestNode extends ShownNode {
     fault: ClientFaultSpecOf<TestNode>,
     filter: CallFilterOf<TestNode> & HitOptions = {},
   ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>> {
-    return this.#owner.clients.inject([this], fault, filter);
+    return this.#owner.clients.faults.inject([this], fault, filter);
   }
 
   /**
@@ -291,7 +294,7 @@ export class TestNode extends ShownNode {
    */
   refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnectionOf<TestNode>> {
     const { how = 'refuse', ...hits } = options;
-    return this.#owner.clients.refuse([this], how, hits);
+    return this.#owner.clients.faults.refuse([this], how, hits);
   }
 
   /** Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. */
@@ -322,13 +325,13 @@ export class TestNode extends ShownNode {
 
   /** Counts of the commands, connections and redirects of this node's clients. */
   get counters(): Counters {
-    return this.#owner.countersOf(this);
+    return this.#owner.clients.countersOf(this);
   }
 
   /** Suspends the node, as SIGSTOP does: sockets stay open, but nothing is read or answered. */
   pause(): void {
     this.#owner.pump.input(() => {
-      if (this.state === 'running') this.#owner.recordEvent(this, { kind: 'process', step: 'paused' });
+      if (this.state === 'running') this.#owner.record(this.name, { kind: 'process', step: 'paused' });
       this.#instance.pause();
     });
   }
@@ -336,7 +339,7 @@ export class TestNode extends ShownNode {
   /** Resumes the node, as SIGCONT does. It handles what arrived meanwhile, in order. */
   resume(): void {
     this.#owner.pump.input(() => {
-      if (this.state === 'paused') this.#owner.recordEvent(this, { kind: 'process', step: 'resumed' });
+      if (this.state === 'paused') this.#owner.record(this.name, { kind: 'process', step: 'resumed' });
       this.#instance.resume();
     });
   }
@@ -354,7 +357,7 @@ export class TestNode extends ShownNode {
   jumpClock(by: Duration): void {
     const byMs = toSignedMilliseconds(by, 'jumpClock(by)');
     this.#owner.pump.input(() => {
-      this.#owner.recordEvent(this, { kind: 'clock-jumped', byMs });
+      this.#owner.record(this.name, { kind: 'clock-jumped', byMs });
       this.process.jumpClock(byMs);
     });
   }

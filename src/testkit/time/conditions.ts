@@ -1,12 +1,9 @@
 /** Conditions as values, for those who cannot send a function. */
 
 import type { NodeDirectory } from '../../protocol/node-directory.js';
-import type { NamedMomentOf } from '../../protocol/types/time.js';
 import type { Events } from '../events/events.js';
 import type { TestNode } from '../nodes/test-node.js';
-
-/** A condition written as data. It has exactly one of `role`, `state`, `slot` and `event`. */
-export type NamedMoment<Node = TestNode> = NamedMomentOf<Node>;
+import type { NamedMoment } from '../types.js';
 
 /** What a condition reads from a handle. */
 interface Observed {

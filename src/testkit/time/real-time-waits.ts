@@ -1,7 +1,6 @@
 /** Waits of tests for what clients do: in real time, looked at again after everything that comes in, and now and then. */
 
 import { isPromise } from '../../base/at-once.js';
-import { RedisTestClusterError } from '../../base/error.js';
 import { holdProcessFor, type RealTimer, startRealTimer } from '../../io/natives.js';
 
 /** A condition may be about a client too, which goes on when the nodes have done their part. */
@@ -31,12 +30,6 @@ export class RealTimeWaits {
    * @param onTimeout makes the error, where the caller is on the stack.
    */
   async wait(condition: WaitCondition, onTimeout: () => Error, timeoutMs: number): Promise<void> {
-    if (!(Number.isFinite(timeoutMs) && timeoutMs >= 0)) {
-      throw new RedisTestClusterError(
-        'INVALID_ARGUMENT',
-        `timeoutMs must be milliseconds of real time, got ${String(timeoutMs)}`,
-      );
-    }
     const isHeld = await holdProcessFor(
       new Promise<boolean>((resolve, reject) => {
         const end = (): void => {

@@ -3,28 +3,21 @@
  * for time alone: in a blocking command with a timeout, for a reply that is held back, for the end of CLIENT PAUSE.
  */
 import { holdProcessFor, startRealTimer } from '../../io/natives.js';
-import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { Network } from '../../network/network.js';
-import type { TestNode } from '../nodes/test-node.js';
+import type { Core } from '../core.js';
 import type { TimeControl } from './time-control.js';
 
 /** Real time without a word from any client after which nobody is at work. */
 const QUIET_MS = 5;
 
-export interface SkippingOwner {
-  readonly pump: RealTimePump;
-  readonly network: Network;
-  readonly nodes: readonly TestNode[];
-  readonly control: TimeControl;
-}
-
 export class SkippingTime {
-  readonly #owner: SkippingOwner;
+  readonly #kit: Core;
+  readonly #control: TimeControl;
   #isOn = true;
   #isBusy = false;
 
-  constructor(owner: SkippingOwner) {
-    this.#owner = owner;
+  constructor(kit: Core, control: TimeControl) {
+    this.#control = control;
+    this.#kit = kit;
   }
 
   stop(): void {
@@ -47,21 +40,21 @@ export class SkippingTime {
   }
 
   async #run(): Promise<void> {
-    const { pump, control } = this.#owner;
+    const { pump } = this.#kit;
     for (;;) {
       const { traffic } = pump;
       await holdProcessFor(new Promise<void>((resolve) => void startRealTimer(QUIET_MS, resolve)));
-      await control.settle();
+      await this.#control.settle();
       const momentMs = this.#nextMomentMs;
       if (momentMs === null || !this.#isOn) return;
       if (pump.traffic !== traffic) continue;
-      await control.approach(momentMs, () => this.#isOn && pump.traffic === traffic);
+      await this.#control.approach(momentMs, () => this.#isOn && pump.traffic === traffic);
     }
   }
 
   /** Unix ms: the next time that a client waits for; null: none does. */
   get #nextMomentMs(): number | null {
-    const { nodes, network, pump } = this.#owner;
+    const { members: nodes, network, pump } = this.#kit;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const dueAtMs of network.heldUntil.values()) nextMs = Math.min(nextMs, dueAtMs);
     for (const lane of network.waitingLanes) {

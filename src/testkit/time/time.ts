@@ -1,13 +1,11 @@
 /** The time of a cluster, and waiting for what happens in it. */
 
-import type { BackendTime } from '../../backends/backend.js';
+import type { BackendTime, UnderWay } from '../../backends/backend.js';
 import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
-import type { RedisTestClusterError } from '../../base/error.js';
 import { limitOf } from '../../base/limit.js';
 import { TimersInStep } from '../../io/fake-timers.js';
-import type { ClockMode, RealTimePump } from '../../io/real-time-pump.js';
-import type { Network } from '../../network/network.js';
+import type { ClockMode } from '../../io/real-time-pump.js';
 import type {
   AdvanceOptions,
   StepOptions,
@@ -15,12 +13,12 @@ import type {
   WaitOptions,
   WhenOptions,
 } from '../../protocol/types/time.js';
-import { stopped } from '../nodes/running-state.js';
-import type { TestNode } from '../nodes/test-node.js';
-import type { HealthCondition } from '../topology.js';
+import { type Core, stopped } from '../core.js';
+import type { Events } from '../events/events.js';
+import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
-import type { TimeControl } from './time-control.js';
+import { TimeControl } from './time-control.js';
 
 const DEFAULT_WAIT_MS = 120_000;
 
@@ -30,24 +28,15 @@ const NAMED = {
   'in-sync': 'all replicas to be in sync',
 };
 
-/** What time needs of its cluster. */
-export interface TimeOwner {
-  readonly pump: RealTimePump;
-  readonly control: TimeControl;
-  /** `control`, unless the nodes have a clock of their own. */
-  readonly backendTime: BackendTime;
-  problem(condition: HealthCondition): string | null;
-  readonly nodes: readonly TestNode[];
-  assertRunning(): void;
-  /** The error of a wait that took too long. */
-  failure(code: 'TIMEOUT', message: string): RedisTestClusterError;
-}
+type Parts = Core & { readonly events: Events };
 
 /** A condition of waitFor(), of which the function is about no cluster in particular. */
 type Condition = Exclude<WaitCondition, (...args: never[]) => unknown> | (() => boolean | Promise<boolean>);
 
 export class Time {
-  readonly #owner: TimeOwner;
+  readonly #kit: Parts;
+  readonly #virtual: TimeControl;
+  /** The same, unless the nodes have a clock of their own. */
   readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
   /** Time followed the test's Date when it was last asked. */
@@ -57,24 +46,33 @@ export class Time {
   /** Null: time does not go on by itself when clients wait for it. */
   #skipping: SkippingTime | null = null;
 
-  constructor(owner: TimeOwner) {
-    this.#owner = owner;
-    this.#control = owner.backendTime;
-    owner.pump.afterWork = () => {
+  constructor(kit: Parts, underWay: () => UnderWay | null) {
+    const { pump, members, network, log, events } = kit;
+    this.#kit = kit;
+    const idleTime = new IdleTime(members, pump, network, log);
+    this.#virtual = new TimeControl(pump);
+    this.#virtual.idleTime = idleTime;
+    this.#control = kit.backend.createTime?.(underWay) ?? this.#virtual;
+    pump.rush = (targetMs) => idleTime.rush(targetMs);
+    pump.onShift = (byMs) => {
+      network.shiftTime(byMs);
+      events.shiftTimeline(byMs);
+    };
+    pump.afterWork = () => {
       if (!this.#waits.isEmpty) this.#waits.check();
       this.#skipping?.look();
     };
   }
 
   now(): number {
-    this.#owner.pump.sync();
+    this.#kit.pump.sync();
     return this.#control.nowMs;
   }
 
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     await this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
   }
 
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
@@ -88,13 +86,13 @@ export class Time {
         `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}`,
       );
     await this.#control.advanceBy(targetMs - nowMs, inStep(options), options.skipIdle ?? true);
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
   }
 
   async next(): Promise<number> {
     const startMs = this.now();
-    await this.#owner.control.next();
-    this.#owner.assertRunning();
+    await this.#virtual.next();
+    this.#kit.assertRunning();
     return this.#control.nowMs - startMs;
   }
 
@@ -104,40 +102,35 @@ export class Time {
   }
 
   pause(): void {
-    this.#firstMode ??= this.#owner.pump.mode;
+    this.#firstMode ??= this.#kit.pump.mode;
     this.#skipping?.stop();
-    this.#follows = this.#owner.pump.mode === 'follow';
-    this.#owner.pump.setMode('manual');
+    this.#follows = this.#kit.pump.mode === 'follow';
+    this.#kit.pump.setMode('manual');
   }
 
   resume(): void {
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
     if (this.#skipping !== null) {
       this.#skipping.start();
       return;
     }
-    this.#firstMode ??= this.#owner.pump.mode;
-    this.#owner.pump.setMode(this.#follows ? 'follow' : 'flowing');
+    this.#firstMode ??= this.#kit.pump.mode;
+    this.#kit.pump.setMode(this.#follows ? 'follow' : 'flowing');
   }
 
   /** From now on time stands still but for what clients wait for. */
-  skip(network: Network): void {
-    const { pump, nodes } = this.#owner;
-    this.#skipping = new SkippingTime({ pump, network, nodes, control: this.#owner.control });
+  skip(): void {
+    this.#skipping = new SkippingTime(this.#kit, this.#virtual);
   }
 
   /** Time flows as it did before the first pause() or resume(). */
   restoreFlow(): void {
-    if (this.#firstMode !== null && this.#firstMode !== this.#owner.pump.mode)
-      this.#owner.pump.setMode(this.#firstMode);
-    this.#owner.pump.returnToDate();
+    if (this.#firstMode !== null && this.#firstMode !== this.#kit.pump.mode)
+      this.#kit.pump.setMode(this.#firstMode);
+    this.#kit.pump.returnToDate();
     this.#firstMode = null;
     this.#follows = false;
     this.#skipping?.start();
-  }
-
-  problem(condition: HealthCondition): string | null {
-    return this.#owner.problem(condition);
   }
 
   async waitFor(condition: Condition, options: WaitOptions = {}): Promise<number> {
@@ -146,9 +139,9 @@ export class Time {
     if (held) return this.#control.nowMs - startedAtMs;
     const isNamed = typeof condition === 'string';
     const what = options.what ?? (isNamed ? NAMED[condition] : 'a condition');
-    const reason = isNamed ? `: ${this.problem(condition) ?? ''}` : '';
-    const kind = this.#control === this.#owner.control ? 'virtual' : 'real';
-    throw this.#owner.failure('TIMEOUT', `waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
+    const reason = isNamed ? `: ${this.#kit.topology.problem(condition) ?? ''}` : '';
+    const kind = this.#control === this.#virtual ? 'virtual' : 'real';
+    throw this.#kit.events.failure('TIMEOUT', `waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
@@ -162,12 +155,12 @@ export class Time {
     what: () => string,
     timeoutMs: number = this.#control.patienceMs,
   ): Promise<void> {
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
     const startedAtMs = this.#control.nowMs;
     await this.#waits.wait(
       condition,
       () =>
-        this.#owner.failure(
+        this.#kit.events.failure(
           'TIMEOUT',
           `waited ${timeoutMs} ms of real time (${this.#control.nowMs - startedAtMs} ms of virtual time) for ${what()}`,
         ),
@@ -181,9 +174,10 @@ export class Time {
     options: WaitOptions,
   ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const test = typeof condition === 'function' ? condition : () => this.problem(condition) === null;
+    const test =
+      typeof condition === 'function' ? condition : () => this.#kit.topology.problem(condition) === null;
     const held = await this.#control.advanceUntil(test, limitMs, inStep(options));
-    this.#owner.assertRunning();
+    this.#kit.assertRunning();
     return { held, limitMs };
   }
 
@@ -202,8 +196,8 @@ export class Time {
    * @returns a function that takes it back.
    */
   settleWith(turn: () => Promise<void>): () => void {
-    this.#owner.control.turnsElsewhere.add(turn);
-    return () => void this.#owner.control.turnsElsewhere.delete(turn);
+    this.#virtual.turnsElsewhere.add(turn);
+    return () => void this.#virtual.turnsElsewhere.delete(turn);
   }
 }
 

@@ -3,11 +3,11 @@
 import type { UnderWay } from '../../backends/backend.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { Network } from '../../network/network.js';
-import type { BlockedClient } from '../clients/clients.js';
-import { ClientFault } from '../faults/client-fault.js';
+import { ClientFault } from '../faults/client-faults.js';
 import type { Fault } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Topology } from '../topology.js';
+import type { BlockedClient } from '../types.js';
 
 /** Null: nothing does. */
 export function whatIsUnderWay(

@@ -1,84 +1,35 @@
-/** Nodes that form a Redis Cluster: their roles and slots, their health, and the parts that change them. */
+/** Nodes that form a Redis Cluster: their roles and slots and their health. */
 
-import type { Instance, NodePlan } from '../../backends/backend.js';
+import type { Instance } from '../../backends/backend.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
-import { assertAble } from '../../protocol/refusals.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { HealthCondition, Topology } from '../../testkit/topology.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 import { syncProblem } from '../replication.js';
 import { startTogether } from './born-formed.js';
-import { ClusterMembers } from './cluster-members.js';
-import { ClusterMoves } from './cluster-moves.js';
 import { stateOf } from './cluster-state-of.js';
-import { ClusterViews } from './cluster-views.js';
 import type { ClusterShape } from './form-cluster.js';
 import { announceReplicas, awaitListing } from './formation-wait.js';
-import { untilCalm } from './moves/calm.js';
 import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
 
 const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync': syncProblem };
 
+export type ClusterKit = Kit<ClusterTopology>;
+
 export class ClusterTopology implements Topology {
   readonly kind = 'cluster';
   readonly endpoint = null;
-  readonly moves: ClusterMoves;
-  readonly members: ClusterMembers;
-  readonly views: ClusterViews;
+  readonly shape: Pick<ClusterShape, 'zones' | 'masters' | 'formed'>;
+  /** Paused migrations end with reset(). Their handles must not act on the new nodes. */
+  resetCount = 0;
   readonly #kit: Kit;
-  readonly #shape: Pick<ClusterShape, 'zones' | 'masters' | 'formed'>;
+  #firstMembers = new Map<TestNode, Instance>();
 
-  constructor(kit: Kit, shape: Pick<ClusterShape, 'zones' | 'masters' | 'formed'>) {
+  constructor(kit: Kit, shape: ClusterTopology['shape']) {
     this.#kit = kit;
-    this.#shape = shape;
-    const { pump, time, backend, members: nodes } = kit;
-    const { links, book } = kit.faults;
-    const shared = {
-      pump,
-      nodes,
-      links,
-      assertRunning: () => kit.running.assertRunning(),
-      waitFor: time.waitFor.bind(time),
-      createInstance: async (plan: NodePlan): Promise<Instance> => {
-        if ((plan.version ?? backend.version) !== backend.version)
-          assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
-        const [instance] = await backend.createNodes(1, () => [plan]);
-        return instance as Instance;
-      },
-      untilCalm: async (): Promise<void> => {
-        // Real servers do not show what is in progress.
-        if (!backend.capabilities.has('node-state')) return;
-        await untilCalm({
-          nodes,
-          links,
-          runUntil: (condition, limit) => time.runUntil(condition, { limit }),
-        });
-      },
-    };
-    this.moves = new ClusterMoves({
-      ...shared,
-      time,
-      clients: kit.clients.faults,
-      nodeForSlot: (slot) => kit.nodes.nodeForSlot(slot),
-    });
-    this.members = new ClusterMembers({
-      ...shared,
-      members: nodes,
-      zones: shape.zones,
-      version: backend.version,
-      assignAddress: (node) => kit.addresses.assign(node),
-      slotMoveOwner: this.moves.slotMoveOwner,
-      addNode: (instance) => kit.addNode(instance),
-      failover: (replica) => this.moves.failover(replica),
-    });
-    this.views = new ClusterViews({
-      ...shared,
-      book,
-      isSecure: backend.identity !== null,
-      deliverDue: () => time.advance(0),
-    });
+    this.shape = shape;
   }
 
   problem(condition: HealthCondition): string | null {
@@ -86,19 +37,31 @@ export class ClusterTopology implements Topology {
   }
 
   remember(): void {
-    this.members.remember();
+    this.#firstMembers = new Map(this.#kit.members.map((node) => [node, node.instance]));
     this.#kit.addresses.remember();
   }
 
-  restore(): Promise<void> {
-    this.moves.onReset();
-    return this.members.restore();
+  async restore(): Promise<void> {
+    const { members } = this.#kit;
+    this.resetCount++;
+    for (const node of members) if (!this.#firstMembers.has(node)) await node.kill();
+    for (const [node, instance] of this.#firstMembers) {
+      if (node.instance === instance) continue;
+      await node.kill();
+      node.moveTo(instance);
+    }
+    members.splice(0, members.length, ...this.#firstMembers.keys());
+  }
+
+  /** Removes a member that the other nodes have forgotten. */
+  drop(instance: Instance): void {
+    const index = this.#kit.members.findIndex((node) => node.instance === instance);
+    if (index >= 0) this.#kit.members.splice(index, 1);
   }
 
   async start(): Promise<void> {
-    const { pump, members, backend } = this.#kit;
-    const announces = backend.kind === 'built-in' && this.#shape.formed;
-    const processes = members.flatMap(({ instance }) => instance.builtIn ?? []);
+    const { pump, members, backend, builtIn: processes } = this.#kit;
+    const announces = backend.kind === 'built-in' && this.shape.formed;
     if (processes[0]?.options.born === undefined) this.#kit.startNodes();
     else startTogether(pump, processes, null);
     if (announces && !everyReplicaIsListed(members)) await announceReplicas(pump, members);
@@ -108,7 +71,7 @@ export class ClusterTopology implements Topology {
 
   async untilReady(): Promise<void> {
     const { time } = this.#kit;
-    await (this.#shape.formed ? time.waitFor('ok', { timeout: FORMATION_LIMIT_MS }) : time.settle());
+    await (this.shape.formed ? time.waitFor('ok', { timeout: FORMATION_LIMIT_MS }) : time.settle());
   }
 
   idOf(node: TestNode): string {

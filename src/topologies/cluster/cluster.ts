@@ -5,27 +5,32 @@ import { checkCalls } from '../../protocol/check-calls.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import type { AddressMap, OneOrMore } from '../../protocol/types/nodes.js';
 import type { Announcement, DisputeOptions, FailoverOptions } from '../../protocol/types/topology.js';
+import type { Foundation } from '../../testkit/core.js';
 import type { Fault } from '../../testkit/faults/fault.js';
-import type { Message } from '../../testkit/faults/message.js';
-import type { MessageFilter } from '../../testkit/faults/message-filter.js';
-import type { Foundation, Kit } from '../../testkit/kit.js';
-import type { ClientAddresses } from '../../testkit/nodes/addresses.js';
+import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Services } from '../deployment.js';
-import { Deployment } from '../deployment.js';
 import type {
   AddNodeOptions,
+  AtomicMigrateOptions,
+  ClientAddresses,
+  Message,
+  MessageFilter,
+  MigrateSlotOptions,
+  MissedNews,
   RebalanceOptions,
   Replacement,
   ReshardOptions,
   RollingReplaceOptions,
-} from './cluster-members.js';
-import type { AtomicMigrateOptions, MigrateSlotOptions } from './cluster-moves.js';
+} from '../../testkit/types.js';
+import type { Services } from '../deployment.js';
+import { Deployment } from '../deployment.js';
+import { addNode, rebalance, removeNode, reshard, rollingReplace } from './cluster-members.js';
 import { ClusterTopology } from './cluster-topology.js';
-import type { MissedNews } from './cluster-views.js';
-import type { ClusterShape } from './form-cluster.js';
+import { announce, changeAddress, disputeSlot, staleView } from './cluster-views.js';
+import { migrateSlot, migrateSlotAtomically } from './migrate-slot.js';
 import type { AtomicMove } from './moves/atomic-move.js';
 import type { FailoverResult } from './moves/failover.js';
+import { failover } from './moves/failover.js';
 import type { SlotMove } from './moves/slot-move.js';
 
 /**
@@ -38,18 +43,14 @@ import type { SlotMove } from './moves/slot-move.js';
 export class Cluster extends Deployment {
   static {
     acrossBuilds(Cluster, 'Cluster');
-    checkCalls(Cluster, '', ({ parts }) => parts.callTarget);
+    checkCalls(Cluster, '', ({ parts }) => parts);
   }
 
   /** @internal */
   declare readonly parts: Kit<ClusterTopology>;
 
   /** @internal */
-  constructor(
-    foundation: Foundation,
-    services: Services,
-    shape: Pick<ClusterShape, 'zones' | 'masters' | 'formed'>,
-  ) {
+  constructor(foundation: Foundation, services: Services, shape: ClusterTopology['shape']) {
     super(foundation, services, (kit) => new ClusterTopology(kit, shape));
   }
 
@@ -87,7 +88,7 @@ export class Cluster extends Deployment {
    * cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', probability: 0.5 });
    */
   dropMessages(filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    return this.parts.faults.dropMessages(filter);
+    return this.parts.links.drop('dropMessages()', filter);
   }
 
   // Topology changes
@@ -103,7 +104,7 @@ export class Cluster extends Deployment {
    * const pending = cluster.failover(master, { mode: 'crash', after: { commands: 37 } }); // in the middle of a pipeline
    */
   failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
-    return this.parts.topology.moves.failover(target, options);
+    return failover(this.parts, target, options);
   }
 
   /**
@@ -126,8 +127,7 @@ export class Cluster extends Deployment {
    */
   migrateSlot(options: AtomicMigrateOptions): Promise<AtomicMove>;
   migrateSlot(options: MigrateSlotOptions | AtomicMigrateOptions): Promise<SlotMove | AtomicMove> {
-    const { moves } = this.parts.topology;
-    return isAtomic(options) ? moves.migrateSlotAtomically(options) : moves.migrateSlot(options);
+    return isAtomic(options) ? migrateSlotAtomically(this.parts, options) : migrateSlot(this.parts, options);
   }
 
   /**
@@ -139,7 +139,7 @@ export class Cluster extends Deployment {
    * await cluster.rebalance();
    */
   addNode(options: AddNodeOptions = {}): Promise<TestNode> {
-    return this.parts.topology.members.addNode(options);
+    return addNode(this.parts, options);
   }
 
   /**
@@ -150,7 +150,7 @@ export class Cluster extends Deployment {
    * await cluster.removeNode(cluster.masters[2]);
    */
   removeNode(node: TestNode): Promise<void> {
-    return this.parts.topology.members.removeNode(node);
+    return removeNode(this.parts, node);
   }
 
   /**
@@ -161,7 +161,7 @@ export class Cluster extends Deployment {
    * await cluster.reshard({ to: await cluster.addNode(), slots: 1000 });
    */
   reshard(options: ReshardOptions): Promise<{ readonly moved: number }> {
-    return this.parts.topology.members.reshard(options);
+    return reshard(this.parts, options);
   }
 
   /**
@@ -173,7 +173,7 @@ export class Cluster extends Deployment {
    * await cluster.rebalance({ weights: new Map([[master, 2]]) });
    */
   rebalance(options: RebalanceOptions = {}): Promise<{ readonly moved: number }> {
-    return this.parts.topology.members.rebalance(options);
+    return rebalance(this.parts, options);
   }
 
   /**
@@ -186,7 +186,7 @@ export class Cluster extends Deployment {
    * await cluster.rollingReplace({ onStep: async () => void (await redis.incr('counter')) });
    */
   rollingReplace(options: RollingReplaceOptions = {}): Promise<readonly Replacement[]> {
-    return this.parts.topology.members.rollingReplace(options);
+    return rollingReplace(this.parts, options);
   }
 
   // Addresses and views
@@ -200,7 +200,7 @@ export class Cluster extends Deployment {
    * await cluster.announce(cluster.nodes, { preferredEndpointType: 'hostname' });
    */
   announce(nodes: OneOrMore<TestNode>, how: Announcement): Promise<void> {
-    return this.parts.topology.views.announce(nodes, how);
+    return announce(this.parts, nodes, how);
   }
 
   /**
@@ -231,7 +231,7 @@ export class Cluster extends Deployment {
    * await cluster.changeAddress(cluster.masters[0]);
    */
   changeAddress(node: TestNode): Promise<void> {
-    return this.parts.topology.views.changeAddress(node);
+    return changeAddress(this.parts, node);
   }
 
   /**
@@ -242,7 +242,7 @@ export class Cluster extends Deployment {
    * await cluster.migrateSlot({ slot: 42, to: other, pauseAt: 'node-src' }); // the node misses this change
    */
   staleView(node: TestNode): Fault<MissedNews> {
-    return this.parts.topology.views.staleView(node);
+    return staleView(this.parts, node);
   }
 
   /**
@@ -258,7 +258,7 @@ export class Cluster extends Deployment {
     claimants: readonly [TestNode, TestNode],
     options: DisputeOptions = {},
   ): Promise<Fault<MissedNews>> {
-    return this.parts.topology.views.disputeSlot(slot, claimants, options);
+    return disputeSlot(this.parts, slot, claimants, options);
   }
 }
 

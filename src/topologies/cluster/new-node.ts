@@ -1,8 +1,10 @@
 /** The release and the zone of a node that joins, checked before it is created. */
-import type { NodePlan } from '../../backends/backend.js';
+import type { Instance, NodePlan } from '../../backends/backend.js';
 import { invalid } from '../../base/arguments.js';
+import { assertAble } from '../../protocol/refusals.js';
 import { isReadable, RDB_VERSION_72, RDB_VERSION_VALKEY } from '../../rdb/rdb-file.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
+import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { emptiestZone, hasZones, zoneDirective } from '../../testkit/nodes/zones.js';
 
@@ -42,4 +44,11 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
     CALL,
     `a ${version} node cannot replicate ${master.name} (${master.version}), because it cannot read RDB format version ${sends}. Choose another version, or copy the data with snapshot() and restore().`,
   );
+}
+
+export async function createInstance({ backend }: Kit, plan: NodePlan): Promise<Instance> {
+  if ((plan.version ?? backend.version) !== backend.version)
+    assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
+  const [instance] = await backend.createNodes(1, () => [plan]);
+  return instance as Instance;
 }

@@ -1,15 +1,14 @@
 /** Promotes a replica of a standalone server with the commands that an operator would use. */
 
 import { invalid } from '../../base/arguments.js';
-import type { FailoverResultOf, ServerFailoverOptionsOf } from '../../protocol/types/topology.js';
+import type { FailoverResultOf } from '../../protocol/types/topology.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
+import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { runOn } from '../operator.js';
+import type { ServerFailoverOptions } from '../../testkit/types.js';
 import { syncProblem } from '../replication.js';
 import type { StandaloneTopology } from './standalone-topology.js';
-
-export type ServerFailoverOptions = ServerFailoverOptionsOf<TestNode>;
 
 const CALL = 'failover()';
 /** How long a graceful failover waits for the replica to catch up. */
@@ -21,7 +20,7 @@ export async function failOver(
   kit: Kit<StandaloneTopology>,
   options: ServerFailoverOptions,
 ): Promise<FailoverResultOf<TestNode, Partition>> {
-  const { topology, time, faults, members } = kit;
+  const { topology, time, links, members } = kit;
   await time.settle();
   const demoted = topology.primary;
   const mode = options.mode ?? (demoted.state === 'running' ? 'graceful' : 'force');
@@ -31,7 +30,7 @@ export async function failOver(
     invalid(CALL, "a graceful failover needs a running, reachable primary. Use mode: 'force'.");
 
   const startMs = time.now();
-  const partition = oldMaster === 'partitioned' ? faults.isolate(demoted) : null;
+  const partition = oldMaster === 'partitioned' ? links.partition(CALL, [demoted], undefined, {}) : null;
   if (mode === 'graceful') await handOver(kit, demoted, promoted);
   if (oldMaster === 'dead' || (mode === 'crash' && partition === null)) await demoted.kill();
   if (mode !== 'graceful') await topology.promote(promoted, partition);

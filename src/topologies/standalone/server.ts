@@ -3,12 +3,13 @@
 import { acrossBuilds } from '../../base/realms.js';
 import { checkCalls } from '../../protocol/check-calls.js';
 import type { FailoverResultOf } from '../../protocol/types/topology.js';
+import type { Foundation } from '../../testkit/core.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
-import type { Foundation, Kit } from '../../testkit/kit.js';
+import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { ServerFailoverOptions } from '../../testkit/types.js';
 import type { Services } from '../deployment.js';
 import { Deployment } from '../deployment.js';
-import type { ServerFailoverOptions } from './server-failover.js';
 import { failOver } from './server-failover.js';
 import { StandaloneTopology } from './standalone-topology.js';
 
@@ -25,7 +26,7 @@ import { StandaloneTopology } from './standalone-topology.js';
 export class Server extends Deployment {
   static {
     acrossBuilds(Server, 'Server');
-    checkCalls(Server, '', ({ parts }) => parts.callTarget);
+    checkCalls(Server, '', ({ parts }) => parts);
   }
 
   /** @internal */

@@ -5,10 +5,10 @@ import { NODE_ID_LENGTH } from '../../cluster/constants.js';
 import type { NodeEvent } from '../../node/ports.js';
 import type { Fault } from '../../testkit/faults/fault.js';
 import type { Kit } from '../../testkit/kit.js';
+import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { HealthCondition, Topology } from '../../testkit/topology.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
-import { runOn } from '../operator.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
@@ -113,12 +113,8 @@ export class StandaloneTopology implements Topology {
   }
 
   async start(): Promise<void> {
-    const { pump, members } = this.#kit;
     this.#kit.startNodes();
-    syncReplicasNow(
-      pump,
-      members.flatMap(({ instance }) => instance.builtIn ?? []),
-    );
+    syncReplicasNow(this.#kit.pump, this.#kit.builtIn);
     await this.untilReady();
   }
 

@@ -4,15 +4,9 @@ import { invalid } from '../../../base/arguments.js';
 import type { ClusterState } from '../../../cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../../cluster/constants.js';
 import type { SlotRanges } from '../../../cluster/slots/slot-bitmap.js';
-import { noSuchNode } from '../../../protocol/node-directory.js';
+import { type NodeDirectory, noSuchNode } from '../../../protocol/node-directory.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../nodes/test-node.js';
-
-export interface DataNodes {
-  readonly nodes: readonly TestNode[];
-  /** Of standalone servers, the primary for every slot. */
-  nodeForSlot(slot: number): TestNode;
-}
 
 export class Masters {
   readonly nodes: readonly TestNode[];
@@ -21,7 +15,7 @@ export class Masters {
   readonly #importers = new Map<number, TestNode>();
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT if some of the data is out of reach. */
-  constructor(call: string, deployment: DataNodes) {
+  constructor(call: string, deployment: NodeDirectory<TestNode>) {
     const running = deployment.nodes.filter(({ isRunning }) => isRunning);
     const views = running.map(stateOf).filter((state) => state !== null);
     const masters = running.filter(({ role }) => role === 'master');

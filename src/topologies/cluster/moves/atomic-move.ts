@@ -6,9 +6,9 @@ import type { SlotMigrations } from '../../../cluster/slots/slot-migrations.js';
 import { checkCalls } from '../../../protocol/check-calls.js';
 import type { AtomicMovePoint } from '../../../protocol/types/topology.js';
 import { inValkey } from '../../../releases/since.js';
+import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { runOn } from '../../operator.js';
-import type { SlotMoveOwner } from './slot-move.js';
+import type { ClusterKit } from '../cluster-topology.js';
 
 type Migrations = Pick<SlotMigrations, 'family' | 'latestOf'>;
 
@@ -23,14 +23,6 @@ const POINTS: Readonly<Record<SlotMigrations['family'], readonly AtomicMovePoint
     ...['send-stream', 'wait-stream-eof', 'handoff', 'stream-eof', 'takeover'],
   ],
 };
-
-/** What an atomic move needs of time. */
-export interface AtomicMoveTime {
-  waitFor(
-    condition: () => boolean,
-    options: { readonly what: string; readonly timeout: number },
-  ): Promise<number>;
-}
 
 type Progress = ReturnType<SlotMigrations['latestOf']>;
 
@@ -53,23 +45,18 @@ export class AtomicMove implements AsyncDisposable {
   readonly slot: number;
   readonly source: TestNode;
   readonly target: TestNode;
-  readonly #owner: SlotMoveOwner;
-  readonly #time: AtomicMoveTime;
+  readonly #kit: ClusterKit;
   readonly #resetCount: number;
   /** Kept once the slot has moved: the nodes forget it when they restart. */
   #outcome: Progress | null = null;
 
-  constructor(
-    owner: SlotMoveOwner,
-    time: AtomicMoveTime,
-    { slot, source, target }: Pick<AtomicMove, 'slot' | 'source' | 'target'>,
-  ) {
+  /** @internal */
+  constructor(kit: ClusterKit, { slot, source, target }: Pick<AtomicMove, 'slot' | 'source' | 'target'>) {
     this.slot = slot;
     this.source = source;
     this.target = target;
-    this.#owner = owner;
-    this.#time = time;
-    this.#resetCount = owner.resetCount();
+    this.#kit = kit;
+    this.#resetCount = kit.topology.resetCount;
   }
 
   /**
@@ -97,7 +84,7 @@ export class AtomicMove implements AsyncDisposable {
     }
     if (point !== undefined && !POINTS[family].includes(point))
       invalid('migrateSlot()', `pauseAt must be one of ${POINTS[family].join(', ')}, got ${show(point)}`);
-    const { pump } = this.#owner;
+    const { pump } = this.#kit;
     if (point !== undefined) for (const holds of this.#holds) holds.hold(point);
     const slot = String(this.slot);
     if (family === 'valkey')
@@ -116,21 +103,21 @@ export class AtomicMove implements AsyncDisposable {
    * @throws RedisTestClusterError COMMAND_FAILED when the slot did not move, with the reason that the node reports.
    */
   async continue(): Promise<void> {
-    this.#owner.assertRunning();
-    this.#owner.pump.input(() => this.#release());
+    this.#kit.assertRunning();
+    this.#kit.pump.input(() => this.#release());
     await this.#untilEnd();
   }
 
   /** Cancels the migration, so that the source keeps the slot and its keys. It has no effect once the migration is finished. */
   async abort(): Promise<void> {
-    this.#owner.assertRunning();
-    const { pump } = this.#owner;
+    this.#kit.assertRunning();
+    const { pump } = this.#kit;
     if (!this.isFinished) {
       if (this.#leader === this.source) await runOn(this.source, pump, 'CLUSTER', 'CANCELSLOTMIGRATIONS');
       else await runOn(this.target, pump, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
     }
     pump.input(() => this.#release());
-    await this.#owner.deliverDue();
+    await this.#kit.time.advance(0);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -170,7 +157,7 @@ export class AtomicMove implements AsyncDisposable {
   }
 
   #wait(condition: () => boolean, what: string): Promise<number> {
-    return this.#time.waitFor(condition, { what, timeout: LIMIT_MS });
+    return this.#kit.time.waitFor(condition, { what, timeout: LIMIT_MS });
   }
 
   get #leader(): TestNode {
@@ -178,7 +165,7 @@ export class AtomicMove implements AsyncDisposable {
   }
 
   get #wasReset(): boolean {
-    return this.#owner.resetCount() !== this.#resetCount;
+    return this.#kit.topology.resetCount !== this.#resetCount;
   }
 
   get #latest(): Progress {

@@ -5,25 +5,21 @@
 
 import type { ClusterState } from '../../../cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../cluster/constants.js';
+import type { Kit } from '../../../testkit/kit.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { syncProblem } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import { disagreement } from '../readiness.js';
 
-export interface CalmOwner {
-  readonly nodes: readonly TestNode[];
-  /** Nodes are cut off, or what goes between them is held: it may stay as it is for ever. */
-  readonly links: { readonly isCutting: boolean };
-  runUntil(condition: () => boolean, limitMs: number): Promise<boolean>;
-}
-
 /** Virtual time after which a move begins all the same, and says by itself what is in its way. */
 const PATIENCE_MS = 60_000;
 
 /** Resolves when the running nodes agree on who is what, and replicas have what their masters sent. At once where they do. */
-export async function untilCalm({ nodes, links, runUntil }: CalmOwner): Promise<void> {
+export async function untilCalm({ members: nodes, links, time, backend }: Kit): Promise<void> {
+  // Real servers do not show what is in progress.
+  if (!backend.capabilities.has('node-state')) return;
   if (isCalm(nodes) || links.isCutting || nodes.some(({ instance }) => instance.busFilter !== null)) return;
-  await runUntil(() => isCalm(nodes), PATIENCE_MS);
+  await time.runUntil(() => isCalm(nodes), { timeout: PATIENCE_MS });
 }
 
 function isCalm(nodes: readonly TestNode[]): boolean {

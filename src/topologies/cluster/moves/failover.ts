@@ -1,35 +1,34 @@
 /** Carries out a failover: brings it about, waits until it is seen, and leaves the old master as it was asked for. */
 
-import type { RealTimePump } from '../../../io/real-time-pump.js';
-import type { FailoverResultOf } from '../../../protocol/types/topology.js';
-import type { ClientFault } from '../../../testkit/faults/client-fault.js';
-import type { ClientFaults } from '../../../testkit/faults/client-faults.js';
-import type { LinkFaults, Partition } from '../../../testkit/faults/link-faults.js';
+import type { FailoverOptions, FailoverResultOf } from '../../../protocol/types/topology.js';
+import type { ClientFault } from '../../../testkit/faults/client-faults.js';
+import type { Partition } from '../../../testkit/faults/link-faults.js';
+import type { Kit } from '../../../testkit/kit.js';
+import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import type { Time } from '../../../testkit/time/time.js';
-import { runOn } from '../../operator.js';
-import { electableAtMs, followsWell } from './calm.js';
+import { electableAtMs, followsWell, untilCalm } from './calm.js';
 import type { FailoverPlan } from './failover-plan.js';
+import { planFailover } from './failover-plan.js';
 
 /** The outcome of a failover. */
 export type FailoverResult = FailoverResultOf<TestNode, Partition>;
-
-/** What a failover needs of its cluster. */
-export interface FailoverOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  readonly links: LinkFaults;
-  readonly clients: ClientFaults;
-  readonly time: Pick<Time, 'now' | 'waitFor' | 'waitInRealTime'>;
-}
 
 /** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
 const TIMEOUTS_TO_WAIT = 8;
 const REAL_RETRY_MS = 2000;
 const LEAST_LIMIT_MS = 60_000;
 
-export class Failover {
-  readonly #owner: FailoverOwner;
+export async function failover(
+  kit: Kit,
+  target: TestNode,
+  options: FailoverOptions = {},
+): Promise<FailoverResult> {
+  await untilCalm(kit);
+  return await new Failover(kit, planFailover(target, options)).run();
+}
+
+class Failover {
+  readonly #kit: Kit;
   readonly #plan: FailoverPlan;
   readonly #candidates: readonly TestNode[];
   #partition: Partition | null = null;
@@ -37,8 +36,8 @@ export class Failover {
   #isAsking = false;
   #askedAtMs = 0;
 
-  constructor(owner: FailoverOwner, plan: FailoverPlan) {
-    this.#owner = owner;
+  constructor(kit: Kit, plan: FailoverPlan) {
+    this.#kit = kit;
     this.#plan = plan;
     const { candidate, master } = plan;
     this.#candidates = candidate === null ? master.replicas : [candidate];
@@ -48,7 +47,7 @@ export class Failover {
     const { after, master, mode, oldMaster } = this.#plan;
     await this.#untilElectable();
     const waiting = after === null ? null : await this.#waitForCommands(after);
-    const startedAtMs = this.#owner.time.now();
+    const startedAtMs = this.#kit.time.now();
     const restore = await this.#keepOthersOut();
     try {
       await this.#begin();
@@ -66,7 +65,7 @@ export class Failover {
     return {
       promoted: this.#promoted as TestNode,
       demoted: master,
-      ms: this.#owner.time.now() - startedAtMs,
+      ms: this.#kit.time.now() - startedAtMs,
       partition: this.#partition,
     };
   }
@@ -77,13 +76,13 @@ export class Failover {
     const { commands, command, limitMs } = after;
     const before = master.counters.commands(command);
     const seen = (): number => master.counters.commands(command) - before;
-    const hold = this.#owner.clients.inject(
+    const hold = this.#kit.clients.faults.inject(
       [master],
       { hold: 'command' },
       { after: commands, ...(command === undefined ? {} : { command }) },
     );
     try {
-      await this.#owner.time.waitInRealTime(
+      await this.#kit.time.waitInRealTime(
         () => seen() >= commands && master.instance.hasAnswered,
         () => `${commands} command(s) at ${master.name} before its failover, saw ${seen()}`,
         limitMs,
@@ -113,7 +112,7 @@ export class Failover {
     const set = async (value: (meanwhile: boolean) => boolean): Promise<void> => {
       for (const { node, directive, meanwhile } of changes) {
         if (node.state !== 'running') continue;
-        await runOn(node, this.#owner.pump, 'CONFIG', 'SET', directive, value(meanwhile) ? 'yes' : 'no');
+        await runOn(node, this.#kit.pump, 'CONFIG', 'SET', directive, value(meanwhile) ? 'yes' : 'no');
       }
     };
     await set((meanwhile) => meanwhile);
@@ -123,7 +122,7 @@ export class Failover {
   async #begin(): Promise<void> {
     const { mode, oldMaster, master, candidate } = this.#plan;
     if (oldMaster === 'partitioned')
-      this.#partition = this.#owner.links.partition('failover()', [master], undefined, {});
+      this.#partition = this.#kit.links.partition('failover()', [master], undefined, {});
     else if (mode === 'crash' || (oldMaster === 'dead' && mode !== 'graceful' && master.isRunning))
       await master.kill();
     if (mode === 'crash' || candidate === null) return;
@@ -132,19 +131,19 @@ export class Failover {
 
   async #ask(candidate: TestNode): Promise<void> {
     const { mode } = this.#plan;
-    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#owner.time.now();
+    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#kit.time.now();
     const word = mode === 'graceful' ? [] : [mode.toUpperCase()];
-    await runOn(candidate, this.#owner.pump, 'CLUSTER', 'FAILOVER', ...word);
+    await runOn(candidate, this.#kit.pump, 'CLUSTER', 'FAILOVER', ...word);
   }
 
   /** An election too soon after the last one would be lost. Where links are cut, a graceful one may wait for its replica in vain. */
   async #untilElectable(): Promise<void> {
     const { mode, master } = this.#plan;
-    const { nodes, links } = this.#owner;
+    const { members: nodes, links } = this.#kit;
     if (mode === 'takeover') return;
     const atMs = Math.max(0, ...this.#candidates.map((node) => electableAtMs(node, master, nodes)));
     const isReady = (): boolean =>
-      this.#owner.time.now() >= atMs &&
+      this.#kit.time.now() >= atMs &&
       (mode !== 'graceful' || links.isCutting || this.#candidates.every((node) => followsWell(node, master)));
     if (isReady()) return;
     await this.#waitUntil(isReady, `${master.name} to be ready for a failover`);
@@ -158,7 +157,7 @@ export class Failover {
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
     // A real server does not report a manual failover in progress, and asking again restarts it.
-    if (this.#askedAtMs > 0 && this.#owner.time.now() < this.#askedAtMs + REAL_RETRY_MS) return;
+    if (this.#askedAtMs > 0 && this.#kit.time.now() < this.#askedAtMs + REAL_RETRY_MS) return;
     this.#isAsking = true;
     const done = (): void => {
       this.#isAsking = false;
@@ -179,10 +178,10 @@ export class Failover {
   /** Who is cut off cannot see it; that is everybody who has not heard of it within the node timeout. */
   async #untilSeen(): Promise<void> {
     const { master, oldMaster } = this.#plan;
-    const patienceEndsAtMs = this.#owner.time.now() + this.#nodeTimeoutMs;
+    const patienceEndsAtMs = this.#kit.time.now() + this.#nodeTimeoutMs;
     const demotedWell = (): boolean => oldMaster !== 'replica' || master.role === 'replica';
     await this.#waitUntil(
-      () => demotedWell() && (this.#isSeenByAll() || this.#owner.time.now() >= patienceEndsAtMs),
+      () => demotedWell() && (this.#isSeenByAll() || this.#kit.time.now() >= patienceEndsAtMs),
       `all nodes to see the failover of ${master.name}`,
     );
   }
@@ -190,7 +189,7 @@ export class Failover {
   #isSeenByAll(): boolean {
     const promoted = this.#promoted as TestNode;
     const own = promoted.instance.node.cluster?.state.myself;
-    return this.#owner.nodes.every((viewer) => {
+    return this.#kit.members.every((viewer) => {
       if (viewer.state !== 'running' || (this.#partition?.isActive === true && viewer === this.#plan.master))
         return true;
       const seen = viewer.instance.node.cluster?.state.nodes.get(promoted.id);
@@ -204,7 +203,7 @@ export class Failover {
   }
 
   #waitUntil(condition: () => boolean, what: string): Promise<number> {
-    return this.#owner.time.waitFor(condition, { what, timeout: this.#limitMs });
+    return this.#kit.time.waitFor(condition, { what, timeout: this.#limitMs });
   }
 
   get #limitMs(): number {

@@ -1,69 +1,64 @@
 /** Nodes that join and leave, as redis-cli --cluster add-node and del-node let them. */
 
-import type { RealTimePump } from '../../../io/real-time-pump.js';
+import type { Kit } from '../../../testkit/kit.js';
+import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { runOn } from '../../operator.js';
 import { assertAdmitted } from '../formation-wait.js';
-
-/** What joining and leaving need of their cluster. */
-export interface MembershipOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  waitUntil(condition: () => boolean | Promise<boolean>, what: string): Promise<number>;
-}
 
 /** Virtual time after which a handshake has failed, or takes place anew without harm. */
 const HANDSHAKE_MS = 20_000;
 
 /** CLUSTER MEET, and CLUSTER REPLICATE when it has a master; until all that run know it and it is in sync. */
-export async function join(owner: MembershipOwner, node: TestNode, master: TestNode | null): Promise<void> {
-  const others = runningBeside(owner, node);
+export async function join(kit: Kit, node: TestNode, master: TestNode | null): Promise<void> {
+  const others = runningBeside(kit, node);
   const [contact] = master === null ? others : [master];
   if (contact === undefined) return;
+  const waitUntil = (holds: () => boolean | Promise<boolean>, what: string) =>
+    kit.time.waitFor(holds, { what });
   let metAtMs = 0;
   const meet = async (): Promise<void> => {
-    metAtMs = owner.pump.clock.nowMs();
+    metAtMs = kit.pump.clock.nowMs();
     const { ip: host, port, busPort } = contact.instance.addressForNodes;
-    await runOn(node, owner.pump, 'CLUSTER', 'MEET', host, port, busPort);
+    await runOn(node, kit.pump, 'CLUSTER', 'MEET', host, port, busPort);
   };
   await meet();
-  await owner.waitUntil(async () => {
+  await waitUntil(async () => {
     // A handshake whose messages were lost is forgotten after a while, and nobody begins another one.
-    const isLate = owner.pump.clock.nowMs() - metAtMs > HANDSHAKE_MS;
+    const isLate = kit.pump.clock.nowMs() - metAtMs > HANDSHAKE_MS;
     if (isLate && !(knows(contact, node) && knows(node, contact))) await meet();
-    return runningBeside(owner, node).every((other) => knows(other, node) && knows(node, other));
+    return runningBeside(kit, node).every((other) => knows(other, node) && knows(node, other));
   }, `${node.name} to be known to all nodes`);
-  await owner.waitUntil(() => isOk(node) || !isOk(contact), `${node.name} to report cluster_state:ok`);
+  await waitUntil(() => isOk(node) || !isOk(contact), `${node.name} to report cluster_state:ok`);
   if (master === null) return;
-  await owner.waitUntil(() => seesAsMaster(node, master), `${node.name} to see ${master.name} as a master`);
-  await runOn(node, owner.pump, 'CLUSTER', 'REPLICATE', master.id);
-  await owner.waitUntil(() => {
+  await waitUntil(() => seesAsMaster(node, master), `${node.name} to see ${master.name} as a master`);
+  await runOn(node, kit.pump, 'CLUSTER', 'REPLICATE', master.id);
+  await waitUntil(() => {
     assertAdmitted(node);
     // Where a master had no replica it may have gone there at once (cluster-allow-replica-migration).
     const followed = node.master ?? master;
     return (
-      isInSync(node, followed) && runningBeside(owner, node).every((other) => lists(other, node, followed))
+      isInSync(node, followed) && runningBeside(kit, node).every((other) => lists(other, node, followed))
     );
   }, `${node.name} to be a replica of ${master.name} that all nodes list`);
 }
 
 /** CLUSTER FORGET everywhere. Whoever still replicates from it is told to replicate from the other master first. */
-export async function leave(owner: MembershipOwner, node: TestNode, heir: TestNode | null): Promise<void> {
+export async function leave(kit: Kit, node: TestNode, heir: TestNode | null): Promise<void> {
   const { id } = node;
-  const others = runningBeside(owner, node);
+  const others = runningBeside(kit, node);
   const replicates = (other: TestNode): boolean =>
     other.instance.node.cluster?.state.myself.replicaOf?.id === id;
   for (const other of others) {
     if (heir !== null && other !== heir && replicates(other))
-      await runOn(other, owner.pump, 'CLUSTER', 'REPLICATE', heir.id);
+      await runOn(other, kit.pump, 'CLUSTER', 'REPLICATE', heir.id);
   }
   for (const other of others) {
     if (other.instance.node.cluster?.state.nodes.get(id) === undefined) continue;
-    await runOn(other, owner.pump, 'CLUSTER', 'FORGET', id);
+    await runOn(other, kit.pump, 'CLUSTER', 'FORGET', id);
   }
 }
 
-function runningBeside({ nodes }: MembershipOwner, node: TestNode): TestNode[] {
+function runningBeside({ members: nodes }: Kit, node: TestNode): TestNode[] {
   return nodes.filter((other) => other !== node && other.state === 'running');
 }
 

@@ -5,8 +5,8 @@ import type { RealTimePump } from '../../../io/real-time-pump.js';
 import type { Database } from '../../../keyspace/database.js';
 import type { CommandArgument } from '../../../protocol/types/nodes.js';
 import type { ByteString } from '../../../resp/byte-string.js';
+import { pipelineOn, runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { pipelineOn, runOn } from '../../operator.js';
 
 /** That of redis-cli, ms. */
 const MIGRATE_TIMEOUT_MS = 60_000;

@@ -2,10 +2,10 @@
 
 import { SLOT_COUNT } from '../../../cluster/constants.js';
 import { nextLoopTurn, realNowMs } from '../../../io/natives.js';
+import type { Kit } from '../../../testkit/kit.js';
+import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { pipelineOn } from '../../operator.js';
 import { keysOfSlot, migrateKeys } from './node-commands.js';
-import type { SlotMoveOwner } from './slot-move.js';
 
 /** One slot on its way. */
 export interface PlannedMove {
@@ -27,7 +27,7 @@ const GOSSIP_MS = 2000;
  * Moves slots in groups: each command of a slot's move is sent for all slots of a group at once, so that a node saves its
  * nodes.conf and tells its news once for a group. Clients go on meanwhile, and virtual time does not.
  */
-export async function moveSlots(owner: SlotMoveOwner, moves: readonly PlannedMove[]): Promise<void> {
+export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promise<void> {
   for (let first = 0; first < moves.length; ) {
     const { from, to, slot } = moves[first] as PlannedMove;
     const candidates: number[] = [];
@@ -40,40 +40,30 @@ export async function moveSlots(owner: SlotMoveOwner, moves: readonly PlannedMov
     const isEmpty = !filled.has(slot);
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
     const slots = candidates.slice(0, Math.min(end < 0 ? candidates.length : end, mostOf(isEmpty)));
-    owner.assertRunning();
-    if (!isEmpty) await moveGroup(owner, from, to, slots);
+    kit.assertRunning();
+    if (!isEmpty) await moveGroup(kit, from, to, slots);
     else
-      await (from.instance.builtIn === null ? moveEmptyGroupOnServers : moveEmptyGroup)(
-        owner,
-        from,
-        to,
-        slots,
-      );
+      await (from.instance.builtIn === null ? moveEmptyGroupOnServers : moveEmptyGroup)(kit, from, to, slots);
     first += slots.length;
     await nextLoopTurn();
   }
-  await owner.deliverDue();
+  await kit.time.advance(0);
 }
 
 function mostOf(isEmpty: boolean): number {
   return isEmpty ? EMPTY_GROUP_SIZE : GROUP_SIZE;
 }
 
-async function moveGroup(
-  owner: SlotMoveOwner,
-  from: TestNode,
-  to: TestNode,
-  slots: readonly number[],
-): Promise<void> {
-  const { pump } = owner;
-  await setSlots(owner, to, slots, 'IMPORTING', from);
-  await setSlots(owner, from, slots, 'MIGRATING', to);
+async function moveGroup(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
+  const { pump } = kit;
+  await setSlots(kit, to, slots, 'IMPORTING', from);
+  await setSlots(kit, from, slots, 'MIGRATING', to);
   for (const slot of slots) {
     for (let keys = keysOfSlot(from, slot, BATCH); keys.length > 0; keys = keysOfSlot(from, slot, BATCH))
       await migrateKeys(pump, from, to, keys);
   }
-  await setSlots(owner, to, slots, 'NODE', to);
-  await tellOthers(owner, from, to, slots);
+  await setSlots(kit, to, slots, 'NODE', to);
+  await tellOthers(kit, from, to, slots);
 }
 
 /**
@@ -81,18 +71,18 @@ async function moveGroup(
  * the new owner gets its epoch and tells everybody of all.
  */
 async function moveEmptyGroup(
-  owner: SlotMoveOwner,
+  kit: Kit,
   from: TestNode,
   to: TestNode,
   slots: readonly number[],
 ): Promise<void> {
-  await claim(owner, from, to, slots);
-  await tellOthers(owner, from, to, slots);
+  await claim(kit, from, to, slots);
+  await tellOthers(kit, from, to, slots);
 }
 
 /** On real servers, clients can write between any two commands. The source holds their writes until it knows the new owner. */
 async function moveEmptyGroupOnServers(
-  owner: SlotMoveOwner,
+  kit: Kit,
   from: TestNode,
   to: TestNode,
   slots: readonly number[],
@@ -104,37 +94,32 @@ async function moveEmptyGroupOnServers(
     const last = empty.at(-1);
     if (last === undefined) return;
     // Without a higher epoch, the source's next heartbeat would take the ranges back.
-    await pipelineOn(to, owner.pump, [['CLUSTER', 'BUMPEPOCH']]);
-    await claim(owner, from, to, empty);
+    await pipelineOn(to, kit.pump, [['CLUSTER', 'BUMPEPOCH']]);
+    await claim(kit, from, to, empty);
     const isUnaware = ({ state, instance }: TestNode): boolean =>
       state === 'running' && instance.node.cluster?.state.slots.ownerOf(last)?.id !== to.id;
-    for (const endMs = realNowMs() + GOSSIP_MS; owner.nodes.some(isUnaware) && realNowMs() < endMs; )
-      await owner.deliverDue();
+    for (const endMs = realNowMs() + GOSSIP_MS; kit.members.some(isUnaware) && realNowMs() < endMs; )
+      await kit.time.advance(0);
     for (const slot of empty) moved.add(slot);
   });
-  await tellOthers(owner, from, to, [...moved]);
+  await tellOthers(kit, from, to, [...moved]);
   const rest = slots.filter((slot) => !moved.has(slot));
   for (let first = 0; first < rest.length; first += GROUP_SIZE)
-    await moveGroup(owner, from, to, rest.slice(first, first + GROUP_SIZE));
+    await moveGroup(kit, from, to, rest.slice(first, first + GROUP_SIZE));
 }
 
-async function claim(
-  owner: SlotMoveOwner,
-  from: TestNode,
-  to: TestNode,
-  slots: readonly number[],
-): Promise<void> {
+async function claim(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
   const last = slots.slice(-1);
   const ranges = rangesOf(slots.slice(0, -1)).flat();
-  await setSlots(owner, to, last, 'IMPORTING', from);
+  await setSlots(kit, to, last, 'IMPORTING', from);
   if (ranges.length > 0) {
-    await pipelineOn(to, owner.pump, [
+    await pipelineOn(to, kit.pump, [
       ['CLUSTER', 'DELSLOTSRANGE', ...ranges],
       ['CLUSTER', 'ADDSLOTSRANGE', ...ranges],
     ]);
   }
-  await setSlots(owner, to, last, 'NODE', to);
-  await owner.deliverDue();
+  await setSlots(kit, to, last, 'NODE', to);
+  await kit.time.advance(0);
 }
 
 /** Of ascending slots. */
@@ -149,19 +134,14 @@ function rangesOf(slots: readonly number[]): readonly (readonly [first: number, 
 }
 
 /** First who had them, then all other masters, unless they know it already. */
-async function tellOthers(
-  owner: SlotMoveOwner,
-  from: TestNode,
-  to: TestNode,
-  slots: readonly number[],
-): Promise<void> {
-  for (const node of [from, ...owner.nodes.filter((other) => other !== from && other !== to)]) {
+async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
+  for (const node of [from, ...kit.members.filter((other) => other !== from && other !== to)]) {
     // Who has just lost its last slot is a replica by now.
     if (node.state !== 'running' || node.role !== 'master') continue;
     const known = node.instance.node.cluster?.state.slots;
     const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
     if (news.length === 0) continue;
-    await setSlots(owner, node, news, 'NODE', to).catch((error: unknown) => {
+    await setSlots(kit, node, news, 'NODE', to).catch((error: unknown) => {
       // A real server can become one while these commands run.
       if (node.role === 'master') throw error;
     });
@@ -169,7 +149,7 @@ async function tellOthers(
 }
 
 async function setSlots(
-  { pump }: SlotMoveOwner,
+  { pump }: Kit,
   node: TestNode,
   slots: readonly number[],
   action: string,

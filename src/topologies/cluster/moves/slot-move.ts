@@ -1,23 +1,14 @@
 /** A hash slot on its way from one master to another, step by step, in the order of redis-cli --cluster reshard. */
 
 import { invalid } from '../../../base/arguments.js';
-import type { RealTimePump } from '../../../io/real-time-pump.js';
 import { checkCalls } from '../../../protocol/check-calls.js';
 import type { SlotMovePoint, SlotMoveState } from '../../../protocol/types/topology.js';
 import type { ByteString } from '../../../resp/byte-string.js';
+import { fromByteString, toByteString } from '../../../resp/byte-string.js';
+import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { runOn } from '../../operator.js';
+import type { ClusterKit } from '../cluster-topology.js';
 import { keysOfSlot, migrateKeys } from './node-commands.js';
-
-/** What a move needs of its cluster. */
-export interface SlotMoveOwner {
-  readonly pump: RealTimePump;
-  readonly nodes: readonly TestNode[];
-  assertRunning(): void;
-  /** Lets what was sent at this moment arrive. */
-  deliverDue(): Promise<void>;
-  resetCount(): number;
-}
 
 /**
  * A slot migration. It stays paused until step(), continue() or abort(). With `await using`, an unfinished
@@ -37,7 +28,7 @@ export class SlotMove implements AsyncDisposable {
   readonly source: TestNode;
   /** The new owner. */
   readonly target: TestNode;
-  readonly #owner: SlotMoveOwner;
+  readonly #kit: ClusterKit;
   readonly #batch: number;
   readonly #resetCount: number;
   #state: SlotMoveState = 'importing';
@@ -45,18 +36,18 @@ export class SlotMove implements AsyncDisposable {
   /** Steps are taken one after the other, whoever asks for them. */
   #work: Promise<void> = Promise.resolve();
 
-  /** @hidden `batch` is the number of keys per MIGRATE. */
-  constructor(owner: SlotMoveOwner, slot: number, source: TestNode, target: TestNode, batch: number) {
-    this.#owner = owner;
+  /** @internal `batch` is the number of keys per MIGRATE. */
+  constructor(kit: ClusterKit, slot: number, source: TestNode, target: TestNode, batch: number) {
+    this.#kit = kit;
     this.slot = slot;
     this.source = source;
     this.target = target;
     this.#batch = batch;
-    this.#resetCount = owner.resetCount();
+    this.#resetCount = kit.topology.resetCount;
   }
 
   get state(): SlotMoveState {
-    const wasReset = this.#owner.resetCount() !== this.#resetCount;
+    const wasReset = this.#kit.topology.resetCount !== this.#resetCount;
     return wasReset && this.#state !== 'done' ? 'aborted' : this.#state;
   }
 
@@ -72,7 +63,7 @@ export class SlotMove implements AsyncDisposable {
 
   /** Those keys, in the order of migration. */
   get movedKeys(): readonly string[] {
-    return this.#moved.map((key) => Buffer.from(key, 'latin1').toString('utf8'));
+    return this.#moved.map(fromByteString);
   }
 
   /** The number of keys still on the source. */
@@ -83,7 +74,7 @@ export class SlotMove implements AsyncDisposable {
   /** @hidden The first step. */
   async begin(): Promise<void> {
     await this.#setSlot(this.target, 'IMPORTING', this.source);
-    await this.#owner.deliverDue();
+    await this.#kit.time.advance(0);
   }
 
   /**
@@ -128,13 +119,13 @@ export class SlotMove implements AsyncDisposable {
         );
       if (this.#state === 'node-dst' || this.#state === 'node-src') await this.#moveBack();
       else await this.#closeBoth();
-      await this.#owner.deliverDue();
+      await this.#kit.time.advance(0);
       this.#state = 'aborted';
     });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.isFinished && this.#isUsable) await this.abort();
+    if (!this.isFinished && !this.#kit.isStopped) await this.abort();
   }
 
   async #step(keys: number): Promise<void> {
@@ -160,7 +151,7 @@ export class SlotMove implements AsyncDisposable {
         this.#state = 'node-src';
         break;
       case 'node-src':
-        for (const node of this.#owner.nodes) {
+        for (const node of this.#kit.members) {
           if (node === this.source || node === this.target) continue;
           if (node.state === 'running' && node.role === 'master')
             await this.#setSlot(node, 'NODE', this.target);
@@ -171,7 +162,7 @@ export class SlotMove implements AsyncDisposable {
       case 'aborted':
         return;
     }
-    await this.#owner.deliverDue();
+    await this.#kit.time.advance(0);
   }
 
   /** @param wanted how many, or which. All that are there when there are fewer. */
@@ -179,12 +170,12 @@ export class SlotMove implements AsyncDisposable {
     while (this.#state === 'importing') await this.#step(0);
     if (typeof wanted !== 'number') {
       const present = new Set(this.#keysOf(this.source));
-      const named = wanted.map((key) => Buffer.from(key, 'utf8').toString('latin1'));
+      const named = wanted.map(toByteString);
       const absent = named.filter((key) => !present.has(key));
       if (absent.length > 0)
         invalid(
           'migrateSlot()',
-          `pauseAt: ${this.source.name} has no key ${absent.join(', ')} in slot ${this.slot}`,
+          `pauseAt: ${this.source.name} has no key ${absent.map(fromByteString).join(', ')} in slot ${this.slot}`,
         );
       await this.#migrate(named);
     } else {
@@ -195,12 +186,12 @@ export class SlotMove implements AsyncDisposable {
       }
     }
     this.#state = 'keys';
-    await this.#owner.deliverDue();
+    await this.#kit.time.advance(0);
   }
 
   async #migrate(keys: readonly ByteString[]): Promise<void> {
     try {
-      await migrateKeys(this.#owner.pump, this.source, this.target, keys);
+      await migrateKeys(this.#kit.pump, this.source, this.target, keys);
       this.#moved.push(...keys);
     } catch (error) {
       // Some may have gone before one was refused.
@@ -229,7 +220,7 @@ export class SlotMove implements AsyncDisposable {
     for (;;) {
       const keys = this.#keysOf(this.target, this.#batch);
       if (keys.length === 0) break;
-      await migrateKeys(this.#owner.pump, this.target, this.source, keys, 'REPLACE');
+      await migrateKeys(this.#kit.pump, this.target, this.source, keys, 'REPLACE');
     }
     this.#moved = [];
   }
@@ -250,7 +241,7 @@ export class SlotMove implements AsyncDisposable {
   async #setSlot(node: TestNode, action: string, other?: TestNode): Promise<void> {
     await runOn(
       node,
-      this.#owner.pump,
+      this.#kit.pump,
       'CLUSTER',
       'SETSLOT',
       this.slot,
@@ -265,20 +256,11 @@ export class SlotMove implements AsyncDisposable {
 
   #inTurn(work: () => Promise<void>): Promise<void> {
     const done = this.#work.then(() => {
-      this.#owner.assertRunning();
+      this.#kit.assertRunning();
       this.#state = this.state;
       return work();
     });
     this.#work = done.catch(() => undefined);
     return done;
-  }
-
-  get #isUsable(): boolean {
-    try {
-      this.#owner.assertRunning();
-      return true;
-    } catch {
-      return false;
-    }
   }
 }

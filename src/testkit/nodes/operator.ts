@@ -1,11 +1,11 @@
 /** Commands that the test kit sends as an operator would, each on its own connection. */
 
-import { RedisTestClusterError } from '../base/error.js';
-import type { RealTimePump } from '../io/real-time-pump.js';
-import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
-import { CommandClient } from '../testkit/nodes/command-client.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
-import { awaitReply } from '../testkit/time/await-reply.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { CommandArgument, CommandReply } from '../../protocol/types/nodes.js';
+import { awaitReply } from '../time/await-reply.js';
+import { CommandClient } from './command-client.js';
+import type { TestNode } from './test-node.js';
 
 /** @returns the reply. @throws as pipelineOn */
 export async function runOn(
