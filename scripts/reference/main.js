@@ -3,7 +3,9 @@ import { register } from 'node:module';
 import { prepareDeclarations } from './declarations.js';
 
 register('./typescript6.js', import.meta.url);
-const { Application, Converter, ReflectionKind } = await import('typedoc');
+const { Application, Comment, Converter, ParameterReflection, ReflectionFlag, ReflectionKind } = await import(
+  'typedoc'
+);
 
 /** Import names by declaration file. The first one documents what several of them export. */
 const ENTRIES = new Map([
@@ -12,6 +14,13 @@ const ENTRIES = new Map([
   ['hooks/vitest', 'redis-test-cluster/vitest'],
   ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
 ]);
+/** What the methods of remote handles derive from. @type {Record<string, string>} */
+const ORIGINALS = {
+  RemoteCluster: 'Cluster',
+  RemoteServer: 'Server',
+  RemoteDeployment: 'Deployment',
+  RemoteNode: 'TestNode',
+};
 /** The classes that users construct. The constructors of the others take internal objects. */
 const CONSTRUCTED = /^(Random|RedisTestClusterError)$/;
 
@@ -55,6 +64,7 @@ app.converter.on(
       )
         project.removeReflection(each);
     hideInheritance(project);
+    spreadParameters(project);
   },
   Number.MAX_SAFE_INTEGER,
 );
@@ -84,6 +94,26 @@ function hideInheritance({ reflections }) {
       'typeHierarchy',
     ])
       Reflect.set(each, key, undefined);
+}
+
+/** The methods of remote handles are derived types. Shows `...args: [a: A, b?: B]` and the original's summary, as editors do. @param {import('typedoc').ProjectReflection} project */
+function spreadParameters(project) {
+  for (const signature of project.getReflectionsByKind(ReflectionKind.CallSignature)) {
+    if (!signature.isSignature()) continue;
+    const [first] = signature.parameters ?? [];
+    if (!first?.flags.isRest || first.type?.type !== 'tuple') continue;
+    const members = first.type.elements.filter((each) => each.type === 'namedTupleMember');
+    if (members.length < first.type.elements.length) continue;
+    const { name: method, parent: handle } = signature.parent;
+    const original = project.children?.[0]?.getChildByName([ORIGINALS[handle?.name ?? ''] ?? '', method]);
+    const summary = original?.isDeclaration() && original.signatures?.[0]?.comment?.summary;
+    if (summary) signature.comment = new Comment(summary);
+    signature.parameters = members.map(({ name, element, isOptional }) => {
+      const parameter = new ParameterReflection(name, ReflectionKind.Parameter, signature);
+      parameter.setFlag(ReflectionFlag.Optional, isOptional);
+      return Object.assign(parameter, { type: element });
+    });
+  }
 }
 
 /** Drops the supporting types that only hidden constructors and base types led to. @param {import('typedoc').ProjectReflection} project */

@@ -137,6 +137,19 @@ class TypeWriter {
     return kept.length > 0 || own === undefined || this.writtenOut.has(`type ${path}`) ? kept : [own];
   }
 
+  /** `...args: [A, B]` is the same as two parameters. @param {string} path @param {ts.Signature} signature */
+  #parametersOf(path, { parameters }) {
+    const { checker } = this;
+    return parameters.flatMap((parameter, index) => {
+      const type = checker.getTypeOfSymbol(parameter);
+      const { valueDeclaration: node } = parameter;
+      const isSpread = node !== undefined && ts.isParameter(node) && node.dotDotDotToken !== undefined;
+      return isSpread && checker.isTupleType(type) && !this.recorded.has(`type ${path}(${index}): tuple`)
+        ? checker.getTypeArguments(/** @type {ts.TypeReference} */ (type))
+        : [type];
+    });
+  }
+
   /** Tells the members of a discriminated union apart. @param {ts.Type} type */
   #variant(type) {
     const property = this.names.has(type) ? undefined : type.getProperty('kind');
@@ -161,8 +174,8 @@ class TypeWriter {
     const constructors = CONSTRUCTED.test(path) ? type.getConstructSignatures() : [];
     for (const signature of [...type.getCallSignatures(), ...constructors]) {
       if (signature.declaration === undefined || isHidden(signature.declaration)) continue;
-      for (const [index, parameter] of signature.parameters.entries())
-        this.write(`${path}(${index})`, checker.getTypeOfSymbol(parameter), outer);
+      for (const [index, parameter] of this.#parametersOf(path, signature).entries())
+        this.write(`${path}(${index})`, parameter, outer);
       this.write(`${path}()`, signature.getReturnType(), outer);
     }
   }

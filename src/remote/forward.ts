@@ -1,4 +1,4 @@
-/** Gives a remote handle its methods from the declarations. Their signatures are in the interface of the handle's name. */
+/** Gives a remote handle its methods from the declarations. Their types derive from the handle in process: see Forwarded. */
 import { tracedAsync } from '../base/call-site.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
 import { type Method, type Params, paramsOf, shortName } from '../protocol/method.js';

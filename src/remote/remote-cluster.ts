@@ -2,28 +2,19 @@ import { tracedAsync } from '../base/call-site.js';
 import { acrossBuilds } from '../base/realms.js';
 import { checkCalls } from '../protocol/check-calls.js';
 import type { HitOptions, MessageOf } from '../protocol/types/faults.js';
-import type { AddressMap, ClientAddressesOf, OneOrMore } from '../protocol/types/nodes.js';
+import type { AddressMap, ClientAddressesOf } from '../protocol/types/nodes.js';
 import type {
-  AddNodeOptionsOf,
-  Announcement,
   AtomicMigrateOptionsOf,
-  DisputeOptions,
-  FailoverOptions,
   MigrateSlotOptionsOf,
-  MissedNewsOf,
-  RebalanceOptionsOf,
   ReplacementOf,
-  ReshardOptionsOf,
   SlotMovePoint,
   SlotMoveState,
 } from '../protocol/types/topology.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
 import { forward } from './forward.js';
-import {
-  RemoteDeployment,
-  type RemoteFailoverResult,
-  type RemoteMessageFilter,
-} from './remote-deployment.js';
-import type { RemoteFault, RemoteHandle, RemoteNode } from './remote-node.js';
+import { RemoteDeployment, type RemoteMessageFilter } from './remote-deployment.js';
+import type { Forwarded, RemoteFault, RemoteHandle, RemoteNode } from './remote-node.js';
 import { type ConnectOptions, RemoteNodes } from './remote-nodes.js';
 
 /** An atomic slot migration in another process. Its fields are as of its last call. */
@@ -55,42 +46,25 @@ export interface RemoteSlotMove extends RemoteAtomicMove {
   continueTo(point: SlotMovePoint): Promise<void>;
 }
 
-export interface RemoteCluster {
+/** Properties, overloads, and methods whose arguments differ here. */
+interface WrittenOut {
+  /** Maps the addresses of mapAddresses() to the real ones. */
+  readonly natMap: Promise<AddressMap>;
   /** Drops cluster bus messages. */
   dropMessages(filter?: RemoteMessageFilter & HitOptions): Promise<RemoteFault<MessageOf<RemoteNode>>>;
   /** Migrates a hash slot atomically. */
   migrateSlot(options: AtomicMigrateOptionsOf<RemoteNode>): Promise<RemoteAtomicMove>;
   /** Migrates a hash slot key by key, like redis-cli. */
   migrateSlot(options: MigrateSlotOptionsOf<RemoteNode>): Promise<RemoteSlotMove>;
-  /** Promotes a replica. The target is the master, or the replica to promote. */
-  failover(target: RemoteNode, options?: FailoverOptions): Promise<RemoteFailoverResult>;
-  /** Starts a node and adds it to the cluster. */
-  addNode(options?: AddNodeOptionsOf<RemoteNode>): Promise<RemoteNode>;
-  /** Removes a node, after migrating its slots to the other masters. */
-  removeNode(node: RemoteNode): Promise<void>;
-  /** Migrates a number of slots to a master. */
-  reshard(options: ReshardOptionsOf<RemoteNode>): Promise<{ readonly moved: number }>;
-  /** Distributes the slots over all masters by weight. */
-  rebalance(options?: RebalanceOptionsOf<RemoteNode>): Promise<{ readonly moved: number }>;
-  /** Restarts a node on new ports, with its data. */
-  changeAddress(node: RemoteNode): Promise<void>;
   /** Replaces every node with a new one. `onStep` is not available. */
   rollingReplace(options?: Readonly<Record<string, never>>): Promise<readonly ReplacementOf<RemoteNode>[]>;
-  /** Changes the address that nodes announce. */
-  announce(nodes: OneOrMore<RemoteNode>, how: Announcement): Promise<void>;
   /** Reports other addresses to clients. A function is called only for the current nodes. */
   mapAddresses(addresses: ClientAddressesOf<RemoteNode> | null): Promise<AddressMap>;
-  /** Maps the addresses of mapAddresses() to the real ones. */
-  readonly natMap: Promise<AddressMap>;
-  /** Freezes a node's view of the cluster. */
-  staleView(node: RemoteNode): Promise<RemoteFault<MissedNewsOf<RemoteNode>>>;
-  /** Makes two masters claim one slot. */
-  disputeSlot(
-    slot: number,
-    claimants: readonly [RemoteNode, RemoteNode],
-    options?: DisputeOptions,
-  ): Promise<RemoteFault<MissedNewsOf<RemoteNode>>>;
 }
+
+type NotDerived = keyof Deployment | keyof WrittenOut | 'nodeForSlot' | 'nodeForKey';
+
+export interface RemoteCluster extends WrittenOut, Forwarded<Cluster, NotDerived> {}
 
 /**
  * A cluster that another process or thread shares, with the methods of Cluster. The nodes' addresses, roles and slots are as

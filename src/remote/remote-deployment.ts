@@ -5,14 +5,7 @@ import { asked } from '../protocol/asked.js';
 import { checkCalls } from '../protocol/check-calls.js';
 import type { LeaseKind, Welcome } from '../protocol/protocol.js';
 import { ShownCluster } from '../protocol/shown.js';
-import type {
-  BlockedClientOf,
-  CommandCallOf,
-  ConnectionFilter,
-  LostWriteOf,
-  WhenBlockedOptionsOf,
-  WhenCommandOptionsOf,
-} from '../protocol/types/clients.js';
+import type { BlockedClientOf, ConnectionFilter } from '../protocol/types/clients.js';
 import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
 import type {
   Delay,
@@ -21,14 +14,14 @@ import type {
   MessageOf,
   PartitionOptions,
 } from '../protocol/types/faults.js';
-import type { ClusterHazard } from '../protocol/types/hazards.js';
 import type { PushMessageOf } from '../protocol/types/pushes.js';
-import type { ClusterSnapshot } from '../protocol/types/snapshot.js';
 import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../protocol/types/time.js';
 import type { FailoverResultOf } from '../protocol/types/topology.js';
+import type { Deployment } from '../topologies/deployment.js';
 import type { Call } from './forward.js';
 import { RemoteCounters } from './remote-counters.js';
 import type {
+  Forwarded,
   RemoteCallFilter,
   RemoteClientFault,
   RemoteClientFaultSpec,
@@ -51,36 +44,18 @@ export type RemoteFailoverResult = FailoverResultOf<RemoteNode, RemotePartition>
 /** A condition for waitFor() and runUntil(). A function runs in this process; the nodes are refreshed before each call of it. */
 export type RemoteCondition<C> = WaitCondition<C> | NamedMomentOf<RemoteNode>;
 
-interface RemoteRecordOptions {
-  /** Clients' commands: all, or those that match a filter. */
-  readonly commands?: true | RemoteCallFilter;
-  /** Messages between nodes: all, or those that match a filter. */
-  readonly messages?: true | RemoteMessageFilter;
-}
-
 /** A lease on a shared cluster. Release it, or declare it with `await using`. */
 export interface ClusterLease extends AsyncDisposable {
   /** Passes the lease to the next connection that is waiting. */
   release(): Promise<void>;
 }
 
-export interface RemoteDeployment {
-  /** Virtual time, Unix milliseconds. */
-  now(): Promise<number>;
-  /** Moves virtual time forward to a timestamp. */
-  advanceTo(time: number | Date, options?: Omit<AdvanceOptions, 'timers'>): Promise<void>;
-  /** Advances to the next timer or message. Returns the virtual milliseconds that passed. */
-  next(): Promise<number>;
-  /** Stops the clock. */
-  pause(): Promise<void>;
-  /** Lets the clock run again. */
-  resume(): Promise<void>;
-  /** Explains why a condition does not hold, or returns null if it holds. */
-  problem(condition: 'ok' | 'converged' | 'in-sync'): Promise<string | null>;
+/** Properties, overloads, and methods whose filters have types of their own here. */
+interface WrittenOut {
   /** The active faults of all connections. */
   readonly faults: Promise<readonly { readonly description: string; readonly hits: number }[]>;
-  /** Removes every fault. */
-  heal(): Promise<void>;
+  /** The clients that are blocked on keys. */
+  readonly blockedClients: Promise<readonly BlockedClientOf<RemoteNode>[]>;
   /** Partitions a group of nodes from others. */
   partition(
     group: readonly RemoteNode[],
@@ -89,8 +64,6 @@ export interface RemoteDeployment {
   ): Promise<RemotePartition>;
   /** Partitions a group of nodes from all others. */
   partition(group: readonly RemoteNode[], options: PartitionOptions): Promise<RemotePartition>;
-  /** Partitions one node from all others. */
-  isolate(node: RemoteNode, options?: PartitionOptions): Promise<RemotePartition>;
   /** Delays messages between nodes, in virtual time. */
   delayMessages(
     by: Delay,
@@ -104,41 +77,25 @@ export interface RemoteDeployment {
   inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
   /** Sends a push message to RESP3 clients. */
   push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
-  /** Replies OK to CLIENT MAINT_NOTIFICATIONS until the handle is disposed. */
-  offerMaintenanceNotices(): Promise<RemoteClientFault>;
-  /** Resets client connections, including idle ones. */
-  resetConnections(filter?: ConnectionFilter): Promise<number>;
-  /** Waits in real time until clients send a command. */
-  whenCommand(
-    command: string,
-    options?: Omit<WhenCommandOptionsOf<RemoteNode>, 'match'>,
-  ): Promise<readonly CommandCallOf<RemoteNode>[]>;
-  /** Waits in real time until a client blocks on a key. */
-  whenBlocked(
-    key?: string,
-    options?: WhenBlockedOptionsOf<RemoteNode>,
-  ): Promise<readonly BlockedClientOf<RemoteNode>[]>;
-  /** The clients that are blocked on keys. */
-  readonly blockedClients: Promise<readonly BlockedClientOf<RemoteNode>[]>;
-  /** Acknowledged writes that a failover or restart lost. */
-  lostWrites(): Promise<readonly LostWriteOf<RemoteNode>[]>;
-  /** What clients did that would fail or misbehave on a cluster. Needs the option `hazards`. */
-  clusterHazards(): Promise<readonly ClusterHazard[]>;
   /** The events that match a filter, oldest first. */
   eventsWith(filter: RemoteEventFilter): Promise<readonly ClusterLogEntry[]>;
   /** The events as text, one line each. */
   timeline(options?: RemoteEventFilter): Promise<string>;
   /** Adds commands or messages to the event log until the handle is disposed. */
-  record(options: RemoteRecordOptions): Promise<RemoteHandle>;
-  /** Deletes all keys. */
-  flush(): Promise<void>;
-  /** Saves all keys, their TTLs and all function libraries. */
-  snapshot(): Promise<ClusterSnapshot>;
-  /** Replaces all data with a snapshot. */
-  restore(saved: ClusterSnapshot): Promise<void>;
-  /** Restores the initial data, configuration and topology, and removes all faults. */
-  reset(): Promise<void>;
+  record(options: {
+    /** Clients' commands: all, or those that match a filter. */
+    readonly commands?: true | RemoteCallFilter;
+    /** Messages between nodes: all, or those that match a filter. */
+    readonly messages?: true | RemoteMessageFilter;
+  }): Promise<RemoteHandle>;
 }
+
+/** Methods that the class implements, or that exist only in process. */
+type NotDerived =
+  | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')
+  | ('Connector' | 'connect' | 'openControl' | 'stop');
+
+export interface RemoteDeployment extends WrittenOut, Forwarded<Deployment, NotDerived | keyof WrittenOut> {}
 
 /** The methods that RemoteCluster and RemoteServer share. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.

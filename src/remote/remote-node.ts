@@ -1,19 +1,18 @@
-import type { Duration } from '../base/duration.js';
 import type { LimitOptions } from '../base/limit.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
 import { ShownNode } from '../protocol/shown.js';
-import type {
-  HeldCallOf,
-  RedirectSpec,
-  RefusedConnectionOf,
-  RefuseOptions,
-  WireFaultSpec,
-} from '../protocol/types/client-faults.js';
+import type { HeldCallOf, RedirectSpec, WireFaultSpec } from '../protocol/types/client-faults.js';
 import type { CallFilterOf, CommandCallOf, ConnectionFilter } from '../protocol/types/clients.js';
-import type { Delay, HitOptions, InFlightMessageOf, MessageOf } from '../protocol/types/faults.js';
-import type { BufferReply, CommandArgument, CommandReply, RestartOptions } from '../protocol/types/nodes.js';
+import type { HitOptions, InFlightMessageOf, MessageOf } from '../protocol/types/faults.js';
 import type { PushMessageOf } from '../protocol/types/pushes.js';
+import type { FakeTimers } from '../protocol/types/time.js';
 import type { RedisVersion } from '../releases/releases.js';
+import type { ClientFault } from '../testkit/faults/client-faults.js';
+import type { Fault } from '../testkit/faults/fault.js';
+import type { HealableFault } from '../testkit/faults/fault-handles.js';
+import type { Hold } from '../testkit/faults/link-faults.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Message } from '../testkit/types.js';
 import { type Call, forward } from './forward.js';
 import { RemoteCounters } from './remote-counters.js';
 
@@ -42,7 +41,6 @@ export type RemoteInFlightMessage = InFlightMessageOf<RemoteNode, Promise<void>>
 export interface RemoteHandle extends AsyncDisposable {
   /** Ends it. A second call does nothing. */
   dispose(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -89,39 +87,73 @@ export interface RemoteNodeOwner {
   nodeOfKey(key: string): RemoteNode;
 }
 
-export interface RemoteNode {
-  /** Runs a command. All callers share one connection, which keeps its state and needs no password. */
-  command(...args: readonly CommandArgument[]): Promise<CommandReply>;
-  /** Like command(), with Buffers in place of strings. */
-  commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply>;
-  /** Kills the node, like SIGKILL. */
-  kill(): Promise<void>;
-  /** Restarts the node on the same ports. */
-  restart(options?: RestartOptions): Promise<void>;
-  /** Suspends the node, like SIGSTOP. */
-  pause(): Promise<void>;
-  /** Resumes the node, like SIGCONT. */
-  resume(): Promise<void>;
-  /** Moves this node's clock forward or back. */
-  jumpClock(by: Duration): Promise<void>;
-  /** Blocks all of the node's traffic, including its clients. */
-  blackhole(): Promise<RemotePartition>;
-  /** Delays replication to this replica. */
-  lag(by: Delay): Promise<RemoteFault<MessageOf<RemoteNode>>>;
-  /** Holds replication to this replica. */
-  pauseReplication(): Promise<RemoteHold>;
+type Callable = (...args: never[]) => unknown;
+
+/** An argument for another process: with RemoteNodes in place of nodes, and without the options that take functions. */
+type Sent<T> = T extends TestNode
+  ? RemoteNode
+  : T extends string | RegExp | Date | Uint8Array
+    ? T
+    : T extends ReadonlyMap<TestNode, infer Value>
+      ? ReadonlyMap<RemoteNode, Value>
+      : T extends readonly unknown[]
+        ? { [Index in keyof T]: Sent<T[Index]> }
+        : {
+            [Name in keyof T as NonNullable<T[Name]> extends Callable | FakeTimers ? never : Name]: Sent<
+              T[Name]
+            >;
+          };
+
+/** A result from another process: with remote handles in place of nodes and faults. */
+type Received<T> = T extends TestNode
+  ? RemoteNode
+  : T extends HealableFault<Message>
+    ? RemotePartition
+    : T extends Hold
+      ? RemoteHold
+      : T extends ClientFault
+        ? RemoteClientFault
+        : T extends Fault<infer Hit>
+          ? RemoteFault<Hit>
+          : T extends Disposable
+            ? RemoteHandle
+            : { [Name in keyof T]: Received<T[Name]> };
+
+/** A type that the conversion does not change keeps its name in editors and in the reference. */
+type Named<T, Converted> = [Required<Converted>] extends [Required<T>] ? T : Converted;
+
+/** The methods of a handle as another process calls them: each returns a promise. */
+export type Forwarded<Handle, Except> = {
+  [Name in keyof Handle as Handle[Name] extends Callable
+    ? Exclude<Name, Except>
+    : never]: Handle[Name] extends (...args: infer Args) => infer Result
+    ? (
+        ...args: { [Index in keyof Args]: Named<Args[Index], Sent<Args[Index]>> }
+      ) => Promise<Named<Awaited<Result>, Received<Awaited<Result>>>>
+    : never;
+};
+
+/** Methods that are written out below, or exist only in process. */
+type NotDerived =
+  | keyof ShownNode
+  | 'createConnection'
+  | 'forgetConnection'
+  | 'moveTo'
+  | 'command'
+  | 'commandBuffer'
+  | 'inject'
+  | 'push';
+
+export interface RemoteNode
+  extends Forwarded<TestNode, NotDerived>,
+    Pick<TestNode, 'command' | 'commandBuffer'> {
   /** Injects a fault into the commands that clients send to this node. */
   inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
   /** Sends a push message to this node's RESP3 clients. */
   push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
-  /** Resets this node's client connections, including idle ones. */
-  resetConnections(filter?: ConnectionFilter): Promise<number>;
-  /** Rejects new client connections until the fault ends. */
-  refuseConnections(options?: RefuseOptions): Promise<RemoteFault<RefusedConnectionOf<RemoteNode>>>;
 }
 
 /** A TestNode in another process. Its address, role and slots are as of the last reply; its methods must be awaited. */
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
 export class RemoteNode extends ShownNode {
   static {
     forward(RemoteNode, 'node.', (node, name, params) => node.#owner.call(name, { node, ...params }));

@@ -1,15 +1,13 @@
 import { tracedAsync } from '../base/call-site.js';
 import type { ClusterStateMessage } from '../protocol/protocol.js';
-import type { ServerFailoverOptionsOf } from '../protocol/types/topology.js';
+import type { Deployment } from '../topologies/deployment.js';
+import type { Server } from '../topologies/standalone/server.js';
 import { forward } from './forward.js';
-import { RemoteDeployment, type RemoteFailoverResult } from './remote-deployment.js';
-import type { RemoteNode } from './remote-node.js';
+import { RemoteDeployment } from './remote-deployment.js';
+import type { Forwarded, RemoteNode } from './remote-node.js';
 import { type ConnectOptions, RemoteNodes } from './remote-nodes.js';
 
-export interface RemoteServer {
-  /** Promotes a replica. `url` then leads to it. */
-  failover(options?: ServerFailoverOptionsOf<RemoteNode>): Promise<RemoteFailoverResult>;
-}
+export interface RemoteServer extends Forwarded<Server, keyof Deployment> {}
 
 /** A standalone server that another process or thread shares. It relates to Server as RemoteCluster does to Cluster. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.

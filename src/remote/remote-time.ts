@@ -17,6 +17,7 @@ const SHOWN_EVENTS = 25;
 /** What time needs of its cluster. */
 export interface RemoteTimeOwner {
   readonly seed: number;
+  readonly hasVirtualTime: boolean;
   readonly call: Call;
 }
 
@@ -43,7 +44,8 @@ export class RemoteTime {
     const limitMs = limitOf('waitFor()', options) ?? DEFAULT_LIMIT_MS;
     const tookMs = await this.#stepUntil(condition, limitMs);
     if (tookMs !== null) return tookMs;
-    throw await this.#timeout(`waited ${limitMs} ms of virtual time for ${options.what ?? 'a condition'}`);
+    const kind = this.#owner.hasVirtualTime ? 'virtual' : 'real';
+    throw await this.#timeout(`waited ${limitMs} ms of ${kind} time for ${options.what ?? 'a condition'}`);
   }
 
   async runUntil(condition: Condition, options: WhenOptions = {}): Promise<boolean> {

@@ -27,9 +27,19 @@ const core = {
 /** The synchronous folders, which have no IO, real time or randomness. */
 export const CORE = Object.keys(core);
 
-const belowKit = ['base', 'fixtures', ...CORE, 'io', 'protocol', 'remote'];
+const belowKit = ['base', 'fixtures', ...CORE, 'io', 'protocol'];
 /** Each of these may import those before it. */
-const kit = ['backends', 'testkit', 'topologies', 'report', 'control', 'start', 'simulation', 'explore'];
+const kit = [
+  'backends',
+  'testkit',
+  'topologies',
+  'remote',
+  'report',
+  'control',
+  'start',
+  'simulation',
+  'explore',
+];
 const library = [...belowKit, ...kit];
 
 const ALLOWED: Record<string, readonly string[]> = {
@@ -40,7 +50,8 @@ const ALLOWED: Record<string, readonly string[]> = {
   // From node/ it takes only the type of the events that nodes report.
   protocol: ['base', 'fixtures', 'releases', 'resp', 'node'],
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
-  remote: ['base', 'fixtures', 'releases', 'io', 'protocol'],
+  // From the last two it takes only types: see forbiddenImports().
+  remote: ['base', 'fixtures', 'releases', 'io', 'protocol', 'testkit', 'topologies'],
   index: library,
   hooks: ['base', 'protocol', 'index'],
   'command-line': library,
@@ -62,6 +73,8 @@ export function forbiddenImports(path: string, code: string): string[] {
   const layer = layerOf(path);
   const allowed = ALLOWED[layer];
   if (allowed === undefined) return [`${path} is in no known layer`];
+  if (layer === 'remote' && /^import (?!type )[^;]*'\.\.\/(?:testkit|topologies)\//m.test(code))
+    return [`${path} imports more than types from the handles in process`];
   return [...code.matchAll(/\b(?:from |import |import\(\s*|require\(\s*)'(\.[^']*)'/g)]
     .map(([, source = '']) => posix.join(posix.dirname(path), source))
     .filter((target) => ![layer, ...allowed].includes(layerOf(target)) || bypassesBackend(layer, target))

@@ -99,7 +99,8 @@ type Problems<Table, Handle, Remote> =
         ? Mismatch<Name, Handle[Name], Table[Name]>
         : `${Name}: is not on the handle`;
     }>
-  | `${Exclude<keyof Without<Table, { only: 'process' }> & string, keyof Remote>}: has no signature in src/remote`
+  | `${Exclude<keyof Without<Table, { only: 'process' }> & string, keyof Remote>}: is not forwarded in src/remote`
+  | `${Exclude<keyof Table & keyof Remote & string, keyof Without<Table, { only: 'process' }> | 'node' | 'when'>}: belongs in NotDerived in src/remote`
   | `${Exclude<keyof Handle & string, keyof Without<Handle, Callable> | keyof Table | Undeclared>}: has no declaration`;
 
 type RestartWithExtra = (options: kit.RestartOptions & { extra?: true }) => Promise<void>;
