@@ -1,9 +1,7 @@
-/** Runs a call from another process on a handle, as its declaration describes it. */
-import * as v from 'valibot';
 import { didYouMean, invalid, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { checkTopology } from '../protocol/check-calls.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { subjectOf, wireEntries } from '../protocol/endpoints.js';
 import { argumentsOf, type Method, type Params, shortName } from '../protocol/method.js';
 import { METHODS, methodOf } from '../protocol/methods/index.js';
@@ -29,7 +27,7 @@ export async function dispatch(
   const key = shortName(name);
   const call = `${key}()`;
   checkTopology(call, method, context.cluster.parts.topology.kind);
-  checkValue(call, v.strictObject(wireEntries(name, method)), params);
+  checkFields(call, wireEntries(name, method), params);
   const own = CONTROL_METHODS[name as keyof typeof CONTROL_METHODS];
   if (own !== undefined) return await own(context, params as never);
   const receiver = receiverOf(context, call, name, params);

@@ -6,7 +6,7 @@ import { RedisTestClusterError } from '../base/error.js';
 import { TimersInStep } from '../io/fake-timers.js';
 import { currentNowMs, currentTimers } from '../io/natives.js';
 import { EARLIEST_START_MS } from '../io/real-time-pump.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { duration, flag, integer, leaf, nonEmpty, noted, oneOf, optional, text } from '../protocol/schema.js';
 import { startOptions } from '../protocol/start-options.js';
 import { type ClusterOptions, resolveClusterOptions } from '../start/cluster-options.js';
@@ -72,7 +72,7 @@ export function planOf(options: unknown): Plan {
   } satisfies Record<keyof ExploreSettings, unknown>;
   const { bus: _bus, formed: _formed, ...shared } = startOptions();
   checkOptions(CALL, options, Object.keys({ ...own, ...shared }));
-  checkValue(CALL, v.strictObject({ ...shared, ...own }), options);
+  checkFields(CALL, { ...shared, ...own }, options);
   const given = options as Given;
   const { standalone = false, seed = 1, concurrency = 1 } = given;
   const forStart: ClusterOptions = Object.fromEntries(

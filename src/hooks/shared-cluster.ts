@@ -16,7 +16,7 @@ import {
   startCluster,
   startServer,
 } from '../index.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { oneOf, optional, type Schema, text } from '../protocol/schema.js';
 import { type Connect, type Remote, takeTurn } from './shared-turn.js';
 import { standingFor } from './standing-for.js';
@@ -171,7 +171,7 @@ function useShared<Handle extends Remote>(
 ): Handle {
   const hooks = given.find(areHooks);
   const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
-  checkValue(call, v.strictObject(sharedOptions()), options);
+  checkFields(call, sharedOptions(), options);
   const { turn = 'exclusive', address } = options;
   const limitMs = options.timeout ?? options.timeoutMs ?? TURN_TIMEOUT_MS;
   const { betweenTests = turn === 'exclusive' ? 'reset' : 'nothing' } = options;

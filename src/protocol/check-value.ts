@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { checkOptions, didYouMean, invalid, isPlainObject, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { versionProblem } from '../releases/read-version.js';
-import { notesOf, type Schema } from './schema.js';
+import { type Entries, notesOf, type Schema } from './schema.js';
 import { firstField, formFor, formsOf, isOptional, pathTo, type Structure, wordsOf } from './structure.js';
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT or INVALID_SLOT, naming the innermost wrong part. */
@@ -32,6 +32,11 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
     code,
     `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && ['string', 'number'].includes(typeof value) ? `a ${typeof value}` : show(value)}${meant}`,
   );
+}
+
+/** Checks an options object. */
+export function checkFields(call: string, entries: Entries, options: unknown): void {
+  checkValue(call, v.strictObject(entries), options);
 }
 
 /** For an object that is none of several alternatives. */

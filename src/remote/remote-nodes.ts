@@ -1,6 +1,5 @@
 /** The nodes of a cluster in another process, as of its last answer. */
 
-import * as v from 'valibot';
 import { invalid } from '../base/arguments.js';
 import { tracedAsync } from '../base/call-site.js';
 import { variable } from '../base/environment.js';
@@ -8,7 +7,7 @@ import { RedisTestClusterError } from '../base/error.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { ADDRESS_VARIABLE } from '../protocol/address.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { shortName } from '../protocol/method.js';
 import { NodeDirectory } from '../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../protocol/protocol.js';
@@ -53,7 +52,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     options: ConnectOptions,
   ): Promise<RemoteNodes> {
     assertSocketsCanWork(call);
-    checkValue(call, v.strictObject({ name: nullish(text()) }), options);
+    checkFields(call, { name: nullish(text()) }, options);
     const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
     if (address === undefined || address === '')
       throw new RedisTestClusterError(

@@ -1,10 +1,9 @@
 /** A client of a simulated cluster, without sockets: it follows redirections, and virtual time passes while it waits. */
 
-import * as v from 'valibot';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { redactArguments } from '../base/secrets.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields, checkValue } from '../protocol/check-value.js';
 import { commandArguments } from '../protocol/methods/nodes.js';
 import { duration, nullish } from '../protocol/schema.js';
 import type { CommandArgument, CommandReply } from '../protocol/types/nodes.js';
@@ -49,11 +48,7 @@ export class SimulationClient {
 
   /** @param name by which the record of the run knows it. */
   constructor(owner: SimulationClientOwner, name: string, options: SimulationClientOptions = {}) {
-    checkValue(
-      'newClient()',
-      v.strictObject({ timeout: nullish(duration()), retryFor: nullish(duration()) }),
-      options,
-    );
+    checkFields('newClient()', { timeout: nullish(duration()), retryFor: nullish(duration()) }, options);
     this.#owner = owner;
     this.#name = name;
     this.#timeoutMs = toMilliseconds(options.timeout ?? DEFAULT_TIMEOUT_MS, 'timeout');

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { invalid } from '../base/arguments.js';
 import { type Duration, toMilliseconds } from '../base/duration.js';
 import { variable } from '../base/environment.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields, checkValue } from '../protocol/check-value.js';
 import {
   callback,
   duration,
@@ -137,7 +137,7 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan[] {
-  checkValue(CALL, v.strictObject(simulateOptions()), options);
+  checkFields(CALL, simulateOptions(), options);
   const masters = range('masters', options.masters ?? 3);
   const replicas = range('replicas', options.replicas ?? 1);
   const shared = {

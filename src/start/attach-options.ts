@@ -2,13 +2,12 @@
 
 import { unescape as unescapeUrl } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
-import * as v from 'valibot';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
 import { show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { AttachPermission } from '../protocol/capabilities.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { attachOptions } from '../protocol/start-options.js';
 import type { AddressMap } from '../protocol/types/nodes.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
@@ -67,7 +66,7 @@ export function resolveAttachOptions(
   options: AttachOptions,
 ): ResolvedAttachOptions {
   const entries = attachOptions() satisfies Record<keyof AttachOptions, unknown>;
-  checkValue('attachCluster()', v.strictObject(entries), options);
+  checkFields('attachCluster()', entries, options);
   const list = Array.isArray(seeds) ? seeds : [seeds];
   if (list.length === 0) fail("needs an address, such as 'localhost:7000'");
   const found = list.map(seedOf);

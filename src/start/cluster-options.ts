@@ -2,7 +2,6 @@
 
 import { isIP } from 'node:net';
 import { types } from 'node:util';
-import * as v from 'valibot';
 import { type BackendOptions, directive } from '../backends/backend.js';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
 import { checkOptions, isPlainObject, show } from '../base/arguments.js';
@@ -12,7 +11,7 @@ import type { ConfigValue } from '../config/config.js';
 import { DIRECTIVES } from '../config/directives.js';
 import type { ClockMode } from '../io/real-time-pump.js';
 import { EARLIEST_START_MS } from '../io/real-time-pump.js';
-import { checkValue } from '../protocol/check-value.js';
+import { checkFields } from '../protocol/check-value.js';
 import { MOST_NODES, startOptions } from '../protocol/start-options.js';
 import { readVersion, type VersionInput } from '../releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
@@ -177,7 +176,7 @@ export function resolveClusterOptions(
 ): ResolvedClusterOptions {
   const entries = startOptions() satisfies Record<keyof ClusterOptions, unknown>;
   checkStartOptions(call, options, Object.keys(entries));
-  checkValue(call, v.strictObject(entries), options);
+  checkFields(call, entries, options);
   const masters = options.masters ?? 3;
   const replicas = options.replicas ?? 1;
   const version = readVersion(options.version) ?? DEFAULT_VERSION;

@@ -1,13 +1,12 @@
 /** Lets other processes and threads of this machine hold a cluster: see protocol.ts for how they talk. */
 
 import { randomBytes } from 'node:crypto';
-import * as v from 'valibot';
 import { invalid, show } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { JsonLinesServer } from '../../io/json-lines.js';
 import { ADDRESS_FORM } from '../../protocol/address.js';
-import { checkValue } from '../../protocol/check-value.js';
+import { checkFields } from '../../protocol/check-value.js';
 import { portOption } from '../../protocol/methods/nodes.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
@@ -65,7 +64,7 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
   const given = cluster as { readonly parts?: { readonly life?: unknown } } | undefined;
   if (given?.parts?.life === undefined)
     invalid(call, `takes a cluster of this process, as startCluster() returns it, got ${show(cluster)}`);
-  checkValue(call, v.strictObject(portOption()), options);
+  checkFields(call, portOption(), options);
   const { port = 0 } = options;
   const { ControlSession } = await import('./control-session.js');
   const { JsonLinesServer } = await import('../../io/json-lines.js');
