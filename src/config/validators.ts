@@ -21,6 +21,7 @@ export function validateNodename(nodename: ByteString, version: RedisVersion): s
 
 const IP_LENGTH_LIMIT = 46;
 const checksAnnouncedText = since({ valkey: '9.1.0' });
+const announcesHostnames = since({ redis: '8.8.0' });
 const checksAnnouncedIp = since({ redis: '8.6.0' });
 
 export function validateAnnouncedIp(address: ByteString, version: RedisVersion): string | null {
@@ -29,9 +30,11 @@ export function validateAnnouncedIp(address: ByteString, version: RedisVersion):
     return fitsIntoField(address, version) ? null : 'cluster-announce-ip contains invalid character';
   }
   if (!checksAnnouncedIp(version) || address === '') return null;
-  return parseIpv4(address) === null && parseIpv6(address) === null
-    ? 'Cluster announce IP must be a valid IPv4 or IPv6 address'
-    : null;
+  if (parseIpv4(address) !== null || parseIpv6(address) !== null) return null;
+  if (!announcesHostnames(version)) return 'Cluster announce IP must be a valid IPv4 or IPv6 address';
+  return address.length < IP_LENGTH_LIMIT
+    ? validateHostname(address)
+    : `Hostnames for cluster-announce-ip must be less than ${IP_LENGTH_LIMIT} characters`;
 }
 
 export function validateIpv4(address: ByteString): string | null {

@@ -121,20 +121,14 @@ export class StreamEntries {
     return trimmed;
   }
 
-  /** As `trim`, but for entries that may not go: those behind them go all the same. */
-  trimChosen(
-    target: TrimTarget,
-    isApproximate: boolean,
-    limit: bigint | number,
-    mayGo: (id: StreamId) => boolean,
-  ): number {
+  /** Like an exact `trim`, but it skips the entries that must stay. Redis ignores `~` here, except for the limit. */
+  trimChosen(target: TrimTarget, limit: bigint | number, mayGo: (id: StreamId) => boolean): number {
     let trimmed = 0;
     for (let index = 0; index < this.nodes.length; ) {
       if (target.strategy === 'maxlen' && this.length <= target.length) break;
       const node = this.nodes.at(index);
       if (limit > 0 && trimmed + node.live > limit) break;
       const isWhole = isBehind(node, target, this.length);
-      if (!isWhole && isApproximate) break;
       this.#bytes -= node.bytes;
       trimmed += this.#trimWithin(node, target, mayGo);
       if (node.live === 0) {

@@ -18,7 +18,7 @@ import { keyPositionsOfSort, parseSortOptions, type SortOptions } from './sort-a
 import { lookUpByPattern } from './sort-pattern.js';
 
 const takesWhatIsOutOfRange = allOf(since({ redis: '8.0.0' }), until({ redis: '8.8.0' }));
-const refusesLeadingSpace = since({ redis: '8.8.0' });
+const refusesPadding = since({ redis: '8.8.0' });
 const takesNothing = until({ redis: '8.8.0', valkey: '9.1.0' });
 
 function runSort(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -104,7 +104,7 @@ function compare<T extends number | string>(first: T, second: T): number {
 
 function parseScore(text: ByteString, version: RedisVersion): number | null {
   const weight = asCString(text);
-  if (refusesLeadingSpace(version) && /^\s/.test(weight)) return null;
+  if (refusesPadding(version) && (weight !== text || /^\s/.test(weight))) return null;
   const score = parseLooseDouble(weight, version);
   if (score === null || takesWhatIsOutOfRange(version)) return score;
   if (weight === '') return takesNothing(version) ? score : null;

@@ -12,7 +12,7 @@ import { addMembers } from '../sorted-set/add.js';
 import { sortedSetForRead } from '../sorted-set/sorted-set-lookup.js';
 import { distanceReply, parsePosition, parseUnit, positionOfMember, positionReply } from './geo-arguments.js';
 
-const callsItZadd = since({ valkey: '9.0.0' });
+const callsItZadd = since({ valkey: '9.1.0' });
 const ADD_OPTIONS: ReadonlySet<string> = new Set(['nx', 'xx', 'ch']);
 
 /** A ZADD with the positions as scores, and replicated as that. */

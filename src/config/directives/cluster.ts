@@ -1,5 +1,5 @@
 // Directives of Redis Cluster.
-import { inValkey } from '../../releases/since.js';
+import { inValkey, since } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { INT_MAX, integer, LONG_MAX, memory, ULONG_MAX } from '../number-directives.js';
 import { choice, choices, text, yesNo } from '../scalar-directives.js';
@@ -70,11 +70,10 @@ export const CLUSTER_DIRECTIVES = directiveTable({
     unsigned: true,
     since: { valkey: '9.0' },
   }),
-  'slot-migration-max-failover-repl-bytes': memory(0, -1, LONG_MAX, {
-    signed: true,
-    printedSigned: true,
-    since: { valkey: '9.0' },
-  }),
+  'slot-migration-max-failover-repl-bytes': varying(memory(0, -1, LONG_MAX, { since: { valkey: '9.0' } }), [
+    since({ valkey: '9.1' }),
+    memory(0, -1, LONG_MAX, { signed: true, printedSigned: true, since: { valkey: '9.0' } }),
+  ]),
   'cluster-slot-migration-handoff-max-lag-bytes': memory(MB, 0, LONG_MAX, {
     unsigned: true,
     since: { redis: '8.4' },

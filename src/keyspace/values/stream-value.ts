@@ -114,9 +114,9 @@ export class StreamValue implements StreamCounters {
     policy: ReferencePolicy = 'keepref',
   ): number {
     const trimmed =
-      policy === 'keepref' || this.groups.size === 0
+      policy === 'keepref'
         ? this.entries.trim(target, isApproximate, limit)
-        : this.entries.trimChosen(target, isApproximate, limit, (id) => {
+        : this.entries.trimChosen(target, limit, (id) => {
             if (policy === 'acked') return !this.isReferenced(id);
             this.dropReferences(id);
             return true;

@@ -57,7 +57,8 @@ describeParity('a diskless load', () => {
         async () => expect(await master.ask('INFO')).toMatch(/rdb_current_bgsave_time_sec:[3-9]/),
         20_000,
       );
-      expect(await master.ask('INFO')).toContain('state=wait_bgsave');
+      // Redis 8 sends the RDB on a second connection, which is a known difference.
+      expect(await master.ask('INFO')).toMatch(/state=(wait_bgsave|send_bulk_and_stream)/);
       await replica.ask('CONFIG', 'SET', 'key-load-delay', '0');
       await vi.waitFor(async () => expect(await replica.ask('DBSIZE')).toBe(4000), 30_000);
     });

@@ -25,7 +25,7 @@ describeParity('a master that sleeps through its failover', () => {
       for (let index = 0; index < 4; index++) {
         const server = await ServerProcess.create(LINES, executable());
         onTestFinished(() => server[Symbol.asyncDispose]());
-        await server.start();
+        expect(await server.start(), server.log).toBeNull();
         nodes.push(server);
       }
       const [one, two, old, replica] = nodes as [ServerProcess, ServerProcess, ServerProcess, ServerProcess];
@@ -37,7 +37,11 @@ describeParity('a master that sleeps through its failover', () => {
       await vi.waitFor(async () => expect(await replica.ask('CLUSTER', 'REPLICATE', id)).toBe('OK'), 20_000);
       await vi.waitFor(async () => {
         expect(await replica.ask('INFO', 'replication')).toContain('master_link_status:up');
-        for (const node of nodes) expect(await node.ask('CLUSTER', 'INFO')).toContain('cluster_state:ok');
+        for (const node of nodes) {
+          expect(await node.ask('CLUSTER', 'INFO')).toContain('cluster_state:ok');
+          // A master votes only for a node that it knows as a replica.
+          expect(await node.ask('CLUSTER', 'REPLICAS', id)).toHaveLength(1);
+        }
       }, 20_000);
       const client = await old.connect();
       expect(await client.command('SET', KEY, 'old')).toBe('OK');

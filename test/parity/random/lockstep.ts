@@ -14,7 +14,7 @@ import { preparedStep, RandomSteps, type Step, wholeKeySpace } from './steps.js'
 const STEPS_OF_A_ROUND = 1200;
 /** Steps between two comparisons of the whole key space. */
 const STEPS_OF_A_BATCH = 200;
-const ATTEMPTS_PER_HOLE = 1000;
+const ATTEMPTS_PER_HOLE = 5000;
 const MAX_PAYLOADS = 40;
 const MAX_DIFFERENCES = TELLS_ALL ? 12 : 1;
 
