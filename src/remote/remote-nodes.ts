@@ -1,17 +1,15 @@
 /** The nodes of a cluster in another process, as of its last answer. */
 
-import { invalid } from '../base/arguments.js';
+import { checkOptions, invalid } from '../base/arguments.js';
 import { tracedAsync } from '../base/call-site.js';
 import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { ADDRESS_VARIABLE } from '../protocol/address.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
-import { checkFields } from '../protocol/check-value.js';
 import { shortName } from '../protocol/method.js';
 import { NodeDirectory } from '../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../protocol/protocol.js';
-import { nullish, text } from '../protocol/schema.js';
 import { ShownNode } from '../protocol/shown.js';
 import { fromJson, toJson } from '../protocol/value-codec.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
@@ -52,7 +50,8 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     options: ConnectOptions,
   ): Promise<RemoteNodes> {
     assertSocketsCanWork(call);
-    checkFields(call, { name: nullish(text()) }, options);
+    // Released programs may pass a name that is not a string, such as a worker number.
+    checkOptions(call, options, ['name']);
     const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
     if (address === undefined || address === '')
       throw new RedisTestClusterError(

@@ -121,7 +121,7 @@ const countOrRange = (count: Schema<number>) => nullish(v.union([count, pair(cou
 
 const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   seeds: optional(
-    v.union([seedCount(), nonEmpty(integer(0)), v.strictObject({ from: integer(0), count: seedCount() })]),
+    v.union([seedCount(), nonEmpty(integer(0)), v.object({ from: integer(0), count: seedCount() })]),
   ),
   // A majority needs three masters.
   masters: countOrRange(integer(3, 50)),
