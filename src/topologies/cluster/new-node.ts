@@ -1,4 +1,4 @@
-/** The release and the zone of a node that joins, checked before it is created. */
+/** Checks the release and the zone of a new node, and creates it. */
 import type { Instance, NodePlan } from '../../backends/backend.js';
 import { invalid } from '../../base/arguments.js';
 import { assertAble } from '../../protocol/refusals.js';
