@@ -18,6 +18,7 @@ const PART_SIZE = 200;
 const PARTS = 40;
 /** So many ports are tried in the thread's own part; then any other will do. */
 const ATTEMPTS_IN_PART = 25;
+const MOST_ROUNDS = 50;
 /** Ports that get-port looks at for one node: it leaves out those that it found in the last 15 seconds. */
 const OFFERED = 5;
 const HOST = '127.0.0.1';
@@ -44,20 +45,33 @@ interface Part {
  * @returns a client port that is probably free; no other call returns it before giveBackPort().
  */
 export async function choosePort(attempt: number, host: string = HOST): Promise<number> {
-  for (;;) {
+  for (let round = attempt; ; round++) {
     part ??= takePart();
     const current = part;
     const taken = await current;
     // The last port was given back meanwhile, and the part with it.
     if (part !== current) continue;
-    const own = attempt <= ATTEMPTS_IN_PART && held.size < PART_SIZE / 2 ? taken : null;
+    const own = round <= ATTEMPTS_IN_PART && held.size < PART_SIZE / 2 ? taken : null;
     const offered: number[] = [];
     const search = withRealTimers(() => getPort({ host, port: offer(own, offered) }));
     const found = await search.catch(() => null);
-    // All were found lately, or this is no address of this machine: whoever listens on the last one learns what is wrong.
+    // Without a result, all were in use or found lately, or the host is no address of this machine.
     const port = found !== null && offered.includes(found) ? found : (offered.at(-1) as number);
     for (const other of offered) if (other !== port) held.delete(other);
-    return port;
+    if (port === found || round >= MOST_ROUNDS || !(await isInUse(host, port))) return port;
+    held.delete(port);
+  }
+}
+
+/** Other errors are left to the caller, who gets them when it listens. */
+async function isInUse(host: string, port: number): Promise<boolean> {
+  const probe = createServer((socket) => void socket.destroy()).unref();
+  try {
+    await onListening(probe, { host, port });
+    probe.close();
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
   }
 }
 

@@ -1,4 +1,5 @@
 /** Each thread and process takes its ports from a part of its own: others do not find those of a stopped node free. */
+import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isListening, startFor } from './testkit.js';
 
@@ -51,6 +52,29 @@ describe('the ports that a thread takes', () => {
     const { choosePort, giveBackPort } = await import('../../src/io/port-range.js');
     await giveBackPort(await choosePort(1));
     expect(started).toEqual([]);
+  });
+
+  it('are free even if all that get-port is offered at first are in use', async () => {
+    vi.resetModules();
+    const { choosePort, giveBackPort } = await import('../../src/io/port-range.js');
+    const kept = await choosePort(1);
+    const first = guardOf(kept) + 1;
+    const next = Array.from(
+      { length: 12 },
+      (_, index) => first + ((kept - first + 1 + index) % (PART_SIZE - 1)),
+    );
+    for (const port of next) {
+      const server = createServer((socket) => socket.destroy());
+      onTestFinished(() => void server.close());
+      // One that another program has is in use just the same.
+      await new Promise<unknown>((resolve) =>
+        server.on('error', resolve).listen(port, '127.0.0.1', () => resolve(null)),
+      );
+    }
+    const port = await choosePort(1);
+    expect(next).not.toContain(port);
+    await giveBackPort(port);
+    await giveBackPort(kept);
   });
 
   it('are used again as late as can be', async () => {
