@@ -110,9 +110,8 @@ export class Config {
     this.values = this.#values as ConfigValues;
     const lines = isLines(input) ? input : linesOf(input);
     this.fileOnly = this.#load(lines);
-    for (const { directive, directiveName } of this.#entries.values()) {
-      if (directive.refusesLater !== undefined && Object.hasOwn(this.#values, directiveName))
-        this.#atStart.set(directiveName, this.#values[directiveName]);
+    for (const name of Object.keys(this.#values) as DirectiveName[]) {
+      if (directiveFor(version, name).refusesLater !== undefined) this.#atStart.set(name, this.#values[name]);
     }
   }
 

@@ -10,19 +10,13 @@ export function describeSlots(state: ClusterState, audience: ClusterAudience): R
   const ranges: Reply[] = [];
   /** What follows the slot numbers is the same for every range of a master. */
   const nodesOf = new Map<ClusterNode, Reply[]>();
-  let start = 0;
-  for (let slot = 1; slot <= SLOT_COUNT; slot++) {
-    const owner = state.slots.ownerOf(start);
-    if (slot < SLOT_COUNT && state.slots.ownerOf(slot) === owner) continue;
-    if (owner !== null) {
-      let nodes = nodesOf.get(owner);
-      if (nodes === undefined) {
-        nodes = nodesServing(state, owner, audience);
-        nodesOf.set(owner, nodes);
-      }
-      ranges.push([start, slot - 1, ...nodes]);
-    }
-    start = slot;
+  for (let first = 0, last = 0; first < SLOT_COUNT; first = last + 1) {
+    last = state.slots.endOfRun(first, SLOT_COUNT - 1);
+    const owner = state.slots.ownerOf(first);
+    if (owner === null) continue;
+    const nodes = nodesOf.get(owner) ?? nodesServing(state, owner, audience);
+    nodesOf.set(owner, nodes);
+    ranges.push([first, last, ...nodes]);
   }
   return ranges;
 }

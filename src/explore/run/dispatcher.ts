@@ -75,7 +75,7 @@ export class Dispatcher {
     };
     let count = 0;
     clientTaps.set(handle.parts.network, (name, transport, connect) => {
-      const node = handle.node(name);
+      const node = handle.parts.nodes.node(name);
       const connection = new TappedConnection(owner, ++count, node, transport, connect);
       connection.isReconnecting = this.interrupted.delete(node);
       this.#activity++;

@@ -213,24 +213,27 @@ export function withReleaseFields(lines: InfoLines, context: CommandContext): In
   if (added.size === 0) return lines;
   const all: (readonly [string, string | number])[] = [];
   const add = (line: readonly [string, string | number]): void => {
-    for (const { name, value } of added.get(`before ${line[0]}`) ?? []) add([name, value(context)]);
+    const beside = added.get(line[0]);
+    if (beside === undefined) {
+      all.push(line);
+      return;
+    }
+    for (const { name, value, before } of beside) if (before !== undefined) add([name, value(context)]);
     all.push(line);
-    for (const { name, value } of added.get(`after ${line[0]}`) ?? []) add([name, value(context)]);
+    for (const { name, value, before } of beside) if (before === undefined) add([name, value(context)]);
   };
   for (const line of lines) add(line);
   return all;
 }
 
-const known = new Map<RedisVersion, ReadonlyMap<string, readonly AddedField[]>>();
+const known = new Map<RedisVersion, ReadonlyMap<string | undefined, readonly AddedField[]>>();
 
-function placeOf({ after, before }: AddedField): string {
-  return before === undefined ? `after ${after}` : `before ${before}`;
-}
-
-function addedIn(version: RedisVersion): ReadonlyMap<string, readonly AddedField[]> {
+/** By the name of the field that they stand before or after. */
+function addedIn(version: RedisVersion): ReadonlyMap<string | undefined, readonly AddedField[]> {
   let added = known.get(version);
   if (added === undefined) {
     const own = ADDED.filter((field) => isSince(version, field.since));
+    const placeOf = ({ before, after }: AddedField): string | undefined => before ?? after;
     added = new Map(
       own.map(placeOf).map((place) => [place, own.filter((field) => placeOf(field) === place)]),
     );
