@@ -1,4 +1,4 @@
-/** A cluster of one node that serves until the parent hangs up. Says its port first, then its CPU time when asked. */
+/** A cluster, by default of one node, that serves until the parent hangs up. Says its port first, then its CPU time when asked. */
 import { startCluster } from '../../../src/index.js';
 import { cpuMs } from '../measure.js';
 
@@ -8,8 +8,8 @@ export interface ServerAnswer {
   readonly cpuMs: number;
 }
 
-export async function serve(): Promise<void> {
-  const cluster = await startCluster(1, 0);
+export async function serve([masters = '1', replicas = '0']: readonly string[]): Promise<void> {
+  const cluster = await startCluster(Number(masters), Number(replicas));
   const { port } = cluster.nodes[0] ?? {};
   if (port === undefined) throw new Error('the cluster has no node');
   const say = (): void => {

@@ -1,20 +1,32 @@
 /** explore() of ten commands under the default faults: the whole call, and the CPU time of a run including its client. */
-import { runChild } from '../child-process.js';
+import { runChild, ServerChild } from '../child-process.js';
 import type { Explored } from '../children/explore.js';
+import type { ServerAnswer } from '../children/server.js';
+import type { Cost } from '../measure.js';
 import { ms, msWithCpu, type Row } from '../report.js';
 
 const AIM_MS = 5000;
 const AIM_RUN_CPU_MS = 25;
 
 export async function benchExplore(): Promise<Row[]> {
-  const [first, later, direct] = await runChild<[Explored, Explored, Explored]>('explore', [1, 2]);
+  const [first, later] = await runChild<[Explored, Explored]>('explore', [1, 2]);
   const [overlapping] = await runChild<[Explored]>('explore', [8, 1]);
   return [
     ...rowsOf('first in a process', first),
     ...rowsOf('second in a process', later),
-    { what: '  the same run without explore() and faults', ours: ms(direct.cpuMs / direct.runs) },
     ...rowsOf('first, concurrency 8', overlapping),
+    { what: 'ioredis alone: CPU time for each run', ours: ms(await clientCpuMs(first.runs)) },
   ];
+}
+
+async function clientCpuMs(runs: number): Promise<number> {
+  const nodes = new ServerChild<ServerAnswer>('server', [3, 1]);
+  try {
+    const { port } = await nodes.next();
+    return (await runChild<Cost>('explore-client', [port, runs])).cpuMs / runs;
+  } finally {
+    await nodes.stop();
+  }
 }
 
 function rowsOf(how: string, { runs, ...cost }: Explored): Row[] {
