@@ -18,5 +18,8 @@ if (exploration !== null) {
 } else {
   begin(recordedSource(recorded));
   document.title = `Failed: ${recorded.failure.split('\n', 1)[0]}`;
-  render(<App failure={<Failure {...recorded} />} />, document.body);
+  const { events, picture } = recorded;
+  // If nothing happened to the nodes, the cause is among the commands.
+  const initialTab = events.some(({ atMs }) => atMs >= picture.startMs) ? 'Timeline' : 'Clients';
+  render(<App failure={<Failure {...recorded} />} initialTab={initialTab} />, document.body);
 }

@@ -41,14 +41,23 @@ describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
     expect(causes).toContain('LPUSH cart pen → WRONGTYPE Operation against a key');
     expect(causes).not.toContain('CLIENT');
     expect(await page.locator('.middle').textContent()).toContain('1 key');
-    await page.getByRole('tab', { name: 'Clients' }).click();
     expect(await page.getByLabel('Last commands').textContent()).toContain('SET cart book → OK');
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  it('the beginning of a long message, and the state only once', async () => {
+    const cluster = await startStill();
+    await cluster.masters[0]!.kill();
+    const lines = Array.from({ length: 30 }, (_, index) => `line ${index + 1}.`);
+    const { page, causes } = await openReport(cluster, [cluster.problem('ok'), ...lines].join('\n'));
+    expect(await page.getByText('line 1.').isVisible()).toBe(true);
+    expect(await page.getByText('line 30.').isVisible()).toBe(false);
+    expect(causes).toBe(`Not running: master ${cluster.nodes[0]!.name} (stopped)`);
+  });
+
   it('a partition, without lines that look like links', async () => {
     const cluster = await startStill();
-    const master = cluster.masters[0]!;
+    const master = cluster.masters[2]!;
     cluster.partition([master]);
     await cluster.advance('30s');
     const { page, causes } = await openReport(cluster, 'the write was lost');
@@ -56,7 +65,12 @@ describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
     expect(await page.locator('.partition path').count()).toBe(1);
     expect(await page.locator('.message').count()).toBe(0);
     await page.getByRole('button', { name: `${master.name}, master, running, partitioned` }).waitFor();
-    expect(await accessibilityViolations(page)).toEqual([]);
+    const label = (await page.locator('.partition .label').boundingBox())!;
+    expect(label.x + label.width).toBeLessThan((await page.locator('.middle').boundingBox())!.x);
+    for (const tab of await page.getByRole('tab').all()) {
+      await tab.click();
+      expect(await accessibilityViolations(page)).toEqual([]);
+    }
   });
 
   it('the stopped master among 100 nodes, with labels and without repeated rows', async () => {

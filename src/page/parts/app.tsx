@@ -18,10 +18,12 @@ export function App({
   top,
   side,
   failure,
+  initialTab = 'Timeline',
 }: {
   readonly top?: ComponentChildren;
   readonly side?: ComponentChildren;
   readonly failure?: ComponentChildren;
+  readonly initialTab?: 'Timeline' | 'Clients';
 }): JSX.Element {
   const now = picture.value;
   const tabs = [
@@ -47,7 +49,7 @@ export function App({
         <div class="right">
           {side}
           <NodeCard />
-          <Tabs tabs={tabs} />
+          <Tabs tabs={tabs} initial={initialTab} />
         </div>
       </main>
     </>

@@ -6,19 +6,19 @@ import { listed } from '../words.js';
 import { Exchange } from './clients.js';
 import { Scroll } from './scroll.js';
 
-/** Longer messages are collapsed. */
-const MOST_LINES = 8;
+const MOST_LINES = 6;
+const LIST_HEADING = /^(?:actions|last .+):$/;
 const MOST_OF_A_KIND = 3;
 /** Clients send these when they connect, and ignore an error. */
 const PROBE = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS|CAPA) /i;
 
 export function Failure({ failure, picture, repeat, playground, whyNoPlayground }: Recorded): JSX.Element {
-  const [first, ...rest] = failure.split('\n');
+  const [first = '', ...rest] = failure.split('\n');
   return (
     <section class="card failure" aria-label="Failure">
       <h2>{first}</h2>
       <FullMessage lines={rest} />
-      <Circumstances {...picture} />
+      <Circumstances {...picture} headline={first} />
       <div>
         <p>To reproduce it:</p>
         <code class="repeat">{repeat}</code>
@@ -37,19 +37,32 @@ export function Failure({ failure, picture, repeat, playground, whyNoPlayground 
   );
 }
 
-export function FullMessage({ lines }: { readonly lines: readonly string[] }): JSX.Element | null {
-  if (lines.length === 0) return null;
+/** Shows the beginning of an error message. The rest, and its lists of the last events and commands, are collapsed. */
+export function FullMessage({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+  const listAt = lines.findIndex((line) => LIST_HEADING.test(line));
+  const shown = Math.min(listAt === -1 ? lines.length : listAt, MOST_LINES);
   return (
-    <details open={lines.length <= MOST_LINES}>
-      <summary>Details</summary>
-      <Scroll label="Details of the failure">
-        <pre class="story">{lines.join('\n')}</pre>
-      </Scroll>
-    </details>
+    <>
+      {shown > 0 && <pre class="story lead">{lines.slice(0, shown).join('\n')}</pre>}
+      {shown < lines.length && (
+        <details>
+          <summary>Rest of the message</summary>
+          <Scroll label="Rest of the message">
+            <pre class="story">{lines.slice(shown).join('\n')}</pre>
+          </Scroll>
+        </details>
+      )}
+    </>
   );
 }
 
-function Circumstances({ nodes, faults, commands, problem }: Picture): JSX.Element {
+function Circumstances({
+  nodes,
+  faults,
+  commands,
+  problem,
+  headline,
+}: Picture & { readonly headline: string }): JSX.Element {
   const down = nodes.filter(({ state }) => state !== 'running');
   const errors = commands.filter(
     ({ error, text }) => error !== null && error !== 'MOVED' && error !== 'ASK' && !PROBE.test(text),
@@ -75,9 +88,11 @@ function Circumstances({ nodes, faults, commands, problem }: Picture): JSX.Eleme
           <b>Error reply:</b> <Exchange {...command} />
         </li>
       ))}
-      <li>
-        <b>State:</b> {problem ?? 'the running nodes were healthy'}
-      </li>
+      {(problem === null || !headline.includes(problem)) && (
+        <li>
+          <b>State:</b> {problem ?? 'the running nodes were healthy'}
+        </li>
+      )}
     </ul>
   );
 }

@@ -38,7 +38,7 @@ export function Partitions({
       {partitions.map((partition, index) => {
         const { group, others } = partition;
         const isPartial = group.length + others.length < placed.length;
-        const Shape = isPartial && group.length * others.length <= MOST_LINKS ? CutLinks : Wall;
+        const Shape = isPartial && group.length * others.length <= MOST_LINKS ? BlockedLinks : Wall;
         return <Shape key={index} partition={partition} placed={placed} />;
       })}
     </>
@@ -55,14 +55,20 @@ function Wall({ partition, placed }: Props): JSX.Element | null {
       {inside.map(({ node, angle }) => (
         <path key={node.name} d={arc(angle - margin, angle + margin, WALL.inner, WALL.outer)} />
       ))}
-      <text class="label" {...at(inside[0].angle, RING.inner - 55)} text-anchor="middle">
+      <text class="label" transform={alongRing(inside[0].angle)} text-anchor="middle" dy="0.36em">
         {nameOf(partition)}
       </text>
     </g>
   );
 }
 
-function CutLinks({ partition: sides, placed }: Props): JSX.Element {
+/** Places a label between the key bars and the text in the centre, the right way up. */
+function alongRing(angle: number): string {
+  const { x, y } = at(angle, RING.inner - 46);
+  return `translate(${x} ${y}) rotate(${(angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0)})`;
+}
+
+function BlockedLinks({ partition: sides, placed }: Props): JSX.Element {
   const among = (names: readonly string[]): PlacedNode[] =>
     placed.filter(({ node }) => names.includes(node.name));
   const links = among(sides.group).flatMap((from) => among(sides.others).map((to) => ({ from, to })));

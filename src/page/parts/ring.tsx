@@ -21,7 +21,7 @@ interface Drawn {
 const SHORTEST_LINE = 24;
 /** Of the drawing: with room for names at both sides; and where the nodes stand in two rows. */
 const VIEW_BOX = '-25 12 690 616';
-const GREAT_VIEW_BOX = '-30 -30 700 700';
+const GREAT_VIEW_BOX = '-40 -40 720 720';
 /** More names than that would lie on each other. */
 const MOST_NAMES = 24;
 /** The angle that a name needs when it points away from the centre, radians. */

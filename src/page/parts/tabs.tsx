@@ -9,8 +9,14 @@ export interface Tab {
   readonly count?: number;
 }
 
-export function Tabs({ tabs }: { readonly tabs: readonly Tab[] }): JSX.Element {
-  const open = useSignal(tabs[0]?.name ?? '');
+export function Tabs({
+  tabs,
+  initial,
+}: {
+  readonly tabs: readonly Tab[];
+  readonly initial: string;
+}): JSX.Element {
+  const open = useSignal(initial);
   const Content = tabs.find(({ name }) => name === open.value)?.Content;
   const onKey = (event: TargetedKeyboardEvent<HTMLDivElement>): void => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;

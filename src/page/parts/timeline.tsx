@@ -88,7 +88,7 @@ export function Timeline(): JSX.Element {
       {rows.length === 0 ? (
         <p class="empty">
           {words.length === 0 && group.value === '' && node.value === ''
-            ? 'No events yet.'
+            ? 'No events have been recorded.'
             : 'No events match the filters.'}
         </p>
       ) : (
