@@ -14,6 +14,16 @@ const ENTRIES = new Map([
   ['hooks/vitest', 'redis-test-cluster/vitest'],
   ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
 ]);
+/** The summary of each module, by its name in the reference. @type {Record<string, string>} */
+const SUMMARIES = {
+  'redis-test-cluster':
+    'Starts and controls clusters and servers. It registers no hooks, and works with any test runner.',
+  'redis-test-cluster/hooks': 'Hooks and matchers for Jest, Mocha, node:test and other test runners.',
+  'redis-test-cluster/vitest': 'Fixtures, hooks and matchers for vitest. It also re-exports the main entry.',
+  'redis-test-cluster/vitest/global-setup':
+    'A global setup for vitest that shares one cluster among all test files.',
+  'supporting-types': 'Types that appear in signatures but cannot be imported.',
+};
 /** What the methods of remote handles derive from. @type {Record<string, string>} */
 const ORIGINALS = {
   RemoteCluster: 'Cluster',
@@ -55,6 +65,8 @@ app.converter.on(
     for (const module of project.children ?? []) module.name = ENTRIES.get(module.name) ?? module.name;
     for (const each of project.getReflectionsByKind(ReflectionKind.Constructor))
       if (!CONSTRUCTED.test(each.parent?.name ?? '')) project.removeReflection(each);
+    for (const each of project.getReflectionsByKind(ReflectionKind.Method))
+      if (each.name === '[INSPECT]') project.removeReflection(each);
     // The entry for vitest re-exports all of the main one.
     for (const each of project.getReflectionsByKind(ReflectionKind.Reference))
       if (
@@ -74,6 +86,10 @@ app.converter.on(
   ({ project }) => {
     hideInheritance(project);
     removeUnreferenced(project);
+    for (const module of project.getReflectionsByKind(ReflectionKind.SomeModule)) {
+      const text = SUMMARIES[module.name];
+      if (text !== undefined) module.comment = new Comment([{ kind: 'text', text }]);
+    }
   },
   -1,
 );
