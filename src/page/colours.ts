@@ -1,10 +1,10 @@
-/** Each master has a colour of its own, and its replicas have it too; the port beside it says the same. */
+/** Each shard has a colour. Labels carry the same information. */
 import type { NodePicture } from '../report/picture.js';
 
-/** Far from each other, also for people who see few colours. */
+/** Distinguishable with colour blindness too. */
 const HUES = [255, 55, 155, 325, 95, 205, 15, 290];
 
-/** By the name of a master: CSS hues, kept while nodes come and go. */
+/** CSS hues by the name of the master. They stay the same when nodes join or leave. */
 const hues = new Map<string, number>();
 
 export function hueOf(node: NodePicture): number {

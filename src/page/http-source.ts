@@ -1,12 +1,12 @@
-/** A cluster at its control address: the one that this page came from. */
+/** The cluster whose HTTP server served this page. */
 import type { ApiEvent } from '../report/api-event.js';
 import type { Source } from './source.js';
 
 export function httpSource(token: string): Source {
   return {
     isAlive: true,
-    async call<T>(verb: string, params: object = {}): Promise<T> {
-      const response = await fetch(`/v1/${verb}`, {
+    async call<T>(method: string, params: object = {}): Promise<T> {
+      const response = await fetch(`/v1/${method}`, {
         method: 'POST',
         headers: { Authorization: `Bearer ${token}` },
         body: JSON.stringify(params),
@@ -24,7 +24,7 @@ export function httpSource(token: string): Source {
       const stream = new EventSource(`/v1/events?after=0&token=${encodeURIComponent(token)}`);
       stream.onmessage = ({ data }) => {
         if (waiting.length === 0) {
-          // What comes together is shown together.
+          // Events that arrive together are rendered together.
           setTimeout(() => {
             onEvents(waiting);
             waiting = [];

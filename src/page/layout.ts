@@ -1,4 +1,4 @@
-/** Where nodes stand around the ring of slots, and what a line drawn through it parts. */
+/** The positions of the nodes around the slot ring, and which of them a line separates. */
 import type { NodePicture } from '../report/picture.js';
 
 const SLOTS = 16_384;
@@ -20,7 +20,7 @@ export const CENTRE = 320;
 export const RING = { inner: 172, outer: 196 };
 const NEAR = 240;
 const FAR = 286;
-/** Up to so many have room in one row, with their names outside. */
+/** This many nodes fit in one row, with their names outside. */
 const MOST_IN_A_ROW = 24;
 
 export function at(angle: number, radius: number): Point {
@@ -44,7 +44,7 @@ export function placeNodes(nodes: readonly NodePicture[]): readonly PlacedNode[]
     else group.push(node);
   }
   const isRow = nodes.length <= MOST_IN_A_ROW;
-  // Each group gets room by its members; the ring below says whose slots are whose.
+  // Each shard gets room in proportion to its nodes. The ring shows who owns which slots.
   const shares = [...groups.values()].map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
   const total = shares.reduce((sum, share) => sum + share, 0);
   const size = Math.max(4, Math.min(18, 500 / Math.max(total, 1)));
@@ -71,7 +71,7 @@ function firstSlot({ slots }: NodePicture): number {
   return slots[0]?.[0] ?? SLOTS;
 }
 
-/** The nodes on the side of the line that has fewer of them; none when the line parts nothing. */
+/** The nodes on the side of the line that has fewer of them; none if the line separates no nodes. */
 export function partedBy(from: Point, to: Point, placed: readonly PlacedNode[]): readonly string[] {
   const side = ({ x, y }: Point): number => (to.x - from.x) * (y - from.y) - (to.y - from.y) * (x - from.x);
   const left = placed.filter((node) => side(node) < 0);

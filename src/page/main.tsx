@@ -1,4 +1,4 @@
-/** The page at a control address; and, with a recorded cluster in it, the report of a failure. */
+/** The entry of the web UI and of HTML reports, which have their state embedded. */
 import { render } from 'preact';
 import { ExplorationPage, explorationIn } from './exploration/exploration-page.js';
 import { httpSource } from './http-source.js';

@@ -10,8 +10,8 @@ export function recordedIn(document: Document): Recorded | null {
 export function recordedSource({ picture, events }: Recorded): Source {
   return {
     isAlive: false,
-    call: <T>(verb: string) =>
-      verb === 'pictureChanges'
+    call: <T>(method: string) =>
+      method === 'pictureChanges'
         ? Promise.resolve({ ...picture, number: 1, names: picture.nodes.map(({ name }) => name) } as T)
         : Promise.reject(new Error('This is a report: the cluster is no longer running.')),
     listen: (onEvents) => onEvents(events),

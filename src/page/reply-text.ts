@@ -1,6 +1,6 @@
-/** What is typed into the shell as words, and replies as redis-cli prints them. */
+/** Splits the shell's input into arguments, and formats replies as redis-cli does. */
 
-/** Quotes hold words together. An open one goes to the end. */
+/** Quotes group words. An unclosed quote extends to the end of the line. */
 export function splitWords(line: string): string[] {
   const words: string[] = [];
   for (const match of line.matchAll(/"((?:[^"\\]|\\.)*)"?|'([^']*)'?|(\S+)/g)) {

@@ -1,11 +1,11 @@
-/** Where a page has its cluster from: an address, a file, or the page itself. */
+/** The source of the state that the UI shows: a control address, a report, or a cluster in the browser. */
 import type { ApiEvent } from '../report/api-event.js';
 
 export interface Source {
-  /** False: what is shown is over, and nothing can be done to it. */
+  /** False if the state is read-only, as in a report. */
   readonly isAlive: boolean;
-  /** Calls a verb of the API. @throws Error with the words of the cluster. */
-  call<T>(verb: string, params?: object): Promise<T>;
-  /** Tells of all events that are kept, then of each as it comes. */
+  /** Calls a method of the HTTP API. @throws Error with the cluster's message. */
+  call<T>(method: string, params?: object): Promise<T>;
+  /** Reports the events in the log, and then each new one. */
   listen(onEvents: (events: readonly ApiEvent[]) => void): void;
 }

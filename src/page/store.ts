@@ -1,4 +1,4 @@
-/** What the page knows, as signals; every part draws itself from these. */
+/** The state of the UI, as signals from which the components render. */
 import { computed, signal } from '@preact/signals';
 import type { ApiEvent } from '../report/api-event.js';
 import type { NodePicture, Picture } from '../report/picture.js';
@@ -10,7 +10,7 @@ export interface Notice {
   readonly isError: boolean;
 }
 
-/** A move of a slot that was stopped on its way. */
+/** A paused slot migration. */
 export interface SlotMove {
   readonly handle: number;
   readonly slot: number;
@@ -22,18 +22,18 @@ export interface SlotMove {
 
 /** Events that the page keeps. */
 const MOST_EVENTS = 20_000;
-const LOOK_EVERY_MS = 1000;
-const LOOK_SOON_MS = 60;
-/** A great cluster takes long to be looked at: so much of the time at most it is looked at. */
+const POLL_INTERVAL_MS = 1000;
+const REFRESH_DELAY_MS = 60;
+/** Reading the state of a large cluster is slow, so polling takes at most this share of the time. */
 const LARGEST_SHARE = 0.2;
 
 export const source = signal<Source | null>(null);
 export const picture = signal<Picture | null>(null);
 export const events = signal<readonly ApiEvent[]>([]);
-/** Name of the node that is looked at closely. */
+/** The name of the selected node. */
 export const selected = signal<string | null>(null);
 export const notice = signal<Notice | null>(null);
-/** A call is under way. */
+/** A call is in progress. */
 export const isBusy = signal(false);
 export const move = signal<SlotMove | null>(null);
 
@@ -44,10 +44,10 @@ export const selectedNode = computed<NodePicture | null>(
 );
 /** Zero of the timeline. */
 export const startMs = computed(() => picture.value?.startMs ?? 0);
-/** As one text: whoever needs the names alone is left in peace while these are the same. */
+/** One string, so that components that need only the names do not render again while these are unchanged. */
 const allNames = computed(() => (picture.value?.nodes ?? []).map(({ name }) => name).join(' '));
 export const nodeNames = computed<readonly string[]>(() => allNames.value.split(' ').filter(Boolean));
-/** What nodes are called on the page: by their ports, where these tell them apart. */
+/** The labels of the nodes: their ports, if these are unique. */
 export const shortNames = computed<ReadonlyMap<string, string>>(() => {
   const names = nodeNames.value;
   const portOf = (name: string): string => name.slice(name.lastIndexOf(':') + 1);
@@ -59,22 +59,22 @@ export function shortName(name: string | null): string {
   return name === null ? 'none' : (shortNames.value.get(name) ?? name);
 }
 
-let isLooking = false;
-let looksAgain = false;
-/** The picture that is known. */
+let isRefreshing = false;
+let refreshesAgain = false;
+/** The number of the last state received. */
 let pictureNumber = 0;
 let restUntilMs = 0;
 
-/** Brings the picture up to date; a second wish while it does so is one more look. */
-export async function look(): Promise<void> {
-  if (isLooking) {
-    looksAgain = true;
+/** Fetches the current state. A call during a fetch queues one more. */
+export async function refresh(): Promise<void> {
+  if (isRefreshing) {
+    refreshesAgain = true;
     return;
   }
-  isLooking = true;
+  isRefreshing = true;
   try {
     do {
-      looksAgain = false;
+      refreshesAgain = false;
       await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
       const beginMs = performance.now();
       const changes = await source.value?.call<PictureChanges>('pictureChanges', { since: pictureNumber });
@@ -84,38 +84,38 @@ export async function look(): Promise<void> {
       }
       const nowMs = performance.now();
       restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
-    } while (looksAgain);
+    } while (refreshesAgain);
     if (notice.value?.text.startsWith('The cluster does not answer') === true) notice.value = null;
   } catch (error) {
     notice.value = { text: (error as Error).message, isError: true };
   } finally {
-    isLooking = false;
+    isRefreshing = false;
   }
 }
 
 export function begin(from: Source): void {
   source.value = from;
-  from.listen((news) => {
-    events.value = [...events.value, ...news].slice(-MOST_EVENTS);
-    setTimeout(() => void look(), LOOK_SOON_MS);
+  from.listen((added) => {
+    events.value = [...events.value, ...added].slice(-MOST_EVENTS);
+    setTimeout(() => void refresh(), REFRESH_DELAY_MS);
   });
-  void look();
+  void refresh();
   if (from.isAlive)
     setInterval(() => {
-      if (document.visibilityState === 'visible') void look();
-    }, LOOK_EVERY_MS);
+      if (document.visibilityState === 'visible') void refresh();
+    }, POLL_INTERVAL_MS);
 }
 
 /**
- * Does something to the cluster, and shows what came of it.
- * @param done what to say when it worked; left out, what is to be seen says enough.
- * @returns what the call gave; undefined when it failed, which the page says.
+ * Calls a method of the cluster, and shows the outcome.
+ * @param done a notice to show on success.
+ * @returns the result, or undefined after an error, which is shown as a notice.
  */
-export async function act<T>(verb: string, params: object = {}, done?: string): Promise<T | undefined> {
+export async function act<T>(method: string, params: object = {}, done?: string): Promise<T | undefined> {
   isBusy.value = true;
   notice.value = null;
   try {
-    const result = await source.value?.call<T>(verb, params);
+    const result = await source.value?.call<T>(method, params);
     if (done !== undefined) notice.value = { text: done, isError: false };
     return result;
   } catch (error) {
@@ -123,6 +123,6 @@ export async function act<T>(verb: string, params: object = {}, done?: string): 
     return undefined;
   } finally {
     isBusy.value = false;
-    await look();
+    await refresh();
   }
 }

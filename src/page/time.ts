@@ -1,4 +1,4 @@
-/** Virtual times as people read them. */
+/** Formats virtual times. */
 
 /** `+15.300 s` since the timeline's zero. */
 export function sinceStart(atMs: number, startMs: number): string {

@@ -1,4 +1,4 @@
-/** Who is connected, and what clients sent last. */
+/** The connected clients and their last commands. */
 
 import type { JSX } from 'preact';
 import type { CommandPicture } from '../../report/picture.js';
@@ -36,7 +36,7 @@ export function Clients(): JSX.Element {
   );
 }
 
-/** The newest first, also of clients that have gone. */
+/** Newest first, including those of disconnected clients. */
 function Commands(): JSX.Element | null {
   const now = picture.value;
   if (now === null || now.commands.length === 0) return null;

@@ -1,4 +1,4 @@
-/** The top of the page: how the cluster is, what time it is there, and the hands that move that time. */
+/** The header: the cluster's health, the virtual time and its controls. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { act, isAlive, isBusy, picture } from '../store.js';

@@ -142,13 +142,13 @@ function Slot({ found }: { readonly found: Found }): JSX.Element {
   );
 }
 
-/** A move that stands still, with the hands that lead it on. */
+/** A paused slot migration, with its controls. */
 export function PausedMove(): JSX.Element | null {
   const paused = move.value;
   if (paused === null) return null;
-  const go = async (verb: string): Promise<void> => {
-    const progress = await act<Partial<SlotMove>>(verb, { handle: paused.handle });
-    const isOver = verb !== 'step' || progress === undefined;
+  const go = async (method: string): Promise<void> => {
+    const progress = await act<Partial<SlotMove>>(method, { handle: paused.handle });
+    const isOver = method !== 'step' || progress === undefined;
     move.value = isOver ? null : { ...paused, ...progress };
   };
   return (

@@ -1,4 +1,4 @@
-/** Messages between nodes: those on their way, and the faults that keep them there. */
+/** Messages in flight between nodes, and the faults that hold them. */
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -108,7 +108,7 @@ function HoldForm(): JSX.Element {
   );
 }
 
-/** The faults in force, each with its end. */
+/** The active faults, each with a button that ends it. */
 export function Faults(): JSX.Element | null {
   const faults = picture.value?.faults ?? [];
   if (faults.length === 0) return null;

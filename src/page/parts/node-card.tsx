@@ -1,4 +1,4 @@
-/** One node, closely: what it is, how it sees the others, and what can be done to it. */
+/** The selected node: its state, its view of the others, and its controls. */
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -85,9 +85,9 @@ function Hands({ node }: { readonly node: NodePicture }): JSX.Element {
   const mode = useSignal('graceful');
   const from = useSignal('');
   const call =
-    (verb: string, params: object = {}) =>
+    (method: string, params: object = {}) =>
     (): void =>
-      void act(verb, { node: node.name, ...params });
+      void act(method, { node: node.name, ...params });
   return (
     <div class="controls">
       {node.state === 'stopped' ? (
@@ -146,13 +146,13 @@ function Hands({ node }: { readonly node: NodePicture }): JSX.Element {
   );
 }
 
-/** What this node believes of the others. */
+/** This node's view of the others. */
 function View({ node }: { readonly node: NodePicture }): JSX.Element {
   const seen = useSignal<readonly SeenNode[]>([]);
   const isOpen = useSignal(false);
   const moment = isOpen.value ? picture.value : null;
   useEffect(() => {
-    // Each picture is a new moment.
+    // The view is fetched again with each new state.
     if (moment === null) return;
     source.value?.call<readonly SeenNode[]>('view', { of: node.name }).then(
       (view) => {

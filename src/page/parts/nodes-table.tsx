@@ -1,4 +1,4 @@
-/** All nodes as a table: what the ring shows, in words. */
+/** All nodes as a table: the text alternative to the ring. */
 
 import type { JSX } from 'preact';
 import type { NodePicture } from '../../report/picture.js';
@@ -33,7 +33,7 @@ export function NodesTable(): JSX.Element {
   );
 }
 
-/** Drawn again only when something of the node changed. */
+/** Renders again only when the node has changed. */
 function Row({ node }: { readonly node: NodePicture }): JSX.Element {
   return (
     <tr

@@ -1,4 +1,4 @@
-/** The ring of slots with its owners, the nodes around it, and what is between them. A line drawn through it is a cut. */
+/** The slot ring, the nodes and their links. Drawing a line through it creates a partition. */
 
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
@@ -19,10 +19,10 @@ interface Drawn {
 
 /** Shorter ones are clicks. */
 const SHORTEST_LINE = 24;
-/** Of the drawing: with room for names at both sides; and where the nodes stand in two rows. */
+/** For one row of nodes with names at both sides, and for two rows. */
 const VIEW_BOX = '-25 12 690 616';
-const GREAT_VIEW_BOX = '-40 -40 720 720';
-/** More names than that would lie on each other. */
+const LARGE_VIEW_BOX = '-40 -40 720 720';
+/** More names would overlap. */
 const MOST_NAMES = 24;
 /** The angle that a name needs when it points away from the centre, radians. */
 const NAME_ANGLE = 0.06;
@@ -39,7 +39,7 @@ export function Ring(): JSX.Element | null {
     ({ name, state }) => state !== 'running' || partitioned.has(name) || name === selected.value,
   );
   const line = drawn.value;
-  const cut = line === null ? null : cutOf(line, placed);
+  const cut = line === null ? null : partitionOf(line, placed);
 
   const begin = (event: TargetedPointerEvent<SVGSVGElement>): void => {
     if (!isAlive.value || event.button !== 0) return;
@@ -67,7 +67,7 @@ export function Ring(): JSX.Element | null {
     <figure class="ring">
       {/* biome-ignore lint/a11y/useSemanticElements: a drawing can be no fieldset. */}
       <svg
-        viewBox={now.nodes.length <= MOST_NAMES ? VIEW_BOX : GREAT_VIEW_BOX}
+        viewBox={now.nodes.length <= MOST_NAMES ? VIEW_BOX : LARGE_VIEW_BOX}
         role="group"
         aria-label={`Diagram of ${counted(now.nodes.length, 'node')}. The Nodes tab lists them.`}
         onPointerDown={begin}
@@ -116,8 +116,8 @@ function withRoomForName(
   return new Set(chosen);
 }
 
-/** What a line would cut: two nodes that it joins, or all on one side of it. */
-function cutOf(
+/** The partition that a line describes: between the two nodes that it joins, or around all nodes on one side of it. */
+function partitionOf(
   line: Drawn,
   placed: readonly PlacedNode[],
 ): { readonly group: readonly string[]; readonly others?: readonly string[] } | null {
@@ -207,8 +207,8 @@ interface MarkProps extends PlacedNode {
 }
 
 /**
- * A master is a disc, a replica a smaller ring; one that stopped is crossed out, one that is paused has two bars. It is drawn
- * again only when something of it changed.
+ * A master is a disc, a replica a smaller ring; a stopped node is crossed out, and a paused one has two bars. It renders
+ * again only when the node has changed.
  */
 function NodeMark({ node, x, y, size, angle, label, isPartitioned, isCut }: MarkProps): JSX.Element {
   const isChosen = selected.value === node.name;

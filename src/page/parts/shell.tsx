@@ -1,10 +1,10 @@
-/** A command line to any node, as redis-cli without -c is. */
+/** A command line for any node, like redis-cli without -c. */
 
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { replyText, splitWords } from '../reply-text.js';
-import { look, picture, selected, shortName, source } from '../store.js';
+import { picture, refresh, selected, shortName, source } from '../store.js';
 import { Scroll } from './scroll.js';
 
 interface Line {
@@ -44,9 +44,9 @@ export function Shell(): JSX.Element {
     }
     const id = (lines.value.at(-1)?.id ?? 0) + 1;
     lines.value = [...lines.value, { id, node, input: text, output, isError }].slice(-MOST_LINES);
-    await look();
+    await refresh();
   };
-  /** The arrows go through what was typed before, as in any shell. */
+  /** The arrow keys step through the history. */
   const recall = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
     const step = event.key === 'ArrowUp' ? 1 : event.key === 'ArrowDown' ? -1 : 0;
     if (step === 0) return;

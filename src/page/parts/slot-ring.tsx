@@ -5,7 +5,7 @@ import { hueOf } from '../colours.js';
 import { angleOf, arc, at, CENTRE, RING } from '../layout.js';
 import { selected, shortName } from '../store.js';
 
-/** Names have room in longer pieces of the ring, radians. */
+/** The smallest arc that has room for a name, in radians. */
 const SHORTEST_NAMED = 0.35;
 
 export function Slots({ now }: { readonly now: Picture }): JSX.Element {
@@ -42,7 +42,7 @@ interface Claim {
   readonly node: NodePicture;
   readonly first: number;
   readonly last: number;
-  /** Masters that take these slots for their own, more than one after a split; and which of them this is. */
+  /** The number of masters that claim these slots (several in a split brain), and the index of this one. */
   readonly rivals: number;
   readonly rank: number;
 }

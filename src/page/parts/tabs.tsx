@@ -1,11 +1,11 @@
-/** Several views of which one is open, led by the arrow keys as tabs are. */
+/** A tab list that the arrow keys can navigate. */
 import { useSignal } from '@preact/signals';
 import type { ComponentType, JSX, TargetedKeyboardEvent } from 'preact';
 
 export interface Tab {
   readonly name: string;
   readonly Content: ComponentType;
-  /** Beside the name: how much is in it. */
+  /** The number of items, shown beside the name. */
   readonly count?: number;
 }
 

@@ -1,4 +1,4 @@
-/** Light, dark, or as the system has it. */
+/** Switches between the light, the dark and the system's theme. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 

@@ -8,7 +8,7 @@ import { clockTime, sinceStart } from '../time.js';
 import { listed } from '../words.js';
 import { Scroll } from './scroll.js';
 
-/** Kinds of events by what people look for. */
+/** The kinds of event in each choice of the filter. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Failure detection': [
     'pfail',
@@ -154,7 +154,7 @@ export function Choice({ label, all, value, options }: ChoiceProps): JSX.Element
   );
 }
 
-/** Commands and messages are recorded only while somebody wants them. */
+/** Commands and messages are recorded only on request. */
 function RecordButton(): JSX.Element {
   const recording = useSignal<number | null>(null);
   const toggle = async (): Promise<void> => {

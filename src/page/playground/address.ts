@@ -1,8 +1,8 @@
-/** The address says what is to be seen: whoever opens it sees the same. */
+/** The URL holds the scene, so that it can be shared. */
 
 export const asked = new URLSearchParams(location.hash.slice(1));
 
-/** Begins anew with something else. */
+/** Reloads the page with another scene. */
 export function open(what: Readonly<Record<string, string>>): void {
   location.hash = new URLSearchParams(what).toString();
   location.reload();

@@ -11,7 +11,7 @@ function nextTurn(run: () => void): void {
   turns.port2.postMessage(null);
 }
 
-/** Quick ways of Node.js's own buffers, which the decoder of requests takes. */
+/** Fast methods of Node.js's Buffer that the request decoder uses. */
 Object.assign(Buffer.prototype, {
   latin1Slice(this: Buffer, start?: number, end?: number): string {
     return this.toString('latin1', start, end);

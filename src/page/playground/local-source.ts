@@ -5,12 +5,12 @@ import type { ApiEvent } from '../../report/api-event.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Source } from '../source.js';
 
-/** @param isAlive false: it is looked at, and nobody may disturb it. */
+/** @param isAlive false makes the UI read-only. */
 export function localSource(cluster: Cluster, isAlive = true): Source {
   const session = new ApiSession(cluster);
   return {
     isAlive,
-    call: async <T>(verb: string, params: object = {}) => (await session.call(verb, params)) as T,
+    call: async <T>(method: string, params: object = {}) => (await session.call(method, params)) as T,
     listen(onEvents) {
       let waiting: ApiEvent[] = [];
       session.listen(0, (event) => {

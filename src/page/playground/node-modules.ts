@@ -1,4 +1,4 @@
-/** Stands for the modules of Node.js that the test kit names and nodes without sockets never use. */
+/** Stubs for the modules of Node.js that the test kit names and nodes without sockets never use. */
 
 export class Duplex {}
 export class StringDecoder {
@@ -11,7 +11,7 @@ export class StringDecoder {
 
 export const threadId = 0;
 
-/** Of the addresses that a playground has. */
+/** The playground has only IPv4 addresses. */
 export function isIP(text: string): number {
   return /^\d+\.\d+\.\d+\.\d+$/.test(text) ? 4 : 0;
 }
@@ -30,7 +30,7 @@ export const types = {
 export const { setTimeout, clearTimeout, setInterval, clearInterval } = globalThis;
 export const setImmediate = globalThis.setImmediate;
 
-/** Packages are in the page: by their names. */
+/** Packages are embedded in the page under their names. */
 export function createRequire(): { resolve(name: string): string } {
   return { resolve: (name) => name };
 }
@@ -42,7 +42,7 @@ export function readFileSync(name: string): Uint8Array {
   return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
 }
 
-/** They listen to nobody. */
+/** A stub that never accepts a connection. */
 export function createServer(): object {
   const server = { on: () => server, unref: () => server, once: () => server };
   return server;

@@ -1,4 +1,4 @@
-/** A run of simulate(), again: fault by fault, up to what was broken. */
+/** Replays a run of simulate(), one fault at a time, up to the violation. */
 
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -11,17 +11,17 @@ import {
   type SimulateOptions,
 } from '../../simulation/simulation-options.js';
 import { FullMessage } from '../parts/failure.js';
-import { begin, look, source } from '../store.js';
+import { begin, refresh, source } from '../store.js';
 import { localSource } from './local-source.js';
 
 const plan = signal<RunPlan | null>(null);
-/** Faults that have been. */
+/** The number of faults injected so far. */
 const faults = signal(0);
 const state = signal<'waits' | 'runs' | 'over'>('runs');
 const failure = signal<string | null>(null);
 
 let goOn: () => void = () => undefined;
-/** Not once more before the end. */
+/** Runs to the end without pausing again. */
 const isInHurry = signal(false);
 
 /** @param text the options of simulate(), as JSON. */
@@ -31,7 +31,7 @@ export async function playRun(text: string): Promise<void> {
     throw new Error('This run needs sockets, which a browser does not provide.');
   plan.value = planned;
   const simulation = await Simulation.start(planned);
-  // Whoever moves the time of a run makes it another one.
+  // Advancing the clock manually would change the run.
   begin(localSource(simulation.cluster, false));
   try {
     await simulation.run(async (sim) => {
@@ -47,11 +47,11 @@ export async function playRun(text: string): Promise<void> {
   }
   state.value = 'over';
   if (source.value !== null) source.value = { ...source.value, isAlive: true };
-  await look();
+  await refresh();
 }
 
 async function pause(): Promise<void> {
-  await look();
+  await refresh();
   if (isInHurry.value) return;
   state.value = 'waits';
   await new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@ import { asked, open } from './address.js';
 import { localSource } from './local-source.js';
 import { SCENES, type Scene } from './scenes.js';
 
-/** The same for all, so that a scene and a seed are one story. */
+/** Fixed, so that a scene and a seed always give the same run. */
 const START_TIME = Date.UTC(2030, 0, 1);
 const BEAT_MS = 100;
 const SPEEDS = [0, 1, 10, 100, 1000];

@@ -22,7 +22,7 @@ export const SCENES: readonly Scene[] = [
     name: 'master-dies',
     title: 'A master dies',
     watch:
-      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree it is FAIL, and its replica asks for votes. Watch the slots change colour about 20 s from now.',
+      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree, it is marked FAIL and its replica asks for votes. Watch the slots change colour about 20 s from now.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => masterOf(cluster, 0).kill(),
@@ -79,7 +79,7 @@ export const SCENES: readonly Scene[] = [
     name: 'replica-migration',
     title: 'A replica changes its master',
     watch:
-      'The first master lost both of its replicas, the others have two each. After a few seconds one of the spare replicas leaves its master for the orphaned one, so that every master can fail over.',
+      'The first master lost both of its replicas, and the others have two each. After a few seconds one of the spare replicas leaves its master for the orphaned one, so that every master can fail over.',
     masters: 3,
     replicas: 2,
     begin: async (cluster) => {

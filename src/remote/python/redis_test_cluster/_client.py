@@ -1,4 +1,4 @@
-"""The HTTP client below the generated methods."""
+"""The HTTP client that the generated methods use."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class Client:
         return result
 
     def _send(self, verb: str, params: dict[str, Any]) -> Any:
-        # A fault or a migration stands for its number.
+        # A fault or a migration is sent as its handle number.
         if isinstance(params.get("handle"), Mapping):
             params["handle"] = params["handle"]["handle"]
         return self.call(verb, **{name: value for name, value in params.items() if value is not None})
