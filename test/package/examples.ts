@@ -1,6 +1,7 @@
 /** The code blocks of README and the manual. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { Runner } from './runners.js';
 
 export const USED_BY_EXAMPLES = [
   'vitest',
@@ -11,7 +12,7 @@ export const USED_BY_EXAMPLES = [
   '@valkey/valkey-glide',
 ];
 
-export function examplesIn(root: string, language: 'ts' | 'js' | 'text') {
+export function examplesIn(root: string, language: 'ts' | 'js' | 'python' | 'text') {
   const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
   return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
@@ -23,6 +24,61 @@ export function examplesIn(root: string, language: 'ts' | 'js' | 'text') {
 /** It imports a test function and calls it. Other blocks are fragments, which are only type checked. */
 export function isCompleteTest({ code }: { code: string }): boolean {
   return /^import \{.*[tT]est\b.*\} from '[^']*vitest/m.test(code) && /^\w*[tT]est\(/m.test(code);
+}
+
+export function needsGlobalSetup({ code }: { code: string }): boolean {
+  return code.includes('useSharedCluster(');
+}
+
+/** The examples that need another runner than vitest, or a configuration. */
+export function examplesWithOwnSetup(root: string): Runner[] {
+  const examples = [...examplesIn(root, 'js'), ...examplesIn(root, 'ts')];
+  const containing = (text: string): string => examples.find(({ code }) => code.includes(text))!.code;
+  return [
+    {
+      name: 'Jest in the manual',
+      needs: ['jest', 'ioredis'],
+      files: { 'example.test.js': containing("require('redis-test-cluster/hooks')") },
+      command: ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'],
+      success: /Tests: +1 passed/,
+    },
+    {
+      name: 'node:test in the manual',
+      needs: ['redis'],
+      files: { 'example.test.mjs': containing("from 'node:test'") },
+      command: ['--test', '--test-reporter=tap'],
+      success: /^# pass 1$/m,
+    },
+    {
+      name: 'a shared cluster in the manual',
+      needs: USED_BY_EXAMPLES,
+      files: {
+        'vitest.config.mjs': "export default { test: { globalSetup: './global-setup.ts' } };",
+        'global-setup.ts': containing('// global-setup.ts'),
+        'example.test.ts': examples.find(needsGlobalSetup)!.code,
+      },
+      command: ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=30000', '--reporter=default'],
+      success: /Tests +1 passed/,
+    },
+  ];
+}
+
+/** The targets of a page's links that are not URLs. The path is empty for a link within the page. */
+export function linksIn(markdown: string) {
+  return [...markdown.matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].map(([, path = '', anchor]) => ({
+    path,
+    anchor,
+  }));
+}
+
+/** The anchors that GitHub derives from a page's headings. */
+export function anchorsIn(markdown: string): string[] {
+  return [...markdown.matchAll(/^#+ (.+)/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
 }
 
 /** README shows how explore() reports a bug. */

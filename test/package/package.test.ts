@@ -20,7 +20,16 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundle } from '../../scripts/build/bundle.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
-import { examplesIn, failsOnPurpose, isCompleteTest, USED_BY_EXAMPLES } from './examples.js';
+import {
+  anchorsIn,
+  examplesIn,
+  examplesWithOwnSetup,
+  failsOnPurpose,
+  isCompleteTest,
+  linksIn,
+  needsGlobalSetup,
+  USED_BY_EXAMPLES,
+} from './examples.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
@@ -326,13 +335,18 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(pagesIn(join(root, 'docs/reference'))).toEqual(pagesIn(join(source, 'docs/reference')));
   });
 
-  it('has a manual whose links lead to pages that it ships', () => {
-    const pages = ['README.md', ...packed.filter((path) => path.startsWith('docs/') && path.endsWith('.md'))];
+  it('has a manual whose links lead to pages that it ships, and to their headings', () => {
+    const pages = packed.filter((path) => path.endsWith('.md') && !path.startsWith('dist/'));
     expect(pages.length).toBeGreaterThan(10);
+    const read = (page: string) => readFileSync(join(root, page), 'utf8');
     const dead = pages.flatMap((page) =>
-      [...readFileSync(join(root, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)]
-        .map(([, target = '']) => join(dirname(page), target))
-        .filter((target) => !packed.includes(target) && !FOR_DEVELOPERS.includes(target)),
+      linksIn(read(page)).flatMap(({ path, anchor }) => {
+        const target = path === '' ? page : join(dirname(page), path);
+        if (!packed.includes(target) && !FOR_DEVELOPERS.includes(target)) return `${page}: ${target}`;
+        return anchor === undefined || anchorsIn(read(target)).includes(anchor)
+          ? []
+          : `${page}: ${target}#${anchor}`;
+      }),
     );
     expect(dead).toEqual([]);
   });
@@ -346,13 +360,13 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       writeFileSync(join(project, `example-${index + 1}.mts`), `${code}\nexport {};\n`);
       return `example-${index + 1}.mts`;
     });
-    writeFileSync(join(project, 'known.d.ts'), KNOWN_TO_EXAMPLES);
-    expect(typeErrors('--skipLibCheck', 'known.d.ts', ...files)).toBe('');
+    writeFileSync(join(project, 'known.d.mts'), KNOWN_TO_EXAMPLES);
+    expect(typeErrors('--skipLibCheck', 'known.d.mts', ...files)).toBe('');
   });
 
   it('has a manual whose vitest examples pass as they stand', { timeout: 120_000 }, () => {
     const tests = examplesIn(root, 'ts').filter(
-      (example) => isCompleteTest(example) && !failsOnPurpose(example),
+      (example) => isCompleteTest(example) && !failsOnPurpose(example) && !needsGlobalSetup(example),
     );
     expect(tests.length).toBeGreaterThan(35);
     const success = new RegExp(`Test Files +${tests.length} passed`);
@@ -393,21 +407,10 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     for (const line of shown) expect(stderr).toContain(line.replace(/:\w+' \}$/, ''));
   });
 
-  it('has a Jest example that passes as it stands', () => {
-    const example = examplesIn(root, 'js').find(({ name }) => name.startsWith('getting-started'))!;
-    const success = /Tests: +1 passed/;
-    const { stderr } = runProject(
-      {
-        name: 'manual for Jest',
-        needs: ['jest', 'ioredis'],
-        files: { 'example.test.js': example.code },
-        command: ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'],
-        success,
-      },
-      project,
-      root,
-    );
-    expect(stderr).toMatch(success);
+  it.each(examplesWithOwnSetup(root))('has an example for $name that passes as it stands', (runner) => {
+    const { status, stdout, stderr } = runProject(runner, project, root);
+    expect(stdout + stderr).toMatch(runner.success);
+    expect(status).toBe(0);
   });
 
   it('has a command that tells how it is used', () => {
