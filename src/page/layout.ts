@@ -21,7 +21,7 @@ export const RING = { inner: 172, outer: 196 };
 const NEAR = 240;
 const FAR = 286;
 /** This many nodes fit in one row, with their names outside. */
-const MOST_IN_A_ROW = 24;
+export const MOST_IN_A_ROW = 24;
 
 export function at(angle: number, radius: number): Point {
   return { x: CENTRE + radius * Math.sin(angle), y: CENTRE - radius * Math.cos(angle) };

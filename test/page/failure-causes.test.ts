@@ -73,6 +73,29 @@ describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
     }
   });
 
+  it('a partitioned master among 30 nodes, apart from its replica and first among the views', async () => {
+    const cluster = await startStill({
+      masters: 15,
+      replicas: 1,
+      config: { 'cluster-replica-no-failover': 'yes' },
+    });
+    const master = cluster.masters[7]!;
+    const replica = master.replicas[0]!;
+    cluster.partition([master]);
+    await cluster.advance('30s');
+    const { page } = await openReport(cluster, 'the write was lost');
+    const isInsideWall = async ({ name }: typeof master) => {
+      const mark = page.getByRole('button', { name: `${name},` }).locator('.mark');
+      const point = { x: Number(await mark.getAttribute('cx')), y: Number(await mark.getAttribute('cy')) };
+      return page.evaluate(
+        `document.querySelector('.partition path').isPointInFill(${JSON.stringify(point)})`,
+      );
+    };
+    expect([await isInsideWall(master), await isInsideWall(replica)]).toEqual([true, false]);
+    await page.getByRole('tab', { name: 'Views' }).click();
+    expect(await page.locator('.views thead th').nth(1).textContent()).toBe(String(master.port));
+  });
+
   it('the stopped master among 100 nodes, with labels and without repeated rows', async () => {
     const cluster = await startStill({
       masters: 50,

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Picture } from '../../report/picture.js';
 import type { PartitionSides } from '../../testkit/faults/link-faults.js';
-import { arc, at, type PlacedNode, RING } from '../layout.js';
+import { arc, at, CENTRE, MOST_IN_A_ROW, type PlacedNode, RING } from '../layout.js';
 
 const MOST_LINKS = 12;
 const WALL = { inner: RING.outer + 8, outer: 304, widestMargin: 0.2 };
@@ -49,12 +49,17 @@ function Wall({ partition, placed }: Props): JSX.Element | null {
   const side = new Set(smallerSide(partition));
   const inside = placed.filter(({ node }) => side.has(node.name));
   if (inside[0] === undefined) return null;
-  const margin = Math.min(WALL.widestMargin, Math.PI / placed.length);
+  const columns = new Set(placed.map(({ angle }) => angle)).size;
+  const margin = Math.min(WALL.widestMargin, Math.PI / columns);
   return (
     <g class="partition">
-      {inside.map(({ node, angle }) => (
-        <path key={node.name} d={arc(angle - margin, angle + margin, WALL.inner, WALL.outer)} />
-      ))}
+      {inside.map(({ node, angle, x, y, size }) => {
+        const radius = Math.hypot(x - CENTRE, y - CENTRE);
+        // In two rows, a wall of the full depth would also enclose the node in the other row.
+        const [inner, outer] =
+          placed.length > MOST_IN_A_ROW ? [radius - size - 12, radius + size + 6] : [WALL.inner, WALL.outer];
+        return <path key={node.name} d={arc(angle - margin, angle + margin, inner, outer)} />;
+      })}
       <text class="label" transform={alongRing(inside[0].angle)} text-anchor="middle" dy="0.36em">
         {nameOf(partition)}
       </text>

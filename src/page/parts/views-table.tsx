@@ -13,7 +13,7 @@ const MEANINGS: Readonly<Record<string, readonly [sign: string, words: string]>>
   '?': ['?', 'unknown'],
 };
 
-/** In larger clusters, nodes that are healthy in every view get no column. */
+/** In larger clusters, the most suspected nodes come first, and those that are healthy in every view get no column. */
 const SMALL_CLUSTER = 16;
 const MOST_SHOWN = 60;
 
@@ -24,9 +24,17 @@ export function ViewsTable(): JSX.Element {
     if (sees !== '') viewers.set(sees, [...(viewers.get(sees) ?? []), name]);
   if (viewers.size === 0) return <p class="empty">No node is running.</p>;
   const views = [...viewers].sort(([, one], [, other]) => other.length - one.length);
-  const subjects = nodes
-    .map(({ name }, index) => ({ name, index }))
-    .filter(({ index }) => nodes.length <= SMALL_CLUSTER || views.some(([sees]) => sees[index] !== '.'));
+  const all = nodes.map(({ name }, index) => ({
+    name,
+    index,
+    suspicions: views.reduce((sum, [sees, names]) => sum + (sees[index] === '.' ? 0 : names.length), 0),
+  }));
+  const subjects =
+    nodes.length <= SMALL_CLUSTER
+      ? all
+      : all
+          .filter(({ suspicions }) => suspicions > 0)
+          .sort((one, other) => other.suspicions - one.suspicions);
   const columns = subjects.slice(0, MOST_SHOWN);
   return (
     <div>
