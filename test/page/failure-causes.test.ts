@@ -41,14 +41,23 @@ describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
     expect(causes).toContain('LPUSH cart pen → WRONGTYPE Operation against a key');
     expect(causes).not.toContain('CLIENT');
     expect(await page.locator('.middle').textContent()).toContain('1 key');
-    await page.getByRole('tab', { name: 'Clients' }).click();
     expect(await page.getByLabel('Last commands').textContent()).toContain('SET cart book → OK');
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  it('the beginning of a long message, and the state only once', async () => {
+    const cluster = await startStill();
+    await cluster.masters[0]!.kill();
+    const lines = Array.from({ length: 30 }, (_, index) => `line ${index + 1}.`);
+    const { page, causes } = await openReport(cluster, [cluster.problem('ok'), ...lines].join('\n'));
+    expect(await page.getByText('line 1.').isVisible()).toBe(true);
+    expect(await page.getByText('line 30.').isVisible()).toBe(false);
+    expect(causes).toBe(`Not running: master ${cluster.nodes[0]!.name} (stopped)`);
+  });
+
   it('a partition, without lines that look like links', async () => {
     const cluster = await startStill();
-    const master = cluster.masters[0]!;
+    const master = cluster.masters[2]!;
     cluster.partition([master]);
     await cluster.advance('30s');
     const { page, causes } = await openReport(cluster, 'the write was lost');
@@ -56,7 +65,35 @@ describeWithBrowser('a report shows', ['scripts/build/pages.js'], () => {
     expect(await page.locator('.partition path').count()).toBe(1);
     expect(await page.locator('.message').count()).toBe(0);
     await page.getByRole('button', { name: `${master.name}, master, running, partitioned` }).waitFor();
-    expect(await accessibilityViolations(page)).toEqual([]);
+    const label = (await page.locator('.partition .label').boundingBox())!;
+    expect(label.x + label.width).toBeLessThan((await page.locator('.middle').boundingBox())!.x);
+    for (const tab of await page.getByRole('tab').all()) {
+      await tab.click();
+      expect(await accessibilityViolations(page)).toEqual([]);
+    }
+  });
+
+  it('a partitioned master among 30 nodes, apart from its replica and first among the views', async () => {
+    const cluster = await startStill({
+      masters: 15,
+      replicas: 1,
+      config: { 'cluster-replica-no-failover': 'yes' },
+    });
+    const master = cluster.masters[7]!;
+    const replica = master.replicas[0]!;
+    cluster.partition([master]);
+    await cluster.advance('30s');
+    const { page } = await openReport(cluster, 'the write was lost');
+    const isInsideWall = async ({ name }: typeof master) => {
+      const mark = page.getByRole('button', { name: `${name},` }).locator('.mark');
+      const point = { x: Number(await mark.getAttribute('cx')), y: Number(await mark.getAttribute('cy')) };
+      return page.evaluate(
+        `document.querySelector('.partition path').isPointInFill(${JSON.stringify(point)})`,
+      );
+    };
+    expect([await isInsideWall(master), await isInsideWall(replica)]).toEqual([true, false]);
+    await page.getByRole('tab', { name: 'Views' }).click();
+    expect(await page.locator('.views thead th').nth(1).textContent()).toBe(String(master.port));
   });
 
   it('the stopped master among 100 nodes, with labels and without repeated rows', async () => {

@@ -1,16 +1,22 @@
-/** Several views of which one is open, led by the arrow keys as tabs are. */
+/** A tab list that the arrow keys can navigate. */
 import { useSignal } from '@preact/signals';
 import type { ComponentType, JSX, TargetedKeyboardEvent } from 'preact';
 
 export interface Tab {
   readonly name: string;
   readonly Content: ComponentType;
-  /** Beside the name: how much is in it. */
+  /** The number of items, shown beside the name. */
   readonly count?: number;
 }
 
-export function Tabs({ tabs }: { readonly tabs: readonly Tab[] }): JSX.Element {
-  const open = useSignal(tabs[0]?.name ?? '');
+export function Tabs({
+  tabs,
+  initial,
+}: {
+  readonly tabs: readonly Tab[];
+  readonly initial: string;
+}): JSX.Element {
+  const open = useSignal(initial);
   const Content = tabs.find(({ name }) => name === open.value)?.Content;
   const onKey = (event: TargetedKeyboardEvent<HTMLDivElement>): void => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;
