@@ -28,8 +28,10 @@ const NativeDate = fake?._Date ?? globalThis.Date;
 const nativeNextTick =
   (process.nextTick as typeof process.nextTick & MaybeFaked).clock?._nextTick ?? process.nextTick;
 const nativeNow = performance.now.bind(performance);
+/** Not Date.now(), which a test may replace, even with the cluster's own now(). */
+const wallClockMs = (): number => new NativeDate().getTime();
 /** Unix milliseconds at the zero of the monotonic clock. */
-let originMs = NativeDate.now() - nativeNow();
+let originMs = wallClockMs() - nativeNow();
 /** The monotonic clock follows the time of the day as far; what is more is a clock that somebody set. */
 const LARGEST_CORRECTION_MS = 100;
 
@@ -38,11 +40,11 @@ const LARGEST_CORRECTION_MS = 100;
  * Never behind the time of the day by its slow drift: an EXPIREAT that a client counts from Date.now() must not give a
  * longer life here.
  */
-export const realNowMs: () => number = fake === undefined ? monotonicNowMs : () => NativeDate.now();
+export const realNowMs: () => number = fake === undefined ? monotonicNowMs : wallClockMs;
 
 function monotonicNowMs(): number {
   const sinceOriginMs = nativeNow();
-  const behindMs = NativeDate.now() - (originMs + sinceOriginMs);
+  const behindMs = wallClockMs() - (originMs + sinceOriginMs);
   if (behindMs > 0 && behindMs < LARGEST_CORRECTION_MS) originMs += behindMs;
   return originMs + sinceOriginMs;
 }

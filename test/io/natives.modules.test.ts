@@ -58,7 +58,7 @@ describe('natives that were taken before timers are faked', () => {
     vi.stubGlobal(
       'Date',
       class extends Date {
-        static override now(): number {
+        override getTime(): number {
           return real() + aheadMs;
         }
       },
@@ -70,6 +70,13 @@ describe('natives that were taken before timers are faked', () => {
     }
     aheadMs = 3_600_000;
     expect(realNowMs()).toBeLessThan(real() + 1000);
+  });
+
+  it('do not call a Date.now() that the test has replaced', () => {
+    const before = natives.realNowMs();
+    const now = vi.spyOn(Date, 'now').mockImplementation(() => natives.realNowMs() + 50);
+    expect(natives.realNowMs()).toBeGreaterThanOrEqual(before);
+    expect(now).not.toHaveBeenCalled();
   });
 
   it('tell which fakes are on', () => {
