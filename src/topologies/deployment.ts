@@ -20,7 +20,6 @@ import type { Fault } from '../testkit/faults/fault.js';
 import type { Hold, Partition } from '../testkit/faults/link-faults.js';
 import { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { momentOf } from '../testkit/time/conditions.js';
 import type { Topology } from '../testkit/topology.js';
 import type {
   BlockedClient,
@@ -180,7 +179,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await cluster.waitFor(() => replica.role === 'master');
    */
   waitFor(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<number> {
-    return this.#services.reported(this, this.parts.time.waitFor(asked(momentOf(condition), this), options));
+    return this.#services.reported(this, this.parts.time.waitFor(asked(condition, this), options));
   }
 
   /**
@@ -191,7 +190,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * const failedOver = await cluster.runUntil(() => replica.role === 'master', { timeout: '10s' });
    */
   runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
-    return this.parts.time.runUntil(asked(momentOf(condition), this), options);
+    return this.parts.time.runUntil(asked(condition, this), options);
   }
 
   /**

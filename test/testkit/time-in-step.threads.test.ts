@@ -215,6 +215,15 @@ describe('following fake timers', () => {
     expect(cluster.now()).toBe(START_TIME + 60_000);
   });
 
+  it.each([0, 1, 2])('the clock follows again after %i pause() calls and resume()', async (pauses) => {
+    vi.useFakeTimers({ toFake: [...TIMERS], now: START_TIME });
+    const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
+    for (let count = 0; count < pauses; count++) cluster.pause();
+    cluster.resume();
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(cluster.now()).toBe(START_TIME + 60_000);
+  });
+
   it('a failover takes place in faked time', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS] });
     const cluster = await startFor({ clock: 'follow' });

@@ -142,6 +142,38 @@ describe('advance()', () => {
 });
 
 describe('waitFor()', () => {
+  it('counts events while the log drops old ones', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const node = cluster.nodes[0]!;
+    // The log drops its older half at 20,000 entries.
+    while (cluster.events.length < 19_999)
+      cluster.parts.record(node.name, { kind: 'process', step: 'paused' });
+    cluster.parts.pump.clock.schedule(START_TIME + 100, () => node.pause());
+    expect(await cluster.waitFor({ event: 'process', node })).toBe(100);
+  });
+
+  it('counts events from the moment of the call, and only those of the node', async () => {
+    const cluster = await startStill();
+    const [node, other] = cluster.nodes;
+    const waits = [node!, other!].map((one) =>
+      cluster.runUntil({ event: 'process', node: one }, { timeout: 10 }),
+    );
+    node!.pause();
+    expect(await Promise.all(waits)).toEqual([true, false]);
+  });
+
+  it('waits for a slot that is unassigned, or that its listed owner has given up', async () => {
+    const cluster = await startStill({ replicas: 0 });
+    const owner = cluster.nodeForSlot(7);
+    for (const node of cluster.nodes) {
+      await node.command('CLUSTER', 'DELSLOTS', 7);
+      expect(await cluster.runUntil({ slot: 7 }, { timeout: 0 })).toBe(false);
+    }
+    const served = cluster.waitFor({ slot: 7, node: owner });
+    await owner.command('CLUSTER', 'ADDSLOTS', 7);
+    await served;
+  });
+
   it('takes no time when the condition holds already', async () => {
     const cluster = await startStill();
     expect(await cluster.waitFor('ok')).toBe(0);

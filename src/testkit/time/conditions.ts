@@ -1,37 +1,41 @@
-/** Conditions as values, for those who cannot send a function. */
+/** The conditions of waitFor() and runUntil(): a name, an object or a function. */
 
-import type { NodeDirectory } from '../../protocol/node-directory.js';
-import type { Events } from '../events/events.js';
-import type { TestNode } from '../nodes/test-node.js';
+import type { Core } from '../core.js';
+import type { HealthCondition } from '../topology.js';
 import type { NamedMoment } from '../types.js';
 
-/** What a condition reads from a handle. */
-interface Observed {
-  readonly parts: { readonly nodes: NodeDirectory<TestNode>; readonly events: Events };
+type Predicate = () => boolean | Promise<boolean>;
+
+export type Condition = HealthCondition | NamedMoment | Predicate;
+
+/** Runs a wait with the condition as a function. Events count from this call on. */
+export async function withPredicate<Result>(
+  kit: Core,
+  condition: Condition,
+  wait: (holds: Predicate) => Promise<Result>,
+): Promise<Result> {
+  if (typeof condition !== 'object' || !('event' in condition))
+    return await wait(predicateOf(kit, condition));
+  const { event: kind, node, times = 1 } = condition;
+  let count = 0;
+  const stopCounting = kit.log.onEvent((entry) => {
+    if (entry.event.kind === kind && (node === undefined || entry.node === node.name)) count++;
+  });
+  return await wait(() => count >= times).finally(stopCounting);
 }
 
-/** Turns a condition written as data into a function, and leaves any other as it is. */
-export function momentOf<Condition>(
-  given: Condition | NamedMoment,
-): Condition | ((handle: Observed) => boolean) {
-  return typeof given === 'object' ? predicateOf(given as NamedMoment) : given;
-}
-
-function predicateOf(given: NamedMoment): (handle: Observed) => boolean {
-  if ('role' in given) return () => given.node.isRunning && given.node.role === given.role;
-  if ('state' in given) return () => given.node.state === given.state;
-  if ('slot' in given)
-    return ({ parts }) => {
-      const owner = parts.nodes.nodeForSlot(given.slot);
-      return (
-        owner.isRunning && owner.role === 'master' && owner !== given.not && owner === (given.node ?? owner)
-      );
-    };
-  const { event, node, times = 1 } = given;
-  let since: number | null = null;
-  return ({ parts }) => {
-    const found = parts.events.eventsWith({ kind: event, ...(node === undefined ? {} : { node }) }).length;
-    since ??= found;
-    return found - since >= times;
+function predicateOf(kit: Core, condition: Exclude<Condition, { event: unknown }>): Predicate {
+  const { topology, members, nodes } = kit;
+  if (typeof condition === 'function') return condition;
+  if (typeof condition === 'string') return () => topology.problem(condition) === null;
+  if ('role' in condition) return () => condition.node.isRunning && condition.node.role === condition.role;
+  if ('state' in condition) return () => condition.node.state === condition.state;
+  const { slot, node, not } = condition;
+  return () => {
+    // The primary of a standalone server has every key without claiming slots.
+    if (topology.kind === 'cluster' && members.every((one) => topology.epochOfClaim(one, slot) === null))
+      return false;
+    const owner = nodes.nodeForSlot(slot);
+    return owner.isRunning && owner.role === 'master' && owner !== not && owner === (node ?? owner);
   };
 }

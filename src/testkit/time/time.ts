@@ -6,15 +6,10 @@ import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js'
 import { limitOf } from '../../base/limit.js';
 import { TimersInStep } from '../../io/fake-timers.js';
 import type { ClockMode } from '../../io/real-time-pump.js';
-import type {
-  AdvanceOptions,
-  StepOptions,
-  WaitCondition,
-  WaitOptions,
-  WhenOptions,
-} from '../../protocol/types/time.js';
+import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../protocol/types/time.js';
 import { type Core, stopped } from '../core.js';
 import type { Events } from '../events/events.js';
+import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
@@ -30,18 +25,13 @@ const NAMED = {
 
 type Parts = Core & { readonly events: Events };
 
-/** A condition of waitFor(), of which the function is about no cluster in particular. */
-type Condition = Exclude<WaitCondition, (...args: never[]) => unknown> | (() => boolean | Promise<boolean>);
-
 export class Time {
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
   readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
-  /** Time followed the test's Date when it was last asked. */
-  #follows = false;
-  /** How it flowed when the cluster was ready; null: nobody has changed it. */
+  /** The mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
   /** Null: time does not go on by itself when clients wait for it. */
   #skipping: SkippingTime | null = null;
@@ -104,18 +94,17 @@ export class Time {
   pause(): void {
     this.#firstMode ??= this.#kit.pump.mode;
     this.#skipping?.stop();
-    this.#follows = this.#kit.pump.mode === 'follow';
-    this.#kit.pump.setMode('manual');
+    this.#setMode('manual');
   }
 
   resume(): void {
-    this.#kit.assertRunning();
-    if (this.#skipping !== null) {
-      this.#skipping.start();
-      return;
-    }
     this.#firstMode ??= this.#kit.pump.mode;
-    this.#kit.pump.setMode(this.#follows ? 'follow' : 'flowing');
+    if (this.#skipping !== null) this.#skipping.start();
+    else this.#setMode(this.#firstMode === 'follow' ? 'follow' : 'flowing');
+  }
+
+  #setMode(mode: ClockMode): void {
+    if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
   }
 
   /** From now on time stands still but for what clients wait for. */
@@ -125,11 +114,9 @@ export class Time {
 
   /** Time flows as it did before the first pause() or resume(). */
   restoreFlow(): void {
-    if (this.#firstMode !== null && this.#firstMode !== this.#kit.pump.mode)
-      this.#kit.pump.setMode(this.#firstMode);
+    if (this.#firstMode !== null) this.#setMode(this.#firstMode);
     this.#kit.pump.returnToDate();
     this.#firstMode = null;
-    this.#follows = false;
     this.#skipping?.start();
   }
 
@@ -174,9 +161,9 @@ export class Time {
     options: WaitOptions,
   ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const test =
-      typeof condition === 'function' ? condition : () => this.#kit.topology.problem(condition) === null;
-    const held = await this.#control.advanceUntil(test, limitMs, inStep(options));
+    const held = await withPredicate(this.#kit, condition, (holds) =>
+      this.#control.advanceUntil(holds, limitMs, inStep(options)),
+    );
     this.#kit.assertRunning();
     return { held, limitMs };
   }
