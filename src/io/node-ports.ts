@@ -33,7 +33,8 @@ export class NodePorts {
   /** Opening and closing, one after the other. */
   #work: Promise<void> = Promise.resolve();
   #isOpen = true;
-  #admits = true;
+  /** The number of active faults that keep the client port closed. */
+  #refusals = 0;
   /** False: an address in memory only, which nothing listens on. */
   readonly #hasSockets: boolean;
 
@@ -117,24 +118,34 @@ export class NodePorts {
     return this.#client.connectionCount;
   }
 
-  /** Nobody can connect any more; open connections stay. */
+  /** Closes the client port until a matching admitClients(), also across restarts. Open connections stay. */
   refuseClients(): void {
-    this.#admits = false;
+    this.#refusals++;
     this.#client.refuse();
   }
 
   /** Its port is open. */
   get admitsClients(): boolean {
-    return this.#isOpen && this.#admits;
+    return this.#isOpen && this.#refusals === 0;
   }
 
-  /** The end of refuseClients(). */
+  /** Ends one refuseClients(). */
   admitClients(): Promise<void> {
-    this.#admits = true;
+    this.#refusals--;
     return this.#enqueue(async () => {
-      if (!this.#isOpen || !this.#hasSockets) return;
-      await this.#client.listen(this.host, this.port, this.#tls);
+      if (this.#isOpen && this.#hasSockets) await this.#listenForClients();
     });
+  }
+
+  /** Takes over the refusals of the closed ports that a node leaves for these. */
+  inheritRefusals(former: NodePorts): void {
+    for (; former.#refusals > 0; former.#refusals--) this.refuseClients();
+  }
+
+  async #listenForClients(): Promise<void> {
+    if (this.#refusals > 0) return;
+    await this.#client.listen(this.host, this.port, this.#tls);
+    if (this.#refusals > 0) this.#client.refuse();
   }
 
   /** Refuses connections and breaks the open ones. */
@@ -160,7 +171,7 @@ export class NodePorts {
       if (this.#isOpen) return;
       for (let attempt = 1; !this.#isOpen; attempt++) {
         try {
-          await this.#client.listen(this.host, this.port, this.#tls);
+          await this.#listenForClients();
           await this.#bus?.listen(this.host, this.busPort, this.#tls !== null);
           this.#isOpen = true;
         } catch (error) {

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster, type TestNode } from '../../src/index.js';
-import { closed, failure, openSocket, read, START_TIME } from './testkit.js';
+import { closed, failure, isListening, openSocket, read, START_TIME, startStill } from './testkit.js';
 
 let cluster: Cluster;
 let node: TestNode;
@@ -272,6 +272,33 @@ describe('connections', () => {
     fault.dispose();
     await cluster.parts.time.settle();
     expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
+  });
+
+  it('are refused until the last of several faults ends', async () => {
+    const [first, second] = [node.refuseConnections(), node.refuseConnections()];
+    first.dispose();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(false);
+    second.dispose();
+    const third = node.refuseConnections();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(false);
+    third.dispose();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(true);
+  });
+
+  it.each(['restart', 'changeAddress'])('stay refused after %s()', async (how) => {
+    const own = await startStill({ replicas: 0 });
+    const refusing = own.nodes[0]!;
+    const fault = refusing.refuseConnections();
+    await (how === 'restart' ? refusing.restart() : own.changeAddress(refusing));
+    expect(await isListening(refusing.port)).toBe(false);
+    fault.dispose();
+    await own.advance(0);
+    expect(await isListening(refusing.port)).toBe(true);
+    await own.reset();
+    expect(await isListening(refusing.port)).toBe(true);
   });
 
   it('are reset when they are accepted, or never answered', async () => {

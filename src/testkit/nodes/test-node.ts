@@ -368,6 +368,7 @@ export class TestNode extends ShownNode {
     instance.busFilter = this.#instance.busFilter;
     instance.toldAddresses = this.#instance.toldAddresses;
     instance.lastIdentity ??= this.#instance.lastIdentity;
+    instance.ports.inheritRefusals(this.ports);
     this.#client.close();
     this.#client = new CommandClient(instance, this.#owner.pump, { tls: instance.ports.isSecure });
     this.#instance = instance;
