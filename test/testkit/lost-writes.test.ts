@@ -120,6 +120,53 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites()).toMatchObject([{ node: target, keys: [key], reason: 'restarted-empty' }]);
   });
 
+  it.each(['kept', 'lost'] as const)(
+    'omits deleted and expired keys after a restart with data %s',
+    async (data) => {
+      const { cluster, master } = await start();
+      await master.command('SET', KEYS[0]!, 1);
+      await master.command('DEL', KEYS[0]!);
+      await master.command('SET', KEYS[1]!, 1, 'PX', 100);
+      await master.command('SET', KEYS[2]!, 1, 'PX', 600);
+      await cluster.advance(500);
+      await master.kill();
+      await cluster.advance(500);
+      await master.restart({ data });
+      expect(cluster.lostWrites()).toEqual([]);
+    },
+  );
+
+  it.each([
+    ['kept', []],
+    ['lost', ['FUNCTION LOAD', 'SET']],
+  ] as const)('judges a restart with data %s when it happens', async (data, lost) => {
+    const { cluster, master } = await start();
+    await master.command('FUNCTION', 'LOAD', "#!lua name=lib\nredis.register_function('f', function() end)");
+    await master.command('SET', KEYS[0]!, 1, 'PX', 100);
+    await master.restart({ data });
+    await cluster.advance(500);
+    expect(cluster.lostWrites().map(({ command }) => command)).toEqual(lost);
+  });
+
+  it('omits writes that survived a restart and then a failover', async () => {
+    const { cluster, master, replica } = await start();
+    await master.command('SET', KEYS[0]!, 1);
+    await master.restart({ data: 'kept' });
+    await cluster.waitFor('ok');
+    await cluster.failover(replica);
+    expect(await replica.command('GET', KEYS[0]!)).toBe('1');
+    expect(cluster.lostWrites()).toEqual([]);
+  });
+
+  it('omits writes from before the first replica was added', async () => {
+    const cluster = await startStill({ replicas: 0 });
+    const master = cluster.nodeForSlot(0);
+    await master.command('SET', KEYS[0]!, 1);
+    const { promoted } = await cluster.failover(await cluster.addNode({ replicaOf: master }));
+    expect(await promoted.command('GET', KEYS[0]!)).toBe('1');
+    expect(cluster.lostWrites()).toEqual([]);
+  });
+
   it('forgets what was deleted on purpose', async () => {
     const { cluster, master } = await start();
     await master.command('SET', KEYS[0]!, 1);

@@ -11,6 +11,7 @@ import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import { slotOfCommand } from '../../node/execution/slot-of-command.js';
+import type { Node } from '../../node/node.js';
 import type { LossReason } from '../../protocol/types/clients.js';
 import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { type ByteString, detached } from '../../resp/byte-string.js';
@@ -40,7 +41,9 @@ export class WriteLedger {
   readonly #replaced = new Map<TestNode, { readonly atMs: number; readonly by: TestNode }>();
   /** Keys that MIGRATE took away from a node, and when it did last. */
   readonly #migrated = new Map<TestNode, Map<ByteString, number>>();
-  /** What happened since the ledger was last brought up to date: an event tells before its consequences are there. */
+  /** The state of each node that holds writes. After a kill it shows what the process had in memory. */
+  readonly #runs = new Map<TestNode, Node>();
+  /** Role changes that are not accounted for yet, because a node reports them before it has carried them out. */
   #pending: ClusterLogEntry[] = [];
 
   constructor(nodes: () => readonly TestNode[]) {
@@ -60,6 +63,7 @@ export class WriteLedger {
     this.#pending = [];
     this.#replaced.clear();
     this.#migrated.clear();
+    this.#runs.clear();
   }
 
   onWrite(
@@ -75,6 +79,7 @@ export class WriteLedger {
       else this.#keep(({ holder }) => holder !== node);
       return;
     }
+    this.#runs.set(node, node.process.node);
     this.#recent.add(node, session, command, argv.some(isLong) ? shortened(command, argv) : argv, atMs);
     if (this.#older.length > 0 && this.#recent.count >= KEPT_WRITES) this.#older = [];
   }
@@ -83,9 +88,10 @@ export class WriteLedger {
     const { kind } = entry.event;
     if (kind !== 'promoted' && kind !== 'became-replica' && kind !== 'started') return;
     this.#catchUp();
-    // Who starts may have lost what was written, if anything was.
-    if (kind === 'started' && this.#recent.count === 0 && this.#older.length === 0) return;
-    this.#pending.push(entry);
+    if (kind !== 'started') this.#pending.push(entry);
+    else
+      for (const [node, run] of this.#runs)
+        if (node.name === entry.node) this.#onRestart(node, run, entry.atMs);
   }
 
   #catchUp(): void {
@@ -96,8 +102,7 @@ export class WriteLedger {
       const node = this.#nodes().find((candidate) => candidate.name === name);
       if (node === undefined || node.instance.builtIn === null) continue;
       if (event.kind === 'promoted') this.#onPromotion(node, event.formerMaster, atMs);
-      else if (event.kind === 'became-replica') this.#onDemotion(node, atMs);
-      else if (event.kind === 'started') this.#onStart(node, atMs);
+      else this.#onDemotion(node, atMs);
     }
   }
 
@@ -108,14 +113,20 @@ export class WriteLedger {
     this.#replaced.delete(winner);
     const { replication, cluster } = winner.process.node;
     const got = replication.secondReplicationOffset - 1;
+    const latest = this.#runs.get(former)?.replication;
+    const followedLatest = latest?.replicationId === replication.secondReplicationId;
+    this.#runs.set(winner, winner.process.node);
     this.#keep((write) => {
       if (write.holder !== former) return true;
       // Not asked when it is written: most writes never get lost.
       const slot = slotOfCommand(write.command, write.argv);
       if (slot !== null && cluster !== null && cluster.state.slots.ownerOf(slot)?.id !== winner.id)
         return true;
-      const sameHistory = write.replicationId === replication.secondReplicationId;
-      if (sameHistory && write.offset <= got) {
+      const sameHistory =
+        write.replicationId === replication.secondReplicationId ||
+        (followedLatest && write.replicationId === latest.secondReplicationId);
+      // A master begins a new stream when it restarts or gets its first replica. A full sync has copied what came before.
+      if (sameHistory ? write.offset <= got : followedLatest) {
         write.holder = winner;
         write.replicationId = replication.replicationId;
         write.offset = got;
@@ -157,21 +168,23 @@ export class WriteLedger {
     });
   }
 
-  #onStart(node: TestNode, atMs: number): void {
-    if (!node.isRunning) return;
-    const { databases } = node.process.node.keyspace;
+  /** A write is lost if the restart took its keys. Those that were deleted, evicted or have expired do not count. */
+  #onRestart(node: TestNode, before: Node, atMs: number): void {
+    const after = node.process.node;
+    this.#runs.set(node, after);
     this.#keep((write) => {
       if (write.holder !== node) return true;
       const keys = write.command
         .keyPositions(write.argv)
         .map((position) => write.argv[position] as ByteString);
-      if (keys.some((key) => databases.some((database) => database.isStored(key)))) return true;
-      this.#lose(
-        write,
-        atMs,
-        'restarted-empty',
-        `${node.name} restarted without it before a replica was promoted`,
-      );
+      if (hasData(after, keys, after.nowMs())) return true;
+      if (hasData(before, keys, after.nowMs()))
+        this.#lose(
+          write,
+          atMs,
+          'restarted-empty',
+          `${node.name} restarted without it before a replica was promoted`,
+        );
       return false;
     });
   }
@@ -212,6 +225,16 @@ export class WriteLedger {
     const call = callOf(write.node, write.session, write.command, write.argv, write.atMs);
     this.#lost.add({ ...call, lostAtMs, reason, why });
   }
+}
+
+/** Whether the node has one of the keys. For a write without keys, such as FUNCTION LOAD, any data counts. */
+function hasData({ keyspace, functions }: Node, keys: readonly ByteString[], nowMs: number): boolean {
+  if (keys.length === 0) return keyspace.totalKeys > 0 || (functions?.libraryCount ?? 0) > 0;
+  return keyspace.databases.some((database) =>
+    keys.some(
+      (key) => database.isStored(key) && (database.expiresAtMs(key) ?? Number.POSITIVE_INFINITY) > nowMs,
+    ),
+  );
 }
 
 function isLong(argument: ByteString): boolean {
