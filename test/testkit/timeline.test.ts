@@ -111,6 +111,18 @@ describe('the words of the timeline', () => {
 });
 
 describe('the timeline', () => {
+  it('gets no commands or messages from a record() that refuses one of its filters', async () => {
+    const cluster = await startStill();
+    const node = cluster.nodes[0]!;
+    expect(() => cluster.record({ commands: true, messages: { between: [node] } })).toThrow('two nodes');
+    expect(() => cluster.record({ commands: { command: 'GETT' }, messages: true })).toThrow('GETT');
+    const client = node.createConnection();
+    await new Promise((resolve) => client.once('data', resolve).write('PING\r\n'));
+    await cluster.advance('3s');
+    client.destroy();
+    expect(cluster.eventsWith({ kind: ['command', 'message'] })).toEqual([]);
+  });
+
   it('tells the story of a failover, a line each', async () => {
     const cluster = await startStill();
     const [victim] = cluster.masters;

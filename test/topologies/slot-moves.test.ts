@@ -216,6 +216,13 @@ it('is told what is wrong', async () => {
   await expect(bad({ slot: 1, to: target })).rejects.toMatchObject(refuses('is paused'));
 });
 
+it('prints a missing key of pauseAt as UTF-8', async () => {
+  const { cluster, target } = await start();
+  await expect(
+    cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: ['größe'] } }),
+  ).rejects.toMatchObject(failure('INVALID_ARGUMENT', `has no key größe in slot ${SLOT}`));
+});
+
 it.each(['default off', 'default on >secret ~* &* +@all', 'default on nopass ~app:* +@read'])(
   'migrates keys in several batches with the ACL rule %s',
   async (rule) => {
