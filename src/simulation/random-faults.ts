@@ -1,12 +1,13 @@
-/** Faults by chance: what one step of a simulation does to its cluster. */
+/** Random faults: what one step of a simulation does to its cluster. */
 
 import type { Fault } from '../testkit/faults/fault.js';
 import type { Partition } from '../testkit/faults/link-faults.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Random } from '../time/random.js';
-import type { Cluster } from '../topologies/cluster/cluster.js';
 import { onceIn, pick } from './pick.js';
+import type { Run } from './run.js';
 import type { FaultKind } from './simulation-options.js';
+import type { SlotMigrations } from './slot-migrations.js';
 
 /** How often each kind is drawn, of all that are allowed. */
 const WEIGHTS: Readonly<Record<FaultKind, number>> = {
@@ -47,32 +48,20 @@ const SETTINGS: readonly (readonly [name: string, byDefault: string, ...others: 
   ['repl-diskless-load', 'disabled', 'swapdb'],
 ];
 
-/** What a fault tells those who watch. */
-export interface FaultWatcher {
-  note(text: string): void;
-  /** Sends a command; whoever does not answer keeps nobody waiting. */
-  send(node: TestNode, argv: readonly string[]): void;
-  /** A slot shall move. */
-  migrate(): void;
-  /** One more node may lose its nodes.conf. */
-  readonly mayReplace: boolean;
-  /** That node comes back without it. */
-  replace(node: TestNode, data: 'kept' | 'lost'): Promise<void>;
-}
-
 export class RandomFaults {
-  readonly #cluster: Cluster;
+  readonly #run: Run;
   readonly #random: Random;
-  readonly #watcher: FaultWatcher;
+  readonly #migrations: SlotMigrations;
   readonly #kinds: readonly FaultKind[];
-  readonly #cuts = new Set<Partition>();
-  readonly #slow = new Set<Fault<unknown>>();
+  /** Oldest first. */
+  readonly #partitions: Partition[] = [];
+  #messageFault: Fault | null = null;
   #hasSettings = false;
 
-  constructor(cluster: Cluster, random: Random, kinds: readonly FaultKind[], watcher: FaultWatcher) {
-    this.#cluster = cluster;
-    this.#random = random;
-    this.#watcher = watcher;
+  constructor(run: Run, kinds: readonly FaultKind[], migrations: SlotMigrations) {
+    this.#run = run;
+    this.#random = run.random;
+    this.#migrations = migrations;
     this.#kinds = kinds.flatMap((kind) => Array.from({ length: WEIGHTS[kind] }, () => kind));
   }
 
@@ -85,7 +74,7 @@ export class RandomFaults {
       case 'pause':
         return this.#pause();
       case 'partition':
-        return this.#random.below(3) === 0 ? this.#healOne() : this.#partition();
+        return onceIn(3, this.#random) ? this.#healOne() : this.#partition();
       case 'reconnect':
         return this.#breakConnections();
       case 'suspend':
@@ -97,7 +86,7 @@ export class RandomFaults {
       case 'failover':
         return this.#failOver();
       case 'migrate':
-        return this.#watcher.migrate();
+        return this.#migrations.begin();
       case 'config':
         return this.#configure();
       case 'delay':
@@ -106,66 +95,74 @@ export class RandomFaults {
     }
   }
 
+  #anyNode(): TestNode {
+    return pick(this.#run.cluster.nodes, this.#random);
+  }
+
   async #crash(): Promise<void> {
-    const node = pick(this.#cluster.nodes, this.#random);
+    const node = this.#anyNode();
     if (node.isRunning) {
-      this.#watcher.note(`kill ${node.name} (${node.role})`);
+      this.#run.note(`kill ${node.name} (${node.role})`);
       await node.kill();
     } else {
       const data = onceIn(KEPT_DATA_OF, this.#random) ? 'kept' : 'lost';
       const loadingFor = onceIn(LOADING_OF, this.#random) ? this.#random.below(LONGEST_LOADING_MS) : 0;
-      this.#watcher.note(`restart ${node.name}, data ${data}, loading for ${loadingFor} ms`);
+      this.#run.note(`restart ${node.name}, data ${data}, loading for ${loadingFor} ms`);
       await node.restart({ data, loadingFor });
     }
   }
 
   #pause(): void {
-    const node = pick(this.#cluster.nodes, this.#random);
+    const node = this.#anyNode();
     if (node.state === 'running') {
-      this.#watcher.note(`pause ${node.name} (${node.role})`);
+      this.#run.note(`pause ${node.name} (${node.role})`);
       node.pause();
     } else if (node.state === 'paused') {
-      this.#watcher.note(`resume ${node.name}`);
+      this.#run.note(`resume ${node.name}`);
       node.resume();
     }
   }
 
-  /** The machine sleeps: time passes, and nobody does anything. */
+  /** The machine sleeps: time passes while no node runs. */
   async #suspend(): Promise<void> {
-    const running = this.#cluster.nodes.filter(({ state }) => state === 'running');
+    const running = this.#run.cluster.nodes.filter(({ state }) => state === 'running');
     const durationMs = 1 + this.#random.below(LONGEST_SUSPENSION_MS);
-    this.#watcher.note(`pause all nodes for ${durationMs} ms`);
+    this.#run.note(`pause all nodes for ${durationMs} ms`);
     for (const node of running) node.pause();
-    await this.#cluster.advance(durationMs);
+    await this.#run.cluster.advance(durationMs);
     for (const node of running) node.resume();
   }
 
   #jumpClock(): void {
-    const node = pick(this.#cluster.nodes, this.#random);
+    const node = this.#anyNode();
     const byMs = onceIn(2, this.#random)
       ? 1 + this.#random.below(LONGEST_JUMP_MS)
       : -1 - this.#random.below(LONGEST_JUMP_BACK_MS);
-    this.#watcher.note(`the clock of ${node.name} jumps by ${byMs} ms`);
+    this.#run.note(`the clock of ${node.name} jumps by ${byMs} ms`);
     node.jumpClock(byMs);
   }
 
   async #loseIdentity(): Promise<void> {
-    const node = pick(this.#cluster.nodes, this.#random);
+    const node = this.#anyNode();
     const data = onceIn(KEPT_DATA_OF, this.#random) ? 'kept' : 'lost';
-    if (!this.#watcher.mayReplace) return;
-    this.#watcher.note(`${node.name} (${node.role}) comes back without its nodes.conf, data ${data}`);
-    await this.#watcher.replace(node, data);
+    const { cluster, formerIds } = this.#run;
+    // A majority of the masters must keep their ids, or no replica could be elected.
+    const masters = cluster.nodes.filter(({ slots }) => slots.length > 0);
+    if (formerIds.size >= Math.floor((masters.length - 1) / 2)) return;
+    this.#run.note(`${node.name} (${node.role}) comes back without its nodes.conf, data ${data}`);
+    formerIds.set(node.id, node);
+    await node.restart({ nodesConf: 'lost', data });
   }
 
-  /** What is under way is lost, and what is sent on new connections comes before what is late on old ones. */
+  /** Data in flight is lost, and data on new connections can overtake delayed data on old ones. */
   #breakConnections(): void {
-    const node = pick(this.#cluster.nodes, this.#random);
-    this.#watcher.note(`the connections of ${node.name} break`);
+    const node = this.#anyNode();
+    this.#run.note(`the connections of ${node.name} break`);
     const { network, name } = node.process;
-    this.#cluster.parts.pump.input(() => network.breakConnectionsOf(name));
+    this.#run.cluster.parts.pump.input(() => network.breakConnectionsOf(name));
   }
 
-  /** What makes the directives as they were. */
+  /** The commands that restore the default directives. */
   get resettingCommands(): readonly (readonly string[])[] {
     return this.#hasSettings ? SETTINGS.map(([name, byDefault]) => ['CONFIG', 'SET', name, byDefault]) : [];
   }
@@ -174,63 +171,63 @@ export class RandomFaults {
     this.#hasSettings = true;
     const [name, ...values] = pick(SETTINGS, this.#random);
     const value = pick(values, this.#random);
-    const node = pick(this.#cluster.nodes, this.#random);
+    const node = this.#anyNode();
     if (node.state !== 'running') return;
-    this.#watcher.note(`CONFIG SET ${name} ${value} at ${node.name}`);
-    this.#watcher.send(node, ['CONFIG', 'SET', name, value]);
+    this.#run.note(`CONFIG SET ${name} ${value} at ${node.name}`);
+    this.#run.router.sendOnce(node, ['CONFIG', 'SET', name, value], () => undefined);
   }
 
   #partition(): void {
-    const { nodes } = this.#cluster;
+    const { nodes } = this.#run.cluster;
     const node = pick(nodes, this.#random);
     const spared = pick(
       nodes.filter((other) => other !== node),
       this.#random,
     );
-    const group = nodes.filter(
-      (other) => other === node || (other !== spared && this.#random.below(3) === 0),
-    );
-    const oneWay = this.#random.below(ONE_WAY_OF) === 0;
-    this.#watcher.note(`partition ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
-    this.#cuts.add(this.#cluster.partition(group, { oneWay }));
+    const group = nodes.filter((other) => other === node || (other !== spared && onceIn(3, this.#random)));
+    const oneWay = onceIn(ONE_WAY_OF, this.#random);
+    this.#run.note(`partition ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
+    this.#partitions.push(this.#run.cluster.partition(group, { oneWay }));
   }
 
   #healOne(): void {
-    const [cut] = this.#cuts;
-    if (cut === undefined) return;
-    this.#watcher.note('heal a partition');
-    this.#cuts.delete(cut);
-    cut.heal();
+    const oldest = this.#partitions.shift();
+    if (oldest === undefined) return;
+    this.#run.note('heal a partition');
+    oldest.heal();
   }
 
   /** Refused while the master is down, which is as good. */
   #failOver(): void {
-    const candidates = this.#cluster.replicas.filter(({ state }) => state === 'running');
+    const candidates = this.#run.cluster.replicas.filter(({ state }) => state === 'running');
     if (candidates.length === 0) return;
     const replica = pick(candidates, this.#random);
     const command = ['CLUSTER', 'FAILOVER', ...pick(FAILOVERS, this.#random)];
-    this.#watcher.note(`${command.join(' ')} at ${replica.name}`);
-    this.#watcher.send(replica, command);
+    this.#run.note(`${command.join(' ')} at ${replica.name}`);
+    const { router, takeovers } = this.#run;
+    const isTakeover = command.includes('TAKEOVER');
+    takeovers.wasSent ||= isTakeover;
+    if (isTakeover) takeovers.pending.add(replica);
+    router.sendOnce(replica, command, () => isTakeover && takeovers.pending.delete(replica));
   }
 
   /** Slow or lossy messages, until the next time such a fault is drawn. */
   #spoilMessages(kind: 'delay' | 'drop'): void {
-    const [old] = this.#slow;
-    if (old !== undefined) {
-      this.#watcher.note('end a message fault');
-      this.#slow.delete(old);
-      old.dispose();
+    if (this.#messageFault !== null) {
+      this.#run.note('end a message fault');
+      this.#messageFault.dispose();
+      this.#messageFault = null;
       return;
     }
-    const from = pick(this.#cluster.nodes, this.#random);
+    const from = this.#anyNode();
     if (kind === 'delay') {
       const max = 1 + this.#random.below(LONGEST_DELAY_MS);
-      this.#watcher.note(`delay messages from ${from.name} by up to ${max} ms`);
-      this.#slow.add(this.#cluster.delayMessages({ min: 0, max }, { from }));
+      this.#run.note(`delay messages from ${from.name} by up to ${max} ms`);
+      this.#messageFault = this.#run.cluster.delayMessages({ min: 0, max }, { from });
     } else {
       const percent = 1 + this.#random.below(MOST_LOST);
-      this.#watcher.note(`drop ${percent}% of the messages from ${from.name}`);
-      this.#slow.add(this.#cluster.dropMessages({ from, probability: percent / 100 }));
+      this.#run.note(`drop ${percent}% of the messages from ${from.name}`);
+      this.#messageFault = this.#run.cluster.dropMessages({ from, probability: percent / 100 });
     }
   }
 }

@@ -1,15 +1,12 @@
-/** One run of a simulation: a cluster whose every chance comes from one seed, watched by the invariants. */
+/** One run of a simulation: a cluster whose randomness comes from one seed, watched by the invariants. */
 
 import { type Duration, toMilliseconds } from '../base/duration.js';
+import { SLOT_COUNT } from '../cluster/constants.js';
 import { startCluster, startClusterInMemory } from '../start/start-cluster.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
 import { Random } from '../time/random.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
-import { coverAbandonedSlots } from './abandoned-slots.js';
-import type { Ask } from './ask.js';
 import { RandomClients } from './clients/random-clients.js';
-import type { WireReply } from './clients/wire-reply.js';
-import { attachEmptyWinners } from './empty-winners.js';
+import { RoutingClient } from './clients/routing-client.js';
 import {
   convergenceProblem,
   meetingProblem,
@@ -19,10 +16,13 @@ import {
 } from './invariants/convergence.js';
 import { slotMap, type Watched } from './invariants/invariant.js';
 import { Monitor } from './invariants/monitor.js';
-import { pickMortal, Takeover } from './invariants/takeover.js';
-import { Violations } from './invariants/violations.js';
+import { checkTakeover, replaceableMasters } from './invariants/takeover.js';
+import type { Violation } from './invariants/violations.js';
+import { onceIn, pick } from './pick.js';
 import { RandomFaults } from './random-faults.js';
-import { ReplacedNodes } from './replaced-nodes.js';
+import { attachEmptyWinners, coverAbandonedSlots, type Operator } from './repairs.js';
+import { rejoinReplacedNodes } from './replaced-nodes.js';
+import type { Run } from './run.js';
 import { SimulationClient, type SimulationClientOptions } from './simulation-client.js';
 import { SimulationFailure } from './simulation-failure.js';
 import type { RunPlan, SimulationRun } from './simulation-options.js';
@@ -31,7 +31,6 @@ import { Waiters } from './waiters.js';
 
 /** Virtual time at which every run begins. */
 const START_TIME = Date.UTC(2030, 0, 1);
-const SLOT_COUNT = 16_384;
 const SLOTS_OF_MASTER = 5;
 /** Virtual time between two rounds of writes, at most. */
 const LONGEST_ROUND_MS = 200;
@@ -57,12 +56,11 @@ export class Simulation {
   /** A client without sockets that follows redirections and lets virtual time pass while it waits; see newClient() for more. */
   readonly client: SimulationClient;
   readonly #plan: RunPlan;
-  readonly #violations: Violations;
-  readonly #watched: Watched;
-  readonly #monitor: Monitor;
+  /** The first violation of each invariant, in the order in which they were found. */
+  readonly #violations = new Map<string, Violation>();
+  readonly #run: Run;
   readonly #clients: RandomClients;
   readonly #migrations: SlotMigrations;
-  readonly #replaced: ReplacedNodes;
   readonly #faults: RandomFaults;
   readonly #actions: string[] = [];
   /** What the workload's own clients sent, and what they were answered. */
@@ -76,7 +74,6 @@ export class Simulation {
     this.seed = plan.seed;
     this.cluster = cluster;
     this.random = new Random(plan.seed + OWN_SEED);
-    this.#violations = new Violations(() => this.#elapsedMs);
     const count = plan.masters * SLOTS_OF_MASTER;
     const watched: Watched = {
       cluster,
@@ -88,33 +85,26 @@ export class Simulation {
       movedSlots: new Set(),
       formerIds: new Map(),
       abandonedSlots: new Set(),
-      report: this.#violations.report,
+      emptyWinners: new Set(),
+      unsafeEpochs: new Set(),
+      takeovers: { wasSent: false, pending: new Set() },
+      nowMs: () => cluster.parts.pump.clock.nowMs(),
+      report: (invariant, text) => this.report(invariant, text),
     };
-    this.#watched = watched;
-    this.#monitor = new Monitor(watched);
-    const { ledger } = this.#monitor;
-    const note = (text: string): void => this.note(text);
-    this.#clients = new RandomClients(watched, this.#monitor, this.random);
-    this.#migrations = new SlotMigrations(watched, ledger, this.#clients.courier, this.random, note);
-    this.#monitor.add(this.#migrations);
-    this.#replaced = new ReplacedNodes(watched, this.random);
-    const replaced = this.#replaced;
-    this.#faults = new RandomFaults(cluster, this.random, plan.faults, {
-      note,
-      send: (node, argv) => this.#send(node, argv),
-      migrate: () => this.#migrations.begin(),
-      get mayReplace() {
-        return replaced.mayBeMore;
-      },
-      replace: (node, data) => replaced.replace(node, data),
-    });
-    this.#waiters = new Waiters(
-      () => cluster.parts.time.now(),
-      (condition, limitMs) => this.#moveTime(condition, limitMs),
-    );
+    this.#run = {
+      ...watched,
+      random: this.random,
+      monitor: new Monitor(watched),
+      router: new RoutingClient(watched, this.random),
+      note: (text) => this.note(text),
+    };
+    this.#clients = new RandomClients(this.#run);
+    this.#migrations = new SlotMigrations(this.#run);
+    this.#run.monitor.add(this.#migrations);
+    this.#faults = new RandomFaults(this.#run, plan.faults, this.#migrations);
+    this.#waiters = new Waiters(watched.nowMs, (condition, limitMs) => this.#moveTime(condition, limitMs));
     this.client = this.newClient();
-    const first = cluster.nodes[0];
-    if (first !== undefined) first.process.network.latencyMs = this.random.below(LONGEST_LATENCY_MS + 1);
+    cluster.parts.network.latencyMs = this.random.below(LONGEST_LATENCY_MS + 1);
   }
 
   static async start(plan: RunPlan): Promise<Simulation> {
@@ -139,25 +129,28 @@ export class Simulation {
    */
   async step(round: () => void = () => this.actSome()): Promise<void> {
     this.#faultCount++;
-    this.#monitor.onFault();
+    this.#run.monitor.onFault();
     await this.#faults.next();
     this.#check();
-    const endMs =
-      this.cluster.parts.time.now() +
-      SHORTEST_STEP_MS +
-      this.random.below(LONGEST_STEP_MS - SHORTEST_STEP_MS);
-    while (this.cluster.parts.time.now() < endMs) {
-      round();
-      await this.advance(1 + this.random.below(LONGEST_ROUND_MS));
-      this.#afterRound();
-    }
+    await this.#advanceInRounds(
+      SHORTEST_STEP_MS + this.random.below(LONGEST_STEP_MS - SHORTEST_STEP_MS),
+      () => {
+        round();
+        return 1 + this.random.below(LONGEST_ROUND_MS);
+      },
+    );
   }
 
-  #afterRound(): void {
-    this.#clients.courier.tick();
-    this.#monitor.afterRound();
-    this.#clients.courier.drain();
-    this.#check();
+  /** @param beginRound returns the length of the round. */
+  async #advanceInRounds(durationMs: number, beginRound = () => LONGEST_ROUND_MS): Promise<void> {
+    const { router, monitor, nowMs } = this.#run;
+    for (const endMs = nowMs() + durationMs; nowMs() < endMs; ) {
+      await this.advance(beginRound());
+      router.tick();
+      monitor.afterRound();
+      router.drain();
+      this.#check();
+    }
   }
 
   /**
@@ -173,7 +166,7 @@ export class Simulation {
     const owner = {
       cluster: this.cluster,
       random: this.random,
-      runUntil: (done: () => boolean, limitMs: number) => this.#runUntil(done, limitMs),
+      runUntil: this.#waiters.wait,
       record: (call: string) => void this.#calls.push(this.#stamped(call)),
     };
     return new SimulationClient(owner, `client ${++this.#clientCount}`, options);
@@ -196,11 +189,9 @@ export class Simulation {
 
   /** Advances virtual time, and checks the invariants after every instant. */
   async advance(duration: Duration): Promise<void> {
-    const untilMs = this.cluster.parts.time.now() + toMilliseconds(duration, 'advance(duration)');
-    await this.#runUntil(
-      () => this.cluster.parts.time.now() >= untilMs,
-      untilMs - this.cluster.parts.time.now(),
-    );
+    const durationMs = toMilliseconds(duration, 'advance(duration)');
+    const endMs = this.#run.nowMs() + durationMs;
+    await this.#waiters.wait(() => this.#run.nowMs() >= endMs, durationMs);
   }
 
   /** Adds a line to the list of actions that a failure prints. */
@@ -214,20 +205,21 @@ export class Simulation {
 
   /** Reports a violation of your own invariant. The run fails at the end of the current instant. */
   report(invariant: string, text: string): void {
-    this.#violations.report(invariant, text);
+    if (!this.#violations.has(invariant))
+      this.#violations.set(invariant, { invariant, atMs: this.#elapsedMs, text });
   }
 
   /** Ends all faults: heals partitions, resumes paused nodes and restarts dead ones. */
   async heal(): Promise<void> {
     this.note('heal everything');
-    this.#monitor.onFault();
+    this.#run.monitor.onFault();
     this.cluster.heal();
-    this.#monitor.observe();
+    this.#run.monitor.observe();
     for (const node of this.cluster.nodes) {
       if (node.state === 'paused') node.resume();
-      this.#monitor.observe();
+      this.#run.monitor.observe();
       if (!node.isRunning) await node.restart();
-      this.#monitor.observe();
+      this.#run.monitor.observe();
     }
     this.#check();
   }
@@ -239,135 +231,79 @@ export class Simulation {
   async converge(): Promise<void> {
     await this.heal();
     const { nodes } = this.cluster;
-    for (const node of nodes) for (const argv of this.#faults.resettingCommands) await this.#ask(node, argv);
-    const { boundMs, nodeTimeoutMs } = this.#plan;
-    // Until then they may wait for moments that they have seen before.
-    await this.#runUntil(() => !nodes.some(({ process }) => process.repeatsTime), DAY_MS);
-    const ask: Ask = (node, argv) => this.#ask(node, argv);
-    await this.#replaced.repair(
-      ask,
-      (problem) => this.#within(problem, boundMs, 'after the last fault ended'),
-      (durationMs) => this.#advanceInRounds(durationMs),
-    );
-    await this.#within(() => meetingProblem(nodes), boundMs, 'after the last fault ended');
-    await this.#migrations.repair(ask, () => this.#agree(ask));
-    await attachEmptyWinners(this.#watched, ask);
-    await this.cluster.waitFor('ok', { timeout: boundMs });
-    await this.#advanceInRounds(RESTING_TIMEOUTS * nodeTimeoutMs);
-    await this.#rest(nodes);
-    if (this.random.below(2) === 0) await this.#loseMaster();
-    this.#endClients();
+    const operator: Operator = {
+      ...this.#run,
+      ask: async (node, ...argv) => {
+        let isAnswered = false;
+        const connection = this.#run.router.sendOnce(node, argv.map(String), () => {
+          isAnswered = true;
+        });
+        await this.#waiters.wait(() => isAnswered, this.#plan.boundMs);
+        connection.close();
+      },
+      until: (problem) => this.#within(problem, 'after the last fault ended'),
+      advance: (durationMs) => this.#advanceInRounds(durationMs),
+    };
+    for (const node of nodes)
+      for (const argv of this.#faults.resettingCommands) await operator.ask(node, ...argv);
+    // A node whose clock was set back may wait for a time that it has seen before.
+    await this.#waiters.wait(() => !nodes.some(({ process }) => process.repeatsTime), DAY_MS);
+    await rejoinReplacedNodes(operator);
+    await operator.until(() => meetingProblem(nodes));
+    await this.#migrations.repair(operator, () => this.#agree(operator));
+    await attachEmptyWinners(operator);
+    await this.cluster.waitFor('ok', { timeout: this.#plan.boundMs });
+    await this.#advanceInRounds(RESTING_TIMEOUTS * this.#plan.nodeTimeoutMs);
+    await this.#rest();
+    if (onceIn(2, this.random)) await this.#loseMaster();
+    this.#clients.leave();
     this.#check();
   }
 
-  /** The nodes come to one view of the slots: by themselves, but for slots that were abandoned. */
-  async #agree(ask: Ask): Promise<void> {
-    const { boundMs } = this.#plan;
+  /** The nodes agree on the owners of the slots. Only abandoned slots need the operator. */
+  async #agree(operator: Operator): Promise<void> {
     const problem = (): Problem => convergenceProblem(this.cluster.nodes);
-    const hasAgreed = await this.#runUntil(() => problem() === null, boundMs);
-    const isCovered = await coverAbandonedSlots(this.#watched, ask);
-    if (isCovered) await this.#within(problem, boundMs, 'after abandoned slots were given an owner');
-    else if (!hasAgreed) this.#reportLate(problem(), boundMs, 'after the last fault ended');
+    const hasAgreed = await this.#waiters.wait(() => problem() === null, this.#plan.boundMs);
+    if (await coverAbandonedSlots(operator))
+      await this.#within(problem, 'after abandoned slots were given an owner');
+    else if (!hasAgreed) this.#reportLate(problem(), 'after the last fault ended');
   }
 
-  /** One master dies and stays dead. */
+  /** Kills a master, waits until the others have converged without it, and restarts it. */
   async #loseMaster(): Promise<void> {
-    const { nodeTimeoutMs } = this.#plan;
-    const master = pickMortal(this.cluster, this.random);
-    if (master === null) return;
-    const takeover = new Takeover(this.cluster, master, nodeTimeoutMs);
+    const candidates = replaceableMasters(this.#run);
+    if (candidates.length === 0) return;
+    const master = pick(candidates, this.random);
     this.note(`kill ${master.name} and wait for a failover`);
-    this.#monitor.onFault();
-    await master.kill();
-    const isOver = (): boolean => takeover.isOver;
-    await this.#runUntil(isOver, takeover.longestMs);
-    takeover.stop();
-    const problem = takeover.problem;
-    if (problem !== null) this.report('L4', problem);
+    this.#run.monitor.onFault();
+    await checkTakeover(this.#run, master, this.#waiters.wait);
     this.#check();
     const others = this.cluster.nodes.filter((node) => node !== master);
-    await this.#within(
-      () => convergenceProblem(others, master.id),
-      this.#plan.boundMs,
-      `after ${master.name} had died`,
-    );
-    await this.#within(() => noOrphan(others), this.#plan.boundMs, `after ${master.name} had died`);
+    await this.#within(() => convergenceProblem(others, master.id), `after ${master.name} had died`);
+    await this.#within(() => noOrphan(others), `after ${master.name} had died`);
     this.note(`restart ${master.name}`);
-    this.#monitor.onFault();
+    this.#run.monitor.onFault();
     await master.restart();
-    await this.#within(
-      () => convergenceProblem(this.cluster.nodes),
-      this.#plan.boundMs,
-      `after ${master.name} had come back`,
-    );
-    await this.#rest(this.cluster.nodes);
+    await this.#within(() => convergenceProblem(this.cluster.nodes), `after ${master.name} had come back`);
+    await this.#rest();
   }
 
-  async #rest(nodes: readonly TestNode[]): Promise<void> {
-    const { ledger } = this.#monitor;
-    await this.#within(
-      () => restingProblem(nodes, ledger),
-      this.#plan.boundMs,
+  #rest(): Promise<void> {
+    return this.#within(
+      () => restingProblem(this.cluster.nodes, this.#run.monitor.ledger),
       'after the cluster converged',
     );
   }
 
-  /** Nothing is wrong any more within that time. */
-  async #within(problem: () => Problem, boundMs: number, when: string): Promise<void> {
-    if (await this.#runUntil(() => problem() === null, boundMs)) return;
-    this.#reportLate(problem(), boundMs, when);
+  /** Fails the run unless the problem is gone within `bound`. */
+  async #within(problem: () => Problem, when: string): Promise<void> {
+    if (!(await this.#waiters.wait(() => problem() === null, this.#plan.boundMs)))
+      this.#reportLate(problem(), when);
   }
 
-  #reportLate(found: Problem, boundMs: number, when: string): void {
-    if (found !== null) this.report(found.invariant, `${found.text}, ${boundMs} ms ${when}`);
+  #reportLate(found: Problem, when: string): void {
+    if (found !== null) this.report(found.invariant, `${found.text}, ${this.#plan.boundMs} ms ${when}`);
     this.#check();
-  }
-
-  /** L9: whatever was tried again and again is done, and nothing is left of the clients when they go. */
-  #endClients(): void {
-    const { courier } = this.#clients;
-    if (courier.pendingRetries > 0)
-      this.report(
-        'L9',
-        `${courier.pendingRetries} commands are still being retried, although the cluster is healthy`,
-      );
-    for (const node of this.#clients.leave())
-      this.report('L9', `${node.name} still has sessions of clients that disconnected`);
-  }
-
-  /** Sends a command, and does not wait for an answer. */
-  #send(node: TestNode, argv: readonly string[]): void {
-    const { courier } = this.#clients;
-    const connection = courier.connect(node);
-    const isTakeover = argv.includes('TAKEOVER');
-    if (isTakeover) this.#monitor.onTakeover(node, 'begins');
-    connection.send([argv], () => {
-      if (isTakeover) this.#monitor.onTakeover(node, 'ends');
-      courier.later(() => courier.close(connection));
-    });
-  }
-
-  /** Sends a command and lets time pass until it is answered. */
-  async #ask(node: TestNode, argv: readonly string[]): Promise<WireReply | undefined> {
-    const { courier } = this.#clients;
-    const connection = courier.connect(node);
-    let isAnswered = false;
-    let answer: WireReply | undefined;
-    connection.send([argv], (reply) => {
-      isAnswered = true;
-      answer = reply;
-    });
-    await this.#runUntil(() => isAnswered, this.#plan.boundMs);
-    courier.close(connection);
-    return answer;
-  }
-
-  async #advanceInRounds(durationMs: number): Promise<void> {
-    const endMs = this.cluster.parts.time.now() + durationMs;
-    while (this.cluster.parts.time.now() < endMs) {
-      await this.advance(LONGEST_ROUND_MS);
-      this.#afterRound();
-    }
   }
 
   /** Runs the workload, then `converge()`. */
@@ -397,16 +333,12 @@ export class Simulation {
     return [...events, ...this.#actions, ...this.#calls, JSON.stringify(this.#summary()), ...views];
   }
 
-  #runUntil(condition: () => boolean, limitMs: number): Promise<boolean> {
-    return this.#waiters.wait(condition, limitMs);
-  }
-
   /** After every instant at which something happened, the invariants are checked. */
   async #moveTime(condition: () => boolean, limitMs: number): Promise<void> {
     await this.cluster.parts.time.runUntil(
       () => {
-        this.#monitor.observe();
-        this.#clients.courier.drain();
+        this.#run.monitor.observe();
+        this.#run.router.drain();
         this.#check();
         return condition();
       },
@@ -415,13 +347,13 @@ export class Simulation {
   }
 
   #check(): void {
-    if (this.#violations.list.length > 0) throw this.#failure();
+    if (this.#violations.size > 0) throw this.#failure();
   }
 
   #failure(cause?: unknown): SimulationFailure {
     const text = cause instanceof Error ? cause.message : String(cause);
     const own = cause === undefined ? [] : [{ invariant: 'workload', atMs: this.#elapsedMs, text }];
-    const now = new Date(this.cluster.parts.time.now()).toISOString();
+    const now = new Date(this.#run.nowMs()).toISOString();
     const events = this.cluster.timeline({ last: SHOWN_EVENTS });
     const { masters, replicas } = this.#plan;
     const calls = this.#calls.slice(-SHOWN_CALLS).join('\n');
@@ -431,12 +363,12 @@ export class Simulation {
       ...(calls === '' ? [] : [`last commands:\n${calls}`]),
       `last events:\n${events}`,
     ].join('\n');
-    return new SimulationFailure(this.#plan, [...this.#violations.list, ...own], story, cause);
+    return new SimulationFailure(this.#plan, [...this.#violations.values(), ...own], story, cause);
   }
 
   #summary(): SimulationRun {
     const { seed, masters, replicas } = this.#plan;
-    const { acknowledged, losses } = this.#monitor.ledger;
+    const { acknowledged, losses } = this.#run.monitor.ledger;
     return {
       seed,
       masters,
@@ -449,6 +381,6 @@ export class Simulation {
   }
 
   get #elapsedMs(): number {
-    return this.cluster.parts.time.now() - START_TIME;
+    return this.#run.nowMs() - START_TIME;
   }
 }

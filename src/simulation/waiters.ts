@@ -1,4 +1,4 @@
-/** Those parts of a simulation that wait: virtual time goes on for all of them together, and stops where one of them can go on. */
+/** Lets several parts of a simulation wait at once: virtual time advances for all of them, and stops when one can continue. */
 import { nextLoopTurn } from '../io/natives.js';
 
 interface Waiter {
@@ -9,7 +9,7 @@ interface Waiter {
 }
 
 /** Moves virtual time until the condition holds, at most so far. */
-export type RunUntil = (condition: () => boolean, limitMs: number) => Promise<unknown>;
+type RunUntil = (condition: () => boolean, limitMs: number) => Promise<unknown>;
 
 export class Waiters {
   readonly #nowMs: () => number;
@@ -23,12 +23,11 @@ export class Waiters {
   }
 
   /** @returns whether the condition held within that virtual time. */
-  wait(condition: () => boolean, limitMs: number): Promise<boolean> {
-    return new Promise((resolve, reject) => {
+  readonly wait = (condition: () => boolean, limitMs: number): Promise<boolean> =>
+    new Promise((resolve, reject) => {
       this.#waiting.add({ condition, untilMs: this.#nowMs() + limitMs, resolve, reject });
       if (!this.#isRunning) void this.#run();
     });
-  }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
@@ -47,7 +46,7 @@ export class Waiters {
     }
   }
 
-  /** Those that go on come so far that they wait again, or do not come back. */
+  /** A turn of the event loop lets the parts that were woken reach their next wait. */
   async #hasWaiters(): Promise<boolean> {
     await nextLoopTurn();
     return this.#waiting.size > 0;

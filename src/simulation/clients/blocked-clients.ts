@@ -1,89 +1,73 @@
-/** Clients that wait for keys which never come, and what ends their wait: S21. */
+/** Clients that block on keys that are never written. S21: a node unblocks them when it no longer serves the key. */
 import { slotForKey } from '../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf, type Watched } from '../invariants/invariant.js';
-import type { Courier } from './courier.js';
+import { type Invariant, type LoggedEvent, serves, stateOf } from '../invariants/invariant.js';
+import type { Run } from '../run.js';
 import type { WireConnection } from './wire-connection.js';
 
 interface BlockedClient {
-  readonly node: TestNode;
   readonly connection: WireConnection;
   readonly key: string;
-  /** Since when the node cannot serve the key; null = it can. */
+  /** Since when the node cannot serve the key; null if it can. */
   lostAtMs: number | null;
 }
 
-/** Redis looks at blocked clients once a second; a MIGRATE that waits for its target keeps the node from that. */
+/** Redis checks blocked clients once a second, unless a MIGRATE is waiting for its target. */
 const BOUND_MS = 1000 + 1200;
 const MOST_CLIENTS = 4;
 
 export class BlockedClients implements Invariant {
-  readonly #watched: Watched;
-  readonly #courier: Courier;
+  readonly #run: Run;
   readonly #clients = new Map<string, BlockedClient>();
 
-  constructor(watched: Watched, courier: Courier) {
-    this.#watched = watched;
-    this.#courier = courier;
+  constructor(run: Run) {
+    this.#run = run;
   }
 
-  /** A client waits for a list that nobody fills; sent away by a node, it goes elsewhere no more. */
   wait(key: string): void {
     if (this.#clients.size >= MOST_CLIENTS) return;
-    this.#courier.start({
+    this.#run.router.start({
       commands: [['BLPOP', key, '0']],
       keys: [key],
-      isRetried: false,
-      isPatient: true,
-      onSent: (node, connection) => this.#clients.set(key, { node, connection, key, lostAtMs: null }),
-      onSentAway: () => this.#clients.delete(key),
-      onAnswers: ({ node, replies }) =>
-        this.#watched.report('S20', `${node.name} answered BLPOP ${key} with ${JSON.stringify(replies)}`),
+      isBlocking: true,
+      onSent: (connection) => this.#clients.set(key, { connection, key, lostAtMs: null }),
+      onRejected: () => this.#clients.delete(key),
+      onResponse: ({ node, replies }) =>
+        this.#run.report('S20', `${node.name} answered BLPOP ${key} with ${JSON.stringify(replies)}`),
     });
   }
 
-  onEvent(node: TestNode, { kind }: { readonly kind: string }): void {
+  onEvent(node: TestNode, { kind }: LoggedEvent): void {
     if (kind !== 'process') return;
-    for (const client of this.#clients.values()) if (client.node === node) client.lostAtMs = null;
+    for (const client of this.#clients.values()) if (client.connection.node === node) client.lostAtMs = null;
   }
 
   onEventDone(node: TestNode): void {
-    for (const client of this.#clients.values()) {
-      if (client.node === node) this.#look(client);
-    }
+    for (const client of this.#clients.values()) if (client.connection.node === node) this.#update(client);
   }
 
   afterRound(): void {
+    const { nowMs, report } = this.#run;
     for (const client of this.#clients.values()) {
-      this.#look(client);
-      const { node, lostAtMs } = client;
-      const forMs = lostAtMs === null ? 0 : this.#watched.cluster.parts.time.now() - lostAtMs;
+      this.#update(client);
+      const forMs = nowMs() - (client.lostAtMs ?? nowMs());
       if (forMs > BOUND_MS)
-        this.#watched.report(
+        report(
           'S21',
-          `${node.name} lets a client wait for ${client.key}, which it cannot serve for ${forMs} ms`,
+          `${client.connection.node.name} lets a client wait for ${client.key}, which it cannot serve for ${forMs} ms`,
         );
     }
   }
 
-  #look(client: BlockedClient): void {
-    const { node, connection, key } = client;
-    if (!connection.isOpen || connection.session.blocked === null) {
-      this.#clients.delete(key);
-      return;
-    }
+  #update(client: BlockedClient): void {
+    const { connection, key } = client;
+    const { node, session } = connection;
+    if (!connection.isOpen || session.blocked === null) this.#clients.delete(key);
     // A command that a pause holds back does not wait for its key yet (clusterRedirectBlockedClientIfNeeded of cluster.c).
-    if (node.state !== 'running' || connection.session.blocked.kind === 'pause') {
-      client.lostAtMs = null;
-      return;
-    }
-    const { myself, ok, slots } = stateOf(node);
-    if (!myself.isMaster) {
-      this.#watched.report('S21', `a client waits for ${key} at ${node.name}, which is a replica`);
-      return;
-    }
-    const slot = slotForKey(key);
-    const isServed = ok && (slots.ownerOf(slot) === myself || slots.importingFrom.has(slot));
-    client.lostAtMs = isServed ? null : (client.lostAtMs ?? this.#watched.cluster.parts.time.now());
+    else if (node.state !== 'running' || session.blocked.kind === 'pause') client.lostAtMs = null;
+    else if (!stateOf(node).myself.isMaster)
+      this.#run.report('S21', `a client waits for ${key} at ${node.name}, which is a replica`);
+    else if (stateOf(node).ok && serves(node, slotForKey(key))) client.lostAtMs = null;
+    else client.lostAtMs ??= this.#run.nowMs();
   }
 }

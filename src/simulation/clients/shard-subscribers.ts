@@ -1,69 +1,47 @@
-/** Clients that listen to shard channels, and have to be told when the slot of one goes: S22. */
+/** Subscribers of shard channels. S22: a node unsubscribes them when the slot gets another owner. */
 import { slotForKey } from '../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf, type Watched } from '../invariants/invariant.js';
-import type { Courier } from './courier.js';
+import { type Invariant, stateOf } from '../invariants/invariant.js';
+import type { Run } from '../run.js';
 import type { WireConnection } from './wire-connection.js';
-
-interface Subscriber {
-  readonly node: TestNode;
-  readonly connection: WireConnection;
-  readonly channel: string;
-  /** Who had the slot in the node's view. */
-  readonly ownerId: string | undefined;
-}
 
 const MOST_SUBSCRIBERS = 4;
 
 export class ShardSubscribers implements Invariant {
-  readonly #watched: Watched;
-  readonly #courier: Courier;
-  readonly #subscribers = new Map<string, Subscriber>();
+  readonly #run: Run;
+  /** By channel, with the owner of its slot in the node's view at the time of the subscription. */
+  readonly #subscribers = new Map<string, { connection: WireConnection; ownerId: string | undefined }>();
 
-  constructor(watched: Watched, courier: Courier) {
-    this.#watched = watched;
-    this.#courier = courier;
+  constructor(run: Run) {
+    this.#run = run;
   }
 
   subscribe(channel: string): void {
     if (this.#subscribers.size >= MOST_SUBSCRIBERS) return;
-    this.#courier.start({
+    const { router, report } = this.#run;
+    router.start({
       commands: [['SSUBSCRIBE', channel]],
       keys: [channel],
-      isRetried: false,
-      onAnswers: ({ node, connection }) => {
-        this.#courier.keep(connection);
-        const ownerId = ownerOf(node, channel);
-        this.#subscribers.set(channel, { node, connection, channel, ownerId });
+      onResponse: ({ node, connection }) => {
+        router.reserve(connection);
+        this.#subscribers.set(channel, { connection, ownerId: ownerOf(node, channel) });
         connection.onPush = ([kind, name]) => {
           if (kind !== 'sunsubscribe' || name !== channel) return;
           this.#subscribers.delete(channel);
           if (connection.session.subscriptions?.shardChannels.has(channel) === true)
-            this.#watched.report(
-              'S22',
-              `${node.name} still has a subscriber of ${channel} that it has unsubscribed`,
-            );
+            report('S22', `${node.name} still has a subscriber of ${channel} that it has unsubscribed`);
         };
       },
     });
   }
 
   onEventDone(node: TestNode): void {
-    for (const subscriber of this.#subscribers.values()) {
-      if (subscriber.node === node) this.#look(subscriber);
+    for (const [channel, { connection, ownerId }] of this.#subscribers) {
+      if (connection.node !== node) continue;
+      if (!connection.isOpen || !node.isRunning) this.#subscribers.delete(channel);
+      else if (node.state === 'running' && ownerOf(node, channel) !== ownerId)
+        this.#run.report('S22', `${node.name} did not unsubscribe ${channel} when its slot moved`);
     }
-  }
-
-  #look({ node, connection, channel, ownerId }: Subscriber): void {
-    if (!connection.isOpen || !node.isRunning) {
-      this.#subscribers.delete(channel);
-      return;
-    }
-    if (node.state !== 'running' || ownerOf(node, channel) === ownerId) return;
-    this.#watched.report(
-      'S22',
-      `${node.name} did not tell the subscriber of ${channel} that its slot had gone`,
-    );
   }
 }
 

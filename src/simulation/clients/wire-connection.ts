@@ -1,13 +1,12 @@
 /**
- * A client's connection to a node, by hand: no socket, no promise, no error objects. Each reply is handed on at the moment at
- * which the node writes it, while the node is still as it was when it answered. S20, the law of the wire, is watched here.
+ * A client's connection to a node, without sockets, promises or error objects. Each reply is passed on while the node writes it,
+ * so the node's state is still the one that caused the reply. It checks S20: one reply per request.
  */
-import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { ClientSession } from '../../node/clients/client-session.js';
 import { type ByteString, bytesToByteString } from '../../resp/byte-string.js';
 import { encodeRequest } from '../../resp/request-encoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Report } from '../invariants/violations.js';
+import type { Watched } from '../invariants/invariant.js';
 import { readReplies, type WireReply } from './wire-reply.js';
 
 /** By this a node's sessions show which ones are the simulation's. */
@@ -24,18 +23,17 @@ export class WireConnection {
   /** Of a subscriber. */
   onPush: (push: readonly WireReply[]) => void = () => undefined;
   onClosed: () => void = () => undefined;
-  readonly #pump: RealTimePump;
-  readonly #report: Report;
-  readonly #session: ClientSession;
+  /** The node's side of the connection. */
+  readonly session: ClientSession;
+  readonly #watched: Watched;
   readonly #waiting: OnReply[] = [];
   #closed = false;
 
   /** The node must run. */
-  constructor(node: TestNode, pump: RealTimePump, report: Report) {
+  constructor(node: TestNode, watched: Watched) {
     this.node = node;
-    this.#pump = pump;
-    this.#report = report;
-    this.#session = node.process.acceptClient({
+    this.#watched = watched;
+    this.session = node.process.acceptClient({
       remoteAddress: CLIENT_ADDRESS,
       localAddress: node.name,
       isOurs: true,
@@ -53,11 +51,6 @@ export class WireConnection {
     return !this.#closed && this.#waiting.length === 0;
   }
 
-  /** The node's side of it. */
-  get session(): ClientSession {
-    return this.#session;
-  }
-
   /** Sends commands in one piece. */
   send(commands: readonly (readonly ByteString[])[], onReply: OnReply): void {
     let request = '';
@@ -66,26 +59,26 @@ export class WireConnection {
       this.#waiting.push(onReply);
     }
     const bytes = Buffer.from(request, 'latin1');
-    this.#pump.input(() =>
-      this.node.process.deliver(() => this.#session.receive(bytes), this.#session, bytes.length),
+    this.#watched.cluster.parts.pump.input(() =>
+      this.node.process.deliver(() => this.session.receive(bytes), this.session, bytes.length),
     );
   }
 
-  /** The client goes; what it waits for is nobody's business any more. */
+  /** Disconnects. Pending callbacks are not called. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#waiting.length = 0;
-    this.#pump.input(() => this.node.process.deliver(() => this.#session.onConnectionClosed()));
+    this.onClosed();
+    this.#watched.cluster.parts.pump.input(() =>
+      this.node.process.deliver(() => this.session.onConnectionClosed()),
+    );
   }
 
   #onBytes(bytes: ByteString): void {
-    if (this.#closed) {
-      if (!this.#session.closed) return;
-      this.#report('S20', `${this.node.name} wrote to a connection that it had closed`);
-      return;
-    }
-    for (const reply of readReplies(bytes)) this.#onReply(reply);
+    if (!this.#closed) for (const reply of readReplies(bytes)) this.#onReply(reply);
+    else if (this.session.closed)
+      this.#watched.report('S20', `${this.node.name} wrote to a connection that it had closed`);
   }
 
   #onReply(reply: WireReply): void {
@@ -95,7 +88,10 @@ export class WireConnection {
     }
     const waiting = this.#waiting.shift();
     if (waiting === undefined)
-      this.#report('S20', `${this.node.name} sent a reply without a request: ${JSON.stringify(reply)}`);
+      this.#watched.report(
+        'S20',
+        `${this.node.name} sent a reply without a request: ${JSON.stringify(reply)}`,
+      );
     else waiting(reply);
   }
 

@@ -11,8 +11,11 @@ export class WireError {
 
   constructor(text: string) {
     this.text = text;
-    const end = text.indexOf(' ');
-    this.word = end < 0 ? text : text.slice(0, end);
+    this.word = text.split(' ', 1)[0] ?? '';
+  }
+
+  get isRedirect(): boolean {
+    return this.word === 'MOVED' || this.word === 'ASK';
   }
 
   /** Of MOVED and ASK. */
@@ -39,4 +42,9 @@ const PLAIN_VALUES: ReplyBuilder<WireReply> = {
 /** @throws Error unless `bytes` consists of complete replies. */
 export function readReplies(bytes: ByteString): WireReply[] {
   return decodeReplies(bytes, PLAIN_VALUES);
+}
+
+/** For messages. */
+export function textOf(reply: WireReply | undefined): string {
+  return reply instanceof WireError ? reply.text : JSON.stringify(reply);
 }

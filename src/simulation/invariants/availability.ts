@@ -1,8 +1,8 @@
 /** Failure detection and what follows: S8 FAIL takes a majority, S10 no writes in a minority, S11 no master is back too soon. */
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import { NodeFlag } from '../../cluster/membership/node-flags.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
+import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Watched } from './invariant.js';
 
 const CRON_MS = 100;
 const WRITABLE_DELAY_MS = 2000;
@@ -27,7 +27,7 @@ export class Availability implements Invariant {
     this.#watched = watched;
   }
 
-  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(node: TestNode, event: LoggedEvent): void {
     switch (event.kind) {
       case 'started':
         this.#startedAtMs.set(node, clockOf(node));
@@ -78,7 +78,7 @@ export class Availability implements Invariant {
     const wentOnAtMs = Math.max(
       this.#countsFromMs.get(node) ?? 0,
       this.#startedAtMs.get(node) ?? 0,
-      node.process.frozenUntilMs - this.#watched.cluster.parts.time.now() + nowMs,
+      node.process.frozenUntilMs - this.#watched.nowMs() + nowMs,
     );
     if (wentOnAtMs >= sinceMs) return;
     const heard = seesMajority(
@@ -86,7 +86,7 @@ export class Availability implements Invariant {
       (known) =>
         Math.max(known.pongReceivedMs, known.dataReceivedMs) >= sinceMs ||
         known.isMyself ||
-        isTakenForThere(known),
+        countsAsReachable(known),
     );
     if (!heard)
       this.#watched.report(
@@ -137,21 +137,19 @@ export class Availability implements Invariant {
       report('S11', `${node.name} is ok ${sinceStartMs} ms after its start as a master`);
     const delayMs = Math.min(REJOIN_DELAY_MAX_MS, Math.max(REJOIN_DELAY_MIN_MS, nodeTimeoutMs));
     const sinceMs = clockOf(node) - (this.#minorityEndedAtMs.get(node) ?? Number.NEGATIVE_INFINITY);
-    // The brain looks at its state ten times a second.
+    // A node updates its state ten times a second.
     if (sinceMs < delayMs - CRON_MS)
       report('S11', `${node.name} is ok ${sinceMs} ms after it was in a minority`);
   }
 }
 
-type KnownNode = ReturnType<typeof stateOf>['myself'];
-
-/** Nobody looks any more whether a node without an address answers, and it counts as reachable (clusterCron, clusterUpdateState). */
-function isTakenForThere(known: KnownNode): boolean {
+/** A node without an address is no longer pinged, so it never fails (clusterCron, clusterUpdateState). */
+function countsAsReachable(known: ClusterNode): boolean {
   return known.hasFlag(NodeFlag.NOADDR) && !known.isFailing && !known.isPossiblyFailing;
 }
 
 /** True when the condition holds for a majority of the masters with slots that a node knows. */
-function seesMajority(viewer: TestNode, condition: (known: KnownNode) => boolean): boolean {
+function seesMajority(viewer: TestNode, condition: (known: ClusterNode) => boolean): boolean {
   let size = 0;
   let good = 0;
   for (const known of stateOf(viewer).nodes.list) {

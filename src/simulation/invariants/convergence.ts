@@ -1,7 +1,7 @@
 /** What holds in the end, when all faults are over: L1 to L8, one small function each. */
 import { NodeFlag } from '../../cluster/membership/node-flags.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf } from './invariant.js';
+import { isStored, stateOf } from './invariant.js';
 import type { Violation } from './violations.js';
 import type { WriteLedger } from './write-ledger.js';
 
@@ -13,7 +13,7 @@ export function meetingProblem(nodes: readonly TestNode[], deadId: string | null
 }
 
 /**
- * What keeps the nodes from having found together; null = nothing does.
+ * Why the nodes have not converged; null if they have.
  * @param deadId of a node that is dead for good.
  */
 export function convergenceProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
@@ -25,7 +25,7 @@ export function convergenceProblem(nodes: readonly TestNode[], deadId: string | 
   );
 }
 
-/** What is wrong with a cluster that has found together, what is cheap to tell first; null = nothing is. */
+/** What is wrong with a cluster that has converged, cheap checks first; null if nothing is. */
 export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   return (
     convergenceProblem(nodes) ??
@@ -40,7 +40,9 @@ export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger):
 /** L4: cluster_state:ok everywhere. */
 function isOk(nodes: readonly TestNode[]): Problem {
   const down = nodes.find((node) => !stateOf(node).ok);
-  return down === undefined ? null : { invariant: 'L4', text: `${down.name} does not say cluster_state:ok` };
+  return down === undefined
+    ? null
+    : { invariant: 'L4', text: `${down.name} does not report cluster_state:ok` };
 }
 
 /** L6: no flags of failure are left. */
@@ -143,8 +145,7 @@ function keptWrites(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   }));
   for (const { key, slot } of ledger.kept) {
     for (const node of shards.find(({ slots }) => slots.has(slot))?.members ?? []) {
-      if (node.process.node.keyspace.databases[0]?.isStored(key) !== true)
-        return { invariant: 'S12', text: `${node.name} has lost ${key}` };
+      if (!isStored(node, key)) return { invariant: 'S12', text: `${node.name} has lost ${key}` };
     }
   }
   return null;

@@ -4,13 +4,12 @@
  * the slot back from the target: each has given way to the other, and deleted the keys.
  */
 import { SlotBitmap } from '../../cluster/slots/slot-bitmap.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 export function crossedClaims(watched: Watched, onCrossed: (slot: number) => void): Invariant {
   return {
-    onEvent(source: TestNode, event: ClusterLogEntry['event']): void {
+    onEvent(source: TestNode, event: LoggedEvent): void {
       if (event.kind !== 'slot-migration' || event.operation !== 'export' || event.state !== 'success')
         return;
       const { myself, slots } = stateOf(source);

@@ -1,9 +1,8 @@
 /** Elections: S1 one vote an epoch, S2 a majority, S3 one winner, S4 who may vote for whom, S15 no winner with old data. */
 import type { BusMessage } from '../../cluster/bus/message.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { until } from '../../releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
+import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Watched } from './invariant.js';
 
 /** A master votes for the replicas of another one once in two node timeouts; elsewhere several of them can win. */
 export const votesSeldom = until({ valkey: '8.1.0' });
@@ -33,10 +32,6 @@ export class Elections implements Invariant {
   readonly #manual = new Set<string>();
   /** When the link to the master went down in this life. */
   readonly #lastLinkMs = new Map<TestNode, number>();
-  /** Told to take over: they are promoted in epochs that nobody voted in. */
-  readonly #takingOver = new Set<TestNode>();
-  /** In a minority that makes masters of its own, which may be a majority to itself: from then on epochs are given twice. */
-  #wasTakenOver = false;
 
   constructor(watched: Watched) {
     this.#watched = watched;
@@ -53,7 +48,7 @@ export class Elections implements Invariant {
     }
   }
 
-  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(node: TestNode, event: LoggedEvent): void {
     switch (event.kind) {
       case 'started':
         this.#lastVotes.delete(node);
@@ -84,19 +79,16 @@ export class Elections implements Invariant {
         this.#scheduling.delete(node);
         const { endMs, canStart } = stateOf(node).manualFailover;
         if (endMs !== 0 && canStart) this.#manual.add(`${node.id} ${event.epoch}`);
-        if (event.kind === 'election-won') this.#onElectionWon(node, event.epoch);
+        if (event.kind === 'election-started') return;
+        this.#hasMajority(node, event.epoch);
+        this.#isOnlyWinner(node, event.epoch);
+        if (!this.#manual.has(`${node.id} ${event.epoch}`)) this.#hasFreshData(node, event.epoch);
         return;
       }
       case 'promoted':
-        if (!this.#takingOver.delete(node)) this.#hasWonItsEpoch(node, event.epoch);
+        if (!this.#watched.takeovers.pending.delete(node)) this.#hasWonItsEpoch(node, event.epoch);
         return;
     }
-  }
-
-  onTakeover(node: TestNode, step: 'begins' | 'ends'): void {
-    this.#wasTakenOver = true;
-    if (step === 'begins') this.#takingOver.add(node);
-    else this.#takingOver.delete(node);
   }
 
   /** S4: only a master with slots votes; the header shows what it was when it did. */
@@ -115,20 +107,15 @@ export class Elections implements Invariant {
 
   #onVote(voter: TestNode, candidateId: string, epoch: number): void {
     const { report } = this.#watched;
-    this.#isOnlyVote(voter, epoch);
+    const vote = `${voter.id} ${epoch}`;
+    if (this.#votes.has(vote)) report('S1', `${voter.name} votes twice in epoch ${epoch}`);
+    this.#votes.add(vote);
     const key = `${candidateId} ${epoch}`;
     const request = this.#requests.get(key);
     if (request === undefined)
       report('S4', `${voter.name} votes for ${candidateId} in epoch ${epoch} without a request`);
     else this.#mayVote(voter, candidateId, request.message);
     this.#voters.set(key, (this.#voters.get(key) ?? new Set()).add(voter.id));
-  }
-
-  /** S1 */
-  #isOnlyVote(voter: TestNode, epoch: number): void {
-    const vote = `${voter.id} ${epoch}`;
-    if (this.#votes.has(vote)) this.#watched.report('S1', `${voter.name} votes twice in epoch ${epoch}`);
-    this.#votes.add(vote);
   }
 
   /** S4: for a replica whose master fails or that was told to, with claims as new as the voter knows, and not too soon. */
@@ -159,12 +146,6 @@ export class Elections implements Invariant {
     }
   }
 
-  #onElectionWon(winner: TestNode, epoch: number): void {
-    this.#hasMajority(winner, epoch);
-    this.#isOnlyWinner(winner, epoch);
-    if (!this.#manual.has(`${winner.id} ${epoch}`)) this.#hasFreshData(winner, epoch);
-  }
-
   /** S2 */
   #hasMajority(winner: TestNode, epoch: number): void {
     const { report, nodeTimeoutMs } = this.#watched;
@@ -180,7 +161,7 @@ export class Elections implements Invariant {
   /** S3. A replica that is told to fail over twice in a short time counts the votes of the first time again, in Redis too. */
   #isOnlyWinner(winner: TestNode, epoch: number): void {
     const earlier = this.#winners.get(epoch);
-    if (earlier !== undefined && earlier !== winner.name && !this.#wasTakenOver)
+    if (earlier !== undefined && earlier !== winner.name && !this.#watched.takeovers.wasSent)
       this.#watched.report('S3', `${earlier} and ${winner.name} both won epoch ${epoch}`);
     this.#winners.set(epoch, winner.name);
   }

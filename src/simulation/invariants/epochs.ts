@@ -1,8 +1,7 @@
 /** S5: epochs never go back, and no config epoch is ahead of the current one. */
 import type { BusMessage } from '../../cluster/bus/message.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 interface EpochsSeen {
   /** Who loses its nodes.conf is another one. */
@@ -28,7 +27,7 @@ export class Epochs implements Invariant {
     if (sender.isRunning) this.#neverGoBack(sender);
   }
 
-  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(node: TestNode, event: LoggedEvent): void {
     if (event.kind === 'started') this.#lives.set(node, (this.#lives.get(node) ?? 0) + 1);
   }
 

@@ -6,60 +6,76 @@ import type { SlotSet } from '../../cluster/slots/slot-bitmap.js';
 import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
-import type { Report } from './violations.js';
 
+export type LoggedEvent = ClusterLogEntry['event'];
+
+/** The cluster of a run, and the parts of its history that several invariants depend on. */
 export interface Watched {
   readonly cluster: Cluster;
   readonly nodeTimeoutMs: number;
   /** Slots that are written to. */
   readonly slotsInUse: readonly number[];
-  /** Slots on their way, or left where a migration was interrupted: their keys are in two places. */
+  /** Slots that are migrating, or whose migration was interrupted: their keys are in two places. */
   readonly openSlots: Set<number>;
-  /** Slots that ever began to move. */
+  /** Slots that ever began to migrate. */
   readonly movedSlots: Set<number>;
-  /** Who lost its nodes.conf, by the id that it had: others may know it by that for a while, or for ever. */
+  /** Nodes that lost their nodes.conf, by their former id, which other nodes may keep forever. */
   readonly formerIds: Map<string, TestNode>;
-  /** Slots that may be nobody's, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch or a crossed claim. */
+  /** Slots that may have no owner, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch or a crossed claim. */
   readonly abandonedSlots: Set<SlotSet>;
-  readonly report: Report;
+  /** Nodes whose last promotion gave them no slots. */
+  readonly emptyWinners: Set<TestNode>;
+  /** Epochs that a node took without votes, as the target of a migration does. Another node may have the same until they meet. */
+  readonly unsafeEpochs: Set<number>;
+  /**
+   * CLUSTER FAILOVER TAKEOVER promotes a `pending` node without votes. Once one was sent there may be two majorities, so an
+   * epoch can be won twice and any winner may have to give way.
+   */
+  readonly takeovers: { wasSent: boolean; readonly pending: Set<TestNode> };
+  /** Virtual time, without the skew of any node. */
+  nowMs(): number;
+  report(invariant: string, text: string): void;
 }
 
 export interface Invariant {
-  /** At its moment, while the node is still at it. */
-  onEvent?(node: TestNode, event: ClusterLogEntry['event']): void;
-  /** In the order of the events, when all that belongs to their instant is done. */
-  onEventDone?(node: TestNode, event: ClusterLogEntry['event']): void;
-  /** A message is on its way; its sender may have died while a cut held it. */
+  /** Called while the node is still handling its input. */
+  onEvent?(node: TestNode, event: LoggedEvent): void;
+  /** Called in the order of the events, when their instant is over. */
+  onEventDone?(node: TestNode, event: LoggedEvent): void;
+  /** A message is in flight. Its sender may have died while a partition held it. */
   onMessage?(sender: TestNode, message: BusMessage): void;
-  /** After each instant at which some node reported something. */
+  /** Called after each instant that had an event. */
   afterInstant?(): void;
-  /** Some time passed; nothing need have happened. */
+  /** Some time passed, with or without events. */
   afterRound?(): void;
   /** A fault begins or ends. */
   onFault?(): void;
-  /** CLUSTER FAILOVER TAKEOVER is sent to it, and answered: between these it is promoted without votes. */
-  onTakeover?(node: TestNode, step: 'begins' | 'ends'): void;
 }
 
-/** What a node holds about the cluster. */
+/** A node's view of the cluster. */
 export function stateOf(node: TestNode): ClusterState {
   const { cluster } = node.process.node;
   if (cluster === null) throw new Error(`${node.name} is not in cluster mode`);
   return cluster.state;
 }
 
-/** The time of the day as the node has it: what it decides by time goes by that, however its clock was set. */
+/** The time on the node's own clock, which may be skewed. */
 export function clockOf(node: TestNode): number {
   return node.process.clock.nowMs();
 }
 
-/** The slot is migrating or importing there. */
-export function isSlotOpen(node: TestNode, slot: number): boolean {
-  const { slots } = stateOf(node);
-  return slots.migratingTo.has(slot) || slots.importingFrom.has(slot);
+/** The node is running and has the key. */
+export function isStored(node: TestNode, key: string): boolean {
+  return node.isRunning && node.process.node.keyspace.database(0).isStored(key);
 }
 
-/** Votes or reports that make a majority of the masters with slots, counted apart from the brain. */
+/** The node serves the slot in its own view: it owns it or is importing it. */
+export function serves(node: TestNode, slot: number): boolean {
+  const { myself, slots } = stateOf(node);
+  return slots.ownerOf(slot) === myself || slots.importingFrom.has(slot);
+}
+
+/** Votes or reports that make a majority of the masters with slots, counted independently of the nodes. */
 export function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }

@@ -5,7 +5,7 @@ import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { Availability } from './availability.js';
 import { BorrowedEpochs } from './borrowed-epochs.js';
-import { Clocks } from './clocks.js';
+import { checkClocks } from './clocks.js';
 import { crossedClaims } from './crossed-claims.js';
 import { Elections } from './elections.js';
 import { Epochs } from './epochs.js';
@@ -27,7 +27,7 @@ export class Monitor {
     const borrowed = new BorrowedEpochs(watched);
     this.ledger = new WriteLedger(watched, borrowed);
     this.availability = new Availability(watched);
-    const own = [new Elections(watched), new Epochs(watched), new Ownership(watched), new Clocks(watched)];
+    const own = [new Elections(watched), new Epochs(watched), new Ownership(watched)];
     const crossed = crossedClaims(watched, (slot) => this.ledger.doubt(slot));
     this.#invariants = [...own, borrowed, crossed, this.availability, this.ledger];
     for (const node of watched.cluster.nodes) this.#nodes.set(node.name, node);
@@ -35,7 +35,6 @@ export class Monitor {
     this.#watchMessages();
   }
 
-  /** One more that watches. */
   add(invariant: Invariant): void {
     this.#invariants.push(invariant);
   }
@@ -47,6 +46,8 @@ export class Monitor {
     this.#fresh = [];
     for (const { node: name, event } of events) {
       const node = this.#nodeOf(name);
+      if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
+        this.#watched.unsafeEpochs.add(event.epoch);
       for (const invariant of this.#invariants) invariant.onEventDone?.(node, event);
     }
     for (const invariant of this.#invariants) invariant.afterInstant?.();
@@ -54,6 +55,7 @@ export class Monitor {
 
   /** To be called every now and then. */
   afterRound(): void {
+    checkClocks(this.#watched);
     for (const invariant of this.#invariants) invariant.afterRound?.();
   }
 
@@ -61,17 +63,13 @@ export class Monitor {
     for (const invariant of this.#invariants) invariant.onFault?.();
   }
 
-  onTakeover(node: TestNode, step: 'begins' | 'ends'): void {
-    for (const invariant of this.#invariants) invariant.onTakeover?.(node, step);
-  }
-
   #onEvent(entry: ClusterLogEntry): void {
     if (entry.node === 'cluster') return;
     this.#fresh.push(entry);
     const { event } = entry;
     if (event.kind === 'internal-error') this.#watched.report('internal error', event.message);
-    // A node that is just starting has nothing to be looked at yet.
     const node = this.#nodeOf(entry.node);
+    if (event.kind === 'promoted') this.#watched.emptyWinners[event.slotCount === 0 ? 'add' : 'delete'](node);
     if (event.kind !== 'started' && !node.isRunning) return;
     for (const invariant of this.#invariants) invariant.onEvent?.(node, event);
   }
@@ -80,7 +78,7 @@ export class Monitor {
     return this.#nodes.get(name) ?? this.#watched.cluster.node(name);
   }
 
-  /** A message to many is one object, but for heartbeats. One that a cut held comes by when it goes on. */
+  /** A message to many is one object, but for heartbeats. One that a partition held is seen when it is released. */
   #watchMessages(): void {
     const { cluster } = this.#watched;
     const seen = new WeakSet<object>();

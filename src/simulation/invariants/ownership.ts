@@ -1,7 +1,6 @@
 /** Who owns a slot: S6 newer claims win, S7 one owner for each slot and epoch, S16 nobody keeps foreign keys. */
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 /** After these a node may own other slots, by another epoch, or have other keys. */
 const CHANGING: ReadonlySet<string> = new Set([
@@ -27,10 +26,6 @@ export class Ownership implements Invariant {
   readonly #purges = new Map<TestNode, number>();
   /** Masters that were promoted with foreign keys: of a master they had before, or of slots of which theirs could not tell them. */
   readonly #strangers = new Set<TestNode>();
-  /** Epochs that somebody took without votes: another one may have the same, until they meet. */
-  readonly #unsafeEpochs = new Set<number>();
-  /** After a takeover in a minority there may be two majorities. */
-  #wasTakenOver = false;
   /** Something happened since the last look: roles, slots and epochs do not change without an event. */
   #isChanged = true;
 
@@ -38,14 +33,12 @@ export class Ownership implements Invariant {
     this.#watched = watched;
   }
 
-  onEvent(viewer: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(viewer: TestNode, event: LoggedEvent): void {
     if (event.kind === 'slots-moved' && event.from !== null) this.#isNewerClaim(viewer, event.from, event.to);
   }
 
-  onEventDone(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEventDone(node: TestNode, event: LoggedEvent): void {
     if (CHANGING.has(event.kind)) this.#isChanged = true;
-    if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
-      this.#unsafeEpochs.add(event.epoch);
     // A master whose place another node has taken is at port 0.
     if (event.kind === 'sync-started' && event.port !== 0)
       this.#sources.set(node, this.#watched.cluster.node(`${event.host}:${event.port}`));
@@ -69,10 +62,6 @@ export class Ownership implements Invariant {
     if (event.kind !== 'in-sync' || source === undefined) return;
     if (source.isRunning) this.#copied.set(node, source.id);
     if (this.#strangers.has(source)) this.#strangers.add(node);
-  }
-
-  onTakeover(): void {
-    this.#wasTakenOver = true;
   }
 
   afterInstant(): void {
@@ -132,7 +121,7 @@ export class Ownership implements Invariant {
     if (mine.configEpoch !== theirs.configEpoch) return;
     // Who lost its nodes.conf claims the slots of which it has keys, in an epoch that nobody gave it.
     if (mine.configEpoch === 0) return;
-    if (this.#wasTakenOver || this.#unsafeEpochs.has(mine.configEpoch)) return;
+    if (this.#watched.takeovers.wasSent || this.#watched.unsafeEpochs.has(mine.configEpoch)) return;
     const shared = this.#watched.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));
     if (shared !== undefined)
       this.#watched.report(

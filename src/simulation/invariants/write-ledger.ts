@@ -8,13 +8,10 @@
  */
 
 import { slotForKey } from '../../../fixtures/keys.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { BorrowedEpochs } from './borrowed-epochs.js';
 import { votesSeldom } from './elections.js';
-import { type Invariant, stateOf, type Watched } from './invariant.js';
-import type { Report } from './violations.js';
+import { type Invariant, isStored, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 interface Write {
   readonly key: string;
@@ -37,8 +34,8 @@ const FORGOTTEN = 'at a node that lost its nodes.conf';
 const IN_DOUBT = 'in a slot whose migration was interrupted';
 
 export class WriteLedger implements Invariant {
-  readonly #cluster: Cluster;
-  readonly #report: Report;
+  readonly #watched: Watched;
+  readonly #report: Watched['report'];
   readonly #borrowed: BorrowedEpochs;
   /** Slots whose migration was interrupted. */
   readonly #slotsInDoubt = new Set<number>();
@@ -53,19 +50,16 @@ export class WriteLedger implements Invariant {
   readonly #replacedAtMs = new Map<TestNode, number>();
   /** A plain CLUSTER FAILOVER has what it needs, and no fault has come between since. */
   readonly #graceful = new Set<TestNode>();
-  /** Epochs that somebody took without votes, as the target of a migration does. */
+  /** The targets of atomic migrations, by slot. */
   readonly #movingTo = new Map<number, TestNode>();
-  readonly #unsafeEpochs = new Set<number>();
-  /** Masters whose slots went to such an epoch. */
+  /** Masters whose slots went to an epoch that was taken without votes. */
   readonly #outbid = new Set<TestNode>();
-  /** Somebody took over without votes: whoever was elected meanwhile gives way, whenever that was. */
-  #wasTakenOver = false;
 
-  constructor({ cluster, report }: Watched, borrowed: BorrowedEpochs) {
+  constructor(watched: Watched, borrowed: BorrowedEpochs) {
+    this.#watched = watched;
+    this.#report = watched.report;
     this.#borrowed = borrowed;
-    this.#cluster = cluster;
-    this.#report = report;
-    for (const node of cluster.nodes) this.#ids.set(node, node.id);
+    for (const node of watched.cluster.nodes) this.#ids.set(node, node.id);
   }
 
   get acknowledged(): number {
@@ -93,7 +87,7 @@ export class WriteLedger implements Invariant {
     const write: Write = {
       key,
       slot,
-      atMs: this.#cluster.parts.pump.clock.nowMs(),
+      atMs: this.#watched.nowMs(),
       holder,
       replicationId: replication.replicationId,
       offset: replication.offset(),
@@ -117,21 +111,14 @@ export class WriteLedger implements Invariant {
     else this.#movingTo.set(slot, to);
   }
 
-  #moveTo(write: Write, to: TestNode): void {
-    const { replication } = to.process.node;
-    this.#hand(write, to);
-    write.replicationId = replication.replicationId;
-    write.offset = replication.offset();
-    write.confirmedBy = null;
-  }
-
   /** MIGRATE has taken keys of a slot from one master to another. S16: they are there, and only there. */
   onMigrated(slot: number, from: TestNode, to: TestNode): void {
     for (const write of [...this.#heldBy(from)]) {
       if (write.slot !== slot || isStored(from, write.key)) continue;
       if (!isStored(to, write.key))
         this.#report('S16', `${write.key} went from ${from.name} to ${to.name} and did not arrive`);
-      this.#moveTo(write, to);
+      this.#hand(write, to);
+      write.confirmedBy = null;
     }
     for (const { key } of this.#heldBy(to)) {
       if (isStored(from, key) && isStored(to, key))
@@ -155,14 +142,14 @@ export class WriteLedger implements Invariant {
     this.#graceful.clear();
   }
 
-  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(node: TestNode, event: LoggedEvent): void {
     if (event.kind !== 'slots-moved' || event.from !== node.id) return;
     if (!this.#borrowed.isClaim(event.to, event.epoch)) return;
     const { slots } = stateOf(node);
     this.#lose(BORROWED, ({ holder, slot }) => holder === node && slots.ownerOf(slot)?.id === event.to);
   }
 
-  onEventDone(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEventDone(node: TestNode, event: LoggedEvent): void {
     switch (event.kind) {
       case 'started':
         this.#onStart(node);
@@ -177,9 +164,6 @@ export class WriteLedger implements Invariant {
       case 'became-replica':
         this.#onDemotion(node);
         return;
-      case 'config-epoch-changed':
-        if (event.reason !== 'election') this.#unsafeEpochs.add(event.epoch);
-        return;
       case 'slots-moved':
         if (event.from === node.id && event.to !== node.id) this.#onSlotsLost(node, event.epoch);
         return;
@@ -189,29 +173,16 @@ export class WriteLedger implements Invariant {
     }
   }
 
-  onTakeover(): void {
-    this.#wasTakenOver = true;
-  }
-
-  /** A node without its nodes.conf is another one: nobody asks it for what it had. */
-  #isAnother(node: TestNode): boolean {
-    const before = this.#ids.get(node);
-    this.#ids.set(node, node.id);
-    return before !== undefined && before !== node.id;
-  }
-
   /** What its disk had is there again, at the place in the stream where it stands now. */
   #onStart(node: TestNode): void {
     this.#outbid.delete(node);
     this.#forgetConfirmations(node);
     if (!node.isRunning) return;
-    if (this.#isAnother(node)) this.#lose(FORGOTTEN, ({ holder }) => holder === node);
+    // Without its nodes.conf it is a new node, which no client asks for the old keys.
+    if ((this.#ids.get(node) ?? node.id) !== node.id) this.#lose(FORGOTTEN, ({ holder }) => holder === node);
+    this.#ids.set(node, node.id);
     this.#lose('memory of a restarted process', ({ key, holder }) => holder === node && !isStored(node, key));
-    const { replication } = node.process.node;
-    for (const write of this.#heldBy(node)) {
-      write.replicationId = replication.replicationId;
-      write.offset = replication.offset();
-    }
+    for (const write of [...this.#heldBy(node)]) this.#hand(write, node);
   }
 
   #forgetConfirmations(replica: TestNode): void {
@@ -219,7 +190,7 @@ export class WriteLedger implements Invariant {
   }
 
   #onPromotion(winner: TestNode, formerMasterId: string, epoch: number): void {
-    const former = this.#cluster.nodes.find(({ id }) => id === formerMasterId);
+    const former = this.#watched.cluster.nodes.find(({ id }) => id === formerMasterId);
     const rival = votesSeldom(winner.version) ? undefined : this.#successors.get(formerMasterId);
     this.#successors.set(formerMasterId, winner);
     this.#replace(former, winner, epoch);
@@ -240,10 +211,10 @@ export class WriteLedger implements Invariant {
     const isReplacedAlready = myself.isReplica && !votesSeldom(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // It won with the votes of an earlier time: the others do not follow it, and what it accepts is lost.
-      this.#replacedAtMs.set(winner, this.#cluster.parts.time.now());
+      this.#replacedAtMs.set(winner, this.#watched.nowMs());
       return;
     }
-    if (former !== undefined) this.#replacedAtMs.set(former, this.#cluster.parts.time.now());
+    if (former !== undefined) this.#replacedAtMs.set(former, this.#watched.nowMs());
     this.#replacedAtMs.delete(winner);
     if (former === undefined) return;
     const got = replication.secondReplicationOffset - 1;
@@ -252,8 +223,6 @@ export class WriteLedger implements Invariant {
       if (!myself.slots.has(write.slot) && !isReplacedAlready) continue;
       if (isStored(winner, write.key)) {
         this.#hand(write, winner);
-        write.replicationId = replication.replicationId;
-        write.offset = replication.offset();
         continue;
       }
       // The history up to the promotion goes by the second id now.
@@ -286,7 +255,7 @@ export class WriteLedger implements Invariant {
   /** What a replaced master accepted is gone; it accepted it after it was replaced, or S12 does not hold. */
   #onDemotion(node: TestNode): void {
     const replacedAtMs = this.#replacedAtMs.get(node);
-    const isOutbid = this.#outbid.delete(node) || this.#wasTakenOver;
+    const isOutbid = this.#outbid.delete(node) || this.#watched.takeovers.wasSent;
     for (const write of [...this.#heldBy(node)]) {
       if (!isOutbid && (replacedAtMs === undefined || write.atMs < replacedAtMs)) {
         this.#report(
@@ -301,7 +270,7 @@ export class WriteLedger implements Invariant {
   /** A master that keeps other slots drops the keys of those that it lost. A master that had been replaced may come back with an epoch that it took as the target of a migration. */
   #onSlotsLost(node: TestNode, epoch: number): void {
     if (!node.isRunning) return;
-    const isOutbid = this.#unsafeEpochs.has(epoch) || this.#wasTakenOver;
+    const isOutbid = this.#watched.unsafeEpochs.has(epoch) || this.#watched.takeovers.wasSent;
     if (isOutbid) this.#outbid.add(node);
     const { myself } = stateOf(node);
     if (!myself.isMaster) return;
@@ -310,7 +279,8 @@ export class WriteLedger implements Invariant {
       if (myself.slots.has(write.slot) || isStored(node, write.key)) continue;
       const target = this.#movingTo.get(write.slot);
       if (target?.isRunning === true && isStored(target, write.key)) {
-        this.#moveTo(write, target);
+        this.#hand(write, target);
+        write.confirmedBy = null;
         continue;
       }
       if (!isOutbid && write.atMs < replacedAtMs)
@@ -333,22 +303,21 @@ export class WriteLedger implements Invariant {
     this.#heldBy(write.holder).delete(write);
   }
 
+  /** From now on the write is at the current end of that node's replication stream. */
   #hand(write: Write, to: TestNode): void {
+    const { replication } = to.process.node;
     this.#heldBy(write.holder).delete(write);
-    write.holder = to;
+    Object.assign(write, {
+      holder: to,
+      replicationId: replication.replicationId,
+      offset: replication.offset(),
+    });
     this.#heldBy(to).add(write);
   }
 
   #heldBy(node: TestNode): Set<Write> {
-    let held = this.#held.get(node);
-    if (held === undefined) {
-      held = new Set();
-      this.#held.set(node, held);
-    }
+    const held = this.#held.get(node) ?? new Set();
+    this.#held.set(node, held);
     return held;
   }
-}
-
-function isStored(node: TestNode, key: string): boolean {
-  return node.isRunning && node.process.node.keyspace.databases[0]?.isStored(key) === true;
 }
