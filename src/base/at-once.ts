@@ -1,26 +1,22 @@
 /** Callbacks that run inside a node, which cannot await them. */
 import { types } from 'node:util';
-import { invalid, show } from './arguments.js';
+import { invalid } from './arguments.js';
 
 /**
- * The same function, refused where it answers by a promise: that would count as true whatever comes of it.
+ * Wraps a callback so that it throws if it returns a promise, which would always count as true.
  * @param option the name under which it was given.
- * @param subject what it is asked about: `a call`.
- * @throws RedisTestClusterError INVALID_ARGUMENT, and so does the function that it gives, for one that is not declared async.
+ * @throws RedisTestClusterError INVALID_ARGUMENT: at once for an async function, otherwise when it returns a promise.
  */
 export function answersAtOnce<Subject, Answer>(
   call: string,
   option: string,
   given: (about: Subject) => Answer,
-  subject: string,
 ): (about: Subject) => Answer {
-  if (typeof given !== 'function')
-    invalid(call, `${option} must be a function of ${subject}, got ${show(given)}`);
   if (types.isAsyncFunction(given)) refusePromise(call, option);
   return (about) => {
     const answer = given(about);
     if (!isPromise(answer)) return answer;
-    // What it fails with later is nobody's any more, and must not end the process.
+    // A later rejection must not crash the process.
     answer.then(undefined, () => undefined);
     return refusePromise(call, option);
   };

@@ -1,4 +1,4 @@
-/** Durations and moments as tests write them: milliseconds, or a text such as '15s'; Unix milliseconds, or a Date. */
+/** Durations and times as tests write them: milliseconds, or a string such as '15s'; Unix milliseconds, or a Date. */
 import { invalid, show } from './arguments.js';
 import { RedisTestClusterError } from './error.js';
 
@@ -19,7 +19,7 @@ const UNITS: readonly (readonly [names: readonly string[], ms: number])[] = [
 ];
 const FORM = /^(?:\d+(?:\.\d+)?\s*[a-z]+\s*)+$/i;
 const PART = /(\d+(?:\.\d+)?)\s*([a-z]+)/gi;
-/** Unix times from 2001 to 2286, when somebody gives them in seconds: as milliseconds they are of the spring of 1970. */
+/** Unix times from 2001 to 2286, in seconds. As milliseconds they would be in the first months of 1970. */
 const SECONDS = [1e9, 1e10] as const;
 
 export const DURATION_FORMS =

@@ -1,4 +1,4 @@
-/** Drawing by chance. */
+/** Random choices. */
 import type { Random } from '../time/random.js';
 
 /** One of several, which are at least one. */

@@ -30,7 +30,7 @@ const LONGEST_DELAY_MS = 400;
 const MOST_LOST = 30;
 const ONE_WAY_OF = 5;
 const LONGEST_SUSPENSION_MS = 20_000;
-/** Longer than some node timeouts: whoever loads for so long is replaced. */
+/** Longer than some node timeouts: a master that loads for so long is replaced. */
 const LONGEST_LOADING_MS = 9000;
 /** Back no further than a healed cluster is given to catch up, forward as far as one likes: every other jump. */
 const LONGEST_JUMP_BACK_MS = 10_000;
@@ -39,7 +39,7 @@ const LONGEST_JUMP_MS = 3_600_000;
 const KEPT_DATA_OF = 3;
 const LOADING_OF = 4;
 const FAILOVERS: readonly (readonly string[])[] = [[], [], [], ['FORCE'], ['FORCE'], ['TAKEOVER']];
-/** Directives that decide who follows whom, and how data get there. */
+/** Directives that decide which master a replica follows, and how it gets the data. */
 const SETTINGS: readonly (readonly [name: string, byDefault: string, ...others: readonly string[]])[] = [
   ['cluster-allow-replica-migration', 'yes', 'no'],
   ['cluster-migration-barrier', '1', '0', '2'],

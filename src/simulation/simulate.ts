@@ -45,7 +45,7 @@ export function simulate(options: SimulateOptions = {}, workload?: Workload): Pr
   });
 }
 
-/** One seed from start to end; the record is there for whoever compares. */
+/** Runs one seed. The record is for comparing runs. */
 export async function runPlan(
   plan: RunPlan,
   workload?: Workload,

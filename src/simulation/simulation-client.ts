@@ -35,7 +35,7 @@ export interface SimulationClientOwner {
   readonly random: Random;
   /** Lets virtual time pass until the condition holds. @returns false when it did not within the limit. */
   runUntil(condition: () => boolean, limitMs: number): Promise<boolean>;
-  /** Takes down what was sent, and what came of it. */
+  /** Records a command and its outcome. */
   record(call: string): void;
 }
 

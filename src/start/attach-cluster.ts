@@ -43,16 +43,13 @@ async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: Atta
     );
     try {
       const foundation = { seed: 0, log, backend, reportFolder: null };
-      const cluster = new Cluster(foundation, SERVICES, { zones: [], masters: 1, formed: true });
+      const cluster = new Cluster(foundation, SERVICES, { zones: [], formed: true });
       const { parts } = cluster;
       await backend.discover({
         onAdded: (instance) => parts.addNode(instance),
         onRemoved: (instance) => parts.topology.drop(instance),
       });
-      if (resolved.hazards) {
-        const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');
-        parts.clients.recordHazards(new HazardDetector(cluster.nodes, 1));
-      }
+      if (resolved.hazards) await parts.clients.recordHazards(1);
       await parts.life.rememberBaseline();
       parts.clients.reset();
       parts.events.beginTimeline();

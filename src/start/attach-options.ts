@@ -4,8 +4,7 @@ import { unescape as unescapeUrl } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
-import { show } from '../base/arguments.js';
-import { RedisTestClusterError } from '../base/error.js';
+import { invalid, show } from '../base/arguments.js';
 import type { AttachPermission } from '../protocol/capabilities.js';
 import { checkFields } from '../protocol/check-value.js';
 import { attachOptions } from '../protocol/start-options.js';
@@ -61,19 +60,21 @@ export interface ResolvedAttachOptions extends AttachSettings {
   readonly hazards: boolean;
 }
 
+const CALL = 'attachCluster()';
+
 export function resolveAttachOptions(
   seeds: ClusterSeed | readonly ClusterSeed[],
   options: AttachOptions,
 ): ResolvedAttachOptions {
   const entries = attachOptions() satisfies Record<keyof AttachOptions, unknown>;
-  checkFields('attachCluster()', entries, options);
+  checkFields(CALL, entries, options);
   const list = Array.isArray(seeds) ? seeds : [seeds];
-  if (list.length === 0) fail("needs an address, such as 'localhost:7000'");
+  if (list.length === 0) invalid(CALL, "needs an address, such as 'localhost:7000'");
   const found = list.map(seedOf);
   const [first] = found;
   const username = options.username ?? first?.username ?? '';
   const password = options.password ?? first?.password ?? '';
-  if (username !== '' && password === '') fail(`the user ${username} needs a password`);
+  if (username !== '' && password === '') invalid(CALL, `the user ${username} needs a password`);
   const { tls = found.some(({ isSecure }) => isSecure), natMap = {} } = options;
   return {
     seeds: found.map(({ host: name, port }) => ({ host: name, port })),
@@ -105,7 +106,10 @@ function seedOf(seed: unknown): Seed {
     if (typeof given.host === 'string' && Number.isInteger(port) && port > 0 && port < 65_536)
       return { host: given.host, port, username: '', password: '', isSecure: false };
   }
-  return fail(`a seed must be a string such as 'localhost:7000' or { host, port }, got ${show(seed)}`);
+  return invalid(
+    CALL,
+    `a seed must be a string such as 'localhost:7000' or { host, port }, got ${show(seed)}`,
+  );
 }
 
 function seedOfText(text: string): Seed {
@@ -115,7 +119,10 @@ function seedOfText(text: string): Seed {
     url = new URL(hasScheme ? text : `redis://${text}`);
   } catch {
     // The text may have a password.
-    return fail("a seed must be a string such as 'localhost:7000' or 'redis://user:password@host:7000'");
+    return invalid(
+      CALL,
+      "a seed must be a string such as 'localhost:7000' or 'redis://user:password@host:7000'",
+    );
   }
   return {
     host: url.hostname.replace(/^\[|\]$/g, ''),
@@ -124,8 +131,4 @@ function seedOfText(text: string): Seed {
     password: unescapeUrl(url.password),
     isSecure: url.protocol === 'rediss:',
   };
-}
-
-function fail(message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', `attachCluster(): ${message}`);
 }

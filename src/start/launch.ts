@@ -1,7 +1,6 @@
 /** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
 
-import type { Backend, NodeObserver } from '../backends/backend.js';
-import { directive } from '../backends/backend.js';
+import { type Backend, directive, type NodeObserver } from '../backends/backend.js';
 import { configProblem } from '../backends/tls.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { ConfigError } from '../config/config-error.js';
@@ -12,19 +11,18 @@ import type { TopologyKind } from '../protocol/capabilities.js';
 import { reported } from '../report/reported.js';
 import type { Foundation } from '../testkit/core.js';
 import { EventLog } from '../testkit/events/event-log.js';
-import type { LogListener } from '../testkit/events/logging.js';
-import { logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
+import { type LogListener, logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
 import type { Kit } from '../testkit/kit.js';
 import { Random } from '../time/random.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
 import { repeatLine } from './repeat-line.js';
 
-export interface Launch<Handle extends Deployment> {
+interface Launch<Handle extends Deployment> {
   readonly topology: TopologyKind;
   readonly hasSockets: boolean;
   /** Creates the handle and its nodes, and waits until they are healthy. */
-  form(foundation: Foundation, startTimeMs: () => number): Promise<Handle>;
+  form(foundation: Foundation, readyAtMs: number): Promise<Handle>;
 }
 
 /** What a handle needs from the layers above it. */
@@ -66,17 +64,12 @@ async function launchOnce<Handle extends Deployment>(
   try {
     handle = await how.form(
       { seed, repeatLine: () => repeatLine(how.topology, options), log, backend, reportFolder },
-      () => readyAtMs,
+      readyAtMs,
     );
     const { time, life, clients } = handle.parts;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
-    if (options.hazards) {
-      const { HazardDetector } = await import('../testkit/hazards/hazard-detector.js');
-      clients.recordHazards(
-        new HazardDetector(handle.nodes, Number(options.config['cluster-databases'] ?? 1)),
-      );
-    }
+    if (options.hazards) await clients.recordHazards(Number(options.config['cluster-databases'] ?? 1));
     await life.rememberBaseline();
     if (backend.kind === 'built-in') backend.pump.shift(Math.max(0, startTimeOf(options) - time.now()));
     clients.reset();
@@ -131,7 +124,7 @@ function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
 }
 
 /**
- * How far before its start time a cluster begins to live. Forming takes virtual time: a replica gets its copy after
+ * How far before its start time a cluster is started. Forming takes virtual time: a replica gets its copy after
  * repl-diskless-sync-delay and an offset with the next ping of its master; it ends where the start time is.
  */
 function formationMs(config: ResolvedClusterOptions['config']): number {

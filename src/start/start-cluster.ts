@@ -52,9 +52,9 @@ async function start(options: ClusterOptions, hasSockets: boolean): Promise<Clus
   return await launch(resolved, {
     topology: 'cluster',
     hasSockets,
-    form: async (foundation, startTimeMs) => {
+    form: async (foundation, readyAtMs) => {
       const cluster = new Cluster(foundation, SERVICES, resolved);
-      await reported(cluster, formCluster(cluster.parts, resolved, startTimeMs));
+      await reported(cluster, formCluster(cluster.parts, resolved, readyAtMs));
       if (resolved.mapAddresses !== null) cluster.parts.addresses.map(resolved.mapAddresses);
       return cluster;
     },

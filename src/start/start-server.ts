@@ -4,8 +4,7 @@ import { invalid } from '../base/arguments.js';
 import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { Server } from '../topologies/standalone/server.js';
-import type { ClusterOptions } from './cluster-options.js';
-import { checkStartOptions, resolveClusterOptions } from './cluster-options.js';
+import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
 import { launch, randomSeed, SERVICES } from './launch.js';
 
 const SHARED_OPTIONS = [

@@ -10,28 +10,20 @@ import { Clients } from './clients/clients.js';
 import { Pushes } from './clients/pushes.js';
 import { Core, type Foundation } from './core.js';
 import { Events } from './events/events.js';
-import { FaultBook } from './faults/fault-book.js';
+import { ActiveFaults } from './faults/active-faults.js';
 import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
 import { Addresses } from './nodes/addresses.js';
 import { TestNode } from './nodes/test-node.js';
+import { whatIsInProgress } from './time/in-progress.js';
 import { beginFormation, beginRun } from './time/seeded-run.js';
 import { Time } from './time/time.js';
-import { whatIsUnderWay } from './time/under-way.js';
 import type { Topology } from './topology.js';
 
 export class Kit<Formed extends Topology = Topology> extends Core {
   readonly events: Events = new Events(this);
-  readonly time: Time = new Time(this, () =>
-    whatIsUnderWay(
-      this.members,
-      this.faults.active,
-      this.clients.blockedClients,
-      this.network,
-      this.topology,
-    ),
-  );
-  readonly faults: FaultBook = new FaultBook(this);
+  readonly time: Time = new Time(this, () => whatIsInProgress(this));
+  readonly faults: ActiveFaults = new ActiveFaults(this);
   readonly links: LinkFaults = new LinkFaults(this);
   readonly clients: Clients = new Clients(this);
   readonly pushes: Pushes = new Pushes(this);

@@ -317,6 +317,13 @@ describe('connections', () => {
 });
 
 describe('what clients do', () => {
+  it('is counted by subcommand, also for a command that runs without one', async () => {
+    const own = await startStill({ masters: 1, replicas: 0 });
+    const socket = await connect(own.nodes[0]);
+    await ask(socket, 'COMMAND INFO nothing\r\ncommand info nothing\r\nCOMMAND COUNT\r\n', 20);
+    expect(own.counters.byCommand).toEqual({ 'COMMAND INFO': 2, 'COMMAND COUNT': 1 });
+  });
+
   it('is counted by node and command; what the test kit does itself is not', async () => {
     const socket = await connect();
     const { connections } = node.counters;

@@ -15,9 +15,9 @@ export class Availability implements Invariant {
   readonly #watched: Watched;
   // All times are those of the node's own clock, as they are in the node.
   readonly #startedAtMs = new Map<TestNode, number>();
-  /** When a node saw a majority again, in this life. */
+  /** When a node saw a majority again, since its last start. */
   readonly #minorityEndedAtMs = new Map<TestNode, number>();
-  /** Who sees no majority; looked at again when a node reports something. */
+  /** Nodes that see no majority; updated at their events. */
   readonly #inMinority = new Set<TestNode>();
   readonly #pausedAtMs = new Map<TestNode, number>();
   /** When a process that had been stopped went on, or its clock was set. */
@@ -34,7 +34,7 @@ export class Availability implements Invariant {
         this.#minorityEndedAtMs.delete(node);
         this.#inMinority.delete(node);
         return;
-      // While it loads it looks for nobody: all its waits begin here (clusterCron of cluster.c does not run before).
+      // While it loads it pings no node: all its waits begin here (clusterCron of cluster.c does not run before).
       case 'loaded':
         this.#startedAtMs.set(node, clockOf(node));
         return;
@@ -64,12 +64,12 @@ export class Availability implements Invariant {
       this.#inMinority.add(node);
       return;
     }
-    // A master that waits after its start does not look who is there; its wait counts from its first cron.
+    // A master that waits after its start does not count reachable masters; its wait counts from its first cron.
     if (this.#inMinority.delete(node) && !this.#isStarting(node))
       this.#minorityEndedAtMs.set(node, clockOf(node));
   }
 
-  /** S10: nobody writes who has heard nothing of the majority for so long that it must have noticed. */
+  /** S10: a node accepts no write after it has not heard from a majority for so long that it must have noticed. */
   onWrite(node: TestNode, key: string): void {
     const boundMs = 1.5 * this.#watched.nodeTimeoutMs + 2 * CRON_MS + SLACK_MS;
     const nowMs = clockOf(node);
@@ -109,7 +109,7 @@ export class Availability implements Invariant {
     return myself.isMaster && !ok && clockOf(node) - startedAtMs < WRITABLE_DELAY_MS + CRON_MS;
   }
 
-  /** S8: nobody is suspected of whom something came within the node timeout. */
+  /** S8: no node is suspected that sent something within the node timeout. */
   #wasSilent(viewer: TestNode, id: string): void {
     const suspect = stateOf(viewer).nodes.get(id);
     const silentMs = clockOf(viewer) - (suspect?.dataReceivedMs ?? 0);

@@ -1,8 +1,8 @@
 /**
  * A fault that Redis has, and Valkey since 8.0 has not. A replica's header carries the config epoch of its master, and every
- * message raises the epoch that its sender is known by, while only heartbeats tell of its role (clusterProcessPacket of
- * cluster.c). Whoever still takes a replica for a master and gets an UPDATE or a FAIL from it then sees its old slots under the
- * epoch of another shard, and tells their owner so: that one gives them up, with their keys, and nobody serves them.
+ * message raises the epoch that its sender is known by, while only heartbeats update its role (clusterProcessPacket of
+ * cluster.c). A node that still takes a replica for a master and gets an UPDATE or a FAIL from it then sees its old slots under the
+ * epoch of another shard, and sends their owner an UPDATE. The owner gives them up, with their keys, and no node serves them.
  */
 import type { BusMessage } from '../../cluster/bus/message.js';
 import { until } from '../../releases/since.js';
@@ -15,7 +15,7 @@ export class BorrowedEpochs implements Invariant {
   readonly #watched: Watched;
   /** By node and epoch: a replica sent it in something other than a heartbeat. */
   readonly #borrowed = new Set<string>();
-  /** Those of them by which somebody has claimed slots for that replica. */
+  /** Those of them with which a node has claimed slots for that replica. */
   readonly #claims = new Set<string>();
 
   constructor(watched: Watched) {

@@ -9,7 +9,7 @@ export type Problem = Omit<Violation, 'atMs'> | null;
 
 /** What keeps the nodes from having met again: slots that are open for migration may keep them from more. */
 export function meetingProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
-  return nobodyIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
+  return noneIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
 }
 
 /**
@@ -46,7 +46,7 @@ function isOk(nodes: readonly TestNode[]): Problem {
 }
 
 /** L6: no flags of failure are left. */
-function nobodyIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
+function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
   for (const node of nodes) {
     const suspect = stateOf(node).nodes.list.find(
       (known) => (known.isFailing || known.isPossiblyFailing) && known.id !== deadId,
@@ -78,7 +78,7 @@ function agree(one: TestNode, other: TestNode): boolean {
   );
 }
 
-/** L5: nobody follows the dead. */
+/** L5: no replica follows the dead master. */
 function followsLiving(nodes: readonly TestNode[], deadId: string): Problem {
   const lost = nodes.find((node) => stateOf(node).myself.replicaOf?.id === deadId);
   return lost === undefined
@@ -93,7 +93,7 @@ function distinctEpochs(nodes: readonly TestNode[]): Problem {
   return { invariant: 'L2', text: `the masters have config epochs ${epochs.join(' ')}` };
 }
 
-/** L5: whoever has no slots follows somebody. */
+/** L5: every node without slots is a replica. */
 function noIdleMaster(nodes: readonly TestNode[]): Problem {
   const idle = mastersOf(nodes).find((node) => node.slots.length === 0);
   return idle === undefined ? null : { invariant: 'L5', text: `${idle.name} is a master without slots` };
@@ -115,10 +115,10 @@ function sameData(nodes: readonly TestNode[]): Problem {
 }
 
 /**
- * L8: no master is without replicas while another one has some to give. All replicas agree on who moves, the one with the
+ * L8: no master is without replicas while another one has some to give. All replicas agree on which migrates, the one with the
  * smallest id at a master that has the most; but each has a mark of its own on masters that used to have replicas, which
  * goes when it sees the last one leave (clusterNodeRemoveSlave of cluster.c). Where the one that should move has no such
- * mark on the orphan, nobody moves, in Redis too.
+ * mark on the orphan, none migrates, in Redis too.
  */
 export function noOrphan(nodes: readonly TestNode[]): Problem {
   const masters = mastersOf(nodes);

@@ -1,5 +1,5 @@
 /**
- * The source of an atomic migration gives the slot to whoever claims it once it has granted the takeover, whatever the epoch
+ * The source of an atomic migration gives the slot to any node that claims it once it has granted the takeover, whatever the epoch
  * (clusterSlotFailoverGranted of Valkey). If its own epoch has just become the greater one, its last claim is on its way and takes
  * the slot back from the target: each has given way to the other, and deleted the keys.
  */

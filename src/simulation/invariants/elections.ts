@@ -1,4 +1,4 @@
-/** Elections: S1 one vote an epoch, S2 a majority, S3 one winner, S4 who may vote for whom, S15 no winner with old data. */
+/** Elections: S1 one vote an epoch, S2 a majority, S3 one winner, S4 the conditions of a vote, S15 no winner with old data. */
 import type { BusMessage } from '../../cluster/bus/message.js';
 import { until } from '../../releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -19,18 +19,18 @@ export class Elections implements Invariant {
   readonly #requests = new Map<string, VoteRequest>();
   /** By voter and epoch. */
   readonly #votes = new Set<string>();
-  /** By candidate and epoch: who voted for it. */
+  /** By candidate and epoch: its voters. */
   readonly #voters = new Map<string, Set<string>>();
   readonly #winners = new Map<number, string>();
-  /** By voter and master: when it last voted about that master in this life. */
+  /** By voter and master: when it last voted about that master, since its last start. */
   readonly #lastVotes = new Map<TestNode, Map<string, number>>();
-  /** Who has scheduled an election and not yet asked for votes. */
+  /** Replicas that have scheduled an election and not yet asked for votes. */
   readonly #scheduling = new Set<TestNode>();
   /** Votes of the election before that came in that time: they count in the next one, in Redis too. */
   readonly #lateVotes = new Map<TestNode, number>();
   /** Elections that a manual failover began. */
   readonly #manual = new Set<string>();
-  /** When the link to the master went down in this life. */
+  /** When the link to the master went down, since its last start. */
   readonly #lastLinkMs = new Map<TestNode, number>();
 
   constructor(watched: Watched) {
@@ -118,7 +118,7 @@ export class Elections implements Invariant {
     this.#voters.set(key, (this.#voters.get(key) ?? new Set()).add(voter.id));
   }
 
-  /** S4: for a replica whose master fails or that was told to, with claims as new as the voter knows, and not too soon. */
+  /** S4: for a replica whose master fails or in a manual failover, with claims as new as the voter knows, and not too soon. */
   #mayVote(voter: TestNode, candidateId: string, request: BusMessage): void {
     const { report, nodeTimeoutMs } = this.#watched;
     const { nodes, slots } = stateOf(voter);
@@ -158,7 +158,7 @@ export class Elections implements Invariant {
       report('S2', `${winner.name} won epoch ${epoch} ${ageMs} ms after it asked`);
   }
 
-  /** S3. A replica that is told to fail over twice in a short time counts the votes of the first time again, in Redis too. */
+  /** S3. A replica that gets CLUSTER FAILOVER twice in a short time counts the votes of the first time again, in Redis too. */
   #isOnlyWinner(winner: TestNode, epoch: number): void {
     const earlier = this.#winners.get(epoch);
     if (earlier !== undefined && earlier !== winner.name && !this.#watched.takeovers.wasSent)
@@ -183,7 +183,7 @@ export class Elections implements Invariant {
       );
   }
 
-  /** S2: nobody is promoted in an epoch that it has not won. */
+  /** S2: no node is promoted in an epoch that it has not won. */
   #hasWonItsEpoch(node: TestNode, epoch: number): void {
     if (this.#winners.get(epoch) !== node.name)
       this.#watched.report('S2', `${node.name} was promoted in epoch ${epoch}, which it has not won`);

@@ -4,7 +4,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 interface EpochsSeen {
-  /** Who loses its nodes.conf is another one. */
+  /** A node that loses its nodes.conf starts over with a new id. */
   readonly id: string;
   readonly life: number;
   readonly currentEpoch: number;

@@ -80,7 +80,7 @@ export function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
-/** Who owns which slots in the view of a node, as text. */
+/** The slot owners in the view of a node, as text. */
 export function slotMap(viewer: TestNode): string {
   return stateOf(viewer)
     .nodes.list.filter((node) => node.slots.count > 0)

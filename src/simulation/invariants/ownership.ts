@@ -1,4 +1,4 @@
-/** Who owns a slot: S6 newer claims win, S7 one owner for each slot and epoch, S16 nobody keeps foreign keys. */
+/** Slot ownership: S6 newer claims win, S7 one owner for each slot and epoch, S16 no master keeps foreign keys. */
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
@@ -20,12 +20,12 @@ export class Ownership implements Invariant {
   readonly #sources = new Map<TestNode, TestNode>();
   /** Whose data a replica has, by id. */
   readonly #copied = new Map<TestNode, string>();
-  /** Replicas that have heard on the bus that their master lost slots: they keep the keys until it tells them to delete these. */
+  /** Replicas that have heard on the bus that their master lost slots: they keep the keys until it replicates their deletion. */
   readonly #withFormerSlots = new Set<TestNode>();
   /** Where in its stream a master had deleted the keys of slots that it lost. */
   readonly #purges = new Map<TestNode, number>();
-  /** Masters that were promoted with foreign keys: of a master they had before, or of slots of which theirs could not tell them. */
-  readonly #strangers = new Set<TestNode>();
+  /** Masters that were promoted with foreign keys: of a master they had before, or of lost slots whose deletion did not reach them. */
+  readonly #withForeignKeys = new Set<TestNode>();
   /** Something happened since the last look: roles, slots and epochs do not change without an event. */
   #isChanged = true;
 
@@ -52,29 +52,29 @@ export class Ownership implements Invariant {
       event.kind === 'promoted' &&
       (this.#unsynced.has(node) || isBehind || this.#hasCopiedAnother(node, event.formerMaster))
     )
-      this.#strangers.add(node);
+      this.#withForeignKeys.add(node);
     if (event.kind !== 'in-sync' && event.kind !== 'started') return;
     this.#unsynced.delete(node);
     this.#withFormerSlots.delete(node);
-    this.#strangers.delete(node);
-    // The data of a stranger go to those who copy them.
+    this.#withForeignKeys.delete(node);
+    // A replica inherits the foreign keys of its master.
     const source = this.#sources.get(node);
     if (event.kind !== 'in-sync' || source === undefined) return;
     if (source.isRunning) this.#copied.set(node, source.id);
-    if (this.#strangers.has(source)) this.#strangers.add(node);
+    if (this.#withForeignKeys.has(source)) this.#withForeignKeys.add(node);
   }
 
   afterInstant(): void {
     if (!this.#isChanged) return;
     this.#isChanged = false;
-    // Who lost its nodes.conf keeps the keys that it had, also of slots that another one claims who has them too (verifyClusterConfigWithData).
-    for (const newcomer of this.#watched.formerIds.values()) this.#strangers.add(newcomer);
+    // A node that lost its nodes.conf keeps its keys, even in slots that another node claims (verifyClusterConfigWithData).
+    for (const newcomer of this.#watched.formerIds.values()) this.#withForeignKeys.add(newcomer);
     const owners = this.#watched.cluster.nodes.filter(
       (node) => node.isRunning && stateOf(node).myself.slots.count > 0,
     );
     for (const [index, one] of owners.entries()) {
       for (const other of owners.slice(index + 1)) this.#ownsAlone(one, other);
-      if (!this.#strangers.has(one)) this.#hasNoForeignKeys(one);
+      if (!this.#withForeignKeys.has(one)) this.#hasNoForeignKeys(one);
     }
   }
 
@@ -98,7 +98,7 @@ export class Ownership implements Invariant {
     const to = nodes.get(toId);
     const former = cluster.nodes.find((node) => node.isRunning && node.id === fromId);
     if (from === undefined || to === undefined || former === undefined) return;
-    // A replica that is told to fail over twice in a short time may win with an old epoch, in Redis too; nobody follows it.
+    // A replica that gets CLUSTER FAILOVER twice in a short time may win with an old epoch, in Redis too; no node follows it.
     if (to.isMyself || to.configEpoch > from.configEpoch) return;
     const { myself } = stateOf(former);
     if (!myself.isMaster || myself.configEpoch !== from.configEpoch) return;
@@ -119,7 +119,7 @@ export class Ownership implements Invariant {
     const { myself: mine } = stateOf(one);
     const { myself: theirs } = stateOf(other);
     if (mine.configEpoch !== theirs.configEpoch) return;
-    // Who lost its nodes.conf claims the slots of which it has keys, in an epoch that nobody gave it.
+    // A node that lost its nodes.conf claims the slots in which it has keys, in epoch 0.
     if (mine.configEpoch === 0) return;
     if (this.#watched.takeovers.wasSent || this.#watched.unsafeEpochs.has(mine.configEpoch)) return;
     const shared = this.#watched.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));

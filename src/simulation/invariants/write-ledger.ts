@@ -1,5 +1,5 @@
 /**
- * Accounts for every acknowledged write (S12, S13, S14): where it lives, and whether it may get lost. A write may get lost only
+ * Accounts for every acknowledged write (S12, S13, S14): which node holds it, and whether it may get lost. A write may get lost only
  * with the memory of the process that has it, with a replica's promotion that had not got that far in the stream, because it
  * was accepted by a master that had been replaced already, where a migration of its slot was interrupted, or by a borrowed epoch.
  *
@@ -17,7 +17,7 @@ interface Write {
   readonly key: string;
   readonly slot: number;
   readonly atMs: number;
-  /** The master that holds it: the one that said OK, later whoever was promoted with it. */
+  /** The master that holds it: the one that replied OK, later the replica that was promoted with it. */
   holder: TestNode;
   /** Place of the write in a replication stream. */
   replicationId: string;
@@ -40,11 +40,11 @@ export class WriteLedger implements Invariant {
   /** Slots whose migration was interrupted. */
   readonly #slotsInDoubt = new Set<number>();
   readonly #writes: Write[] = [];
-  /** Those that are not lost, by who holds them. */
+  /** Those that are not lost, by holder. */
   readonly #held = new Map<TestNode, Set<Write>>();
   readonly #ids = new Map<TestNode, string>();
   readonly #byKey = new Map<string, Write>();
-  /** By the id of a master: who took its place last. */
+  /** By the id of a master: the node that last replaced it. */
   readonly #successors = new Map<string, TestNode>();
   /** When a node's slots went to another one. */
   readonly #replacedAtMs = new Map<TestNode, number>();

@@ -7,11 +7,10 @@ import { noSuchNode } from '../../protocol/node-directory.js';
 import { fromByteString } from '../../resp/byte-string.js';
 import type { Core } from '../core.js';
 import { WriteLedger } from '../data/write-ledger.js';
+import type { ActiveFaults } from '../faults/active-faults.js';
 import { callPredicate } from '../faults/call-filter.js';
-import { type CallWatcher, NodeDoor } from '../faults/client-door.js';
 import { ClientFaults } from '../faults/client-faults.js';
 import { shownArguments } from '../faults/command-call.js';
-import type { FaultBook } from '../faults/fault-book.js';
 import type { LatestCommand } from '../faults/latest-commands.js';
 import { messageOf } from '../faults/message.js';
 import { framePredicate, withDefaultScope } from '../faults/message-filter.js';
@@ -29,25 +28,25 @@ import type {
   WhenCommandOptions,
 } from '../types.js';
 import { Counters } from './counters.js';
+import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-type Parts = Core & { readonly time: Time; readonly faults: FaultBook };
+type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults };
 
 export class Clients {
   readonly #kit: Parts;
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;
-  readonly #watchers = new Set<CallWatcher>();
-  readonly #doors = new Map<TestNode, NodeDoor>();
-  readonly #ledger: WriteLedger;
-  #hazards: HazardDetector | null = null;
-  readonly counters = new Counters(() => [...this.#doors.values()].map(({ counters }) => counters));
+  readonly #shared: Interception;
+  readonly #interceptors = new Map<TestNode, Interceptor>();
+  readonly counters = new Counters(() => [...this.#interceptors.values()].map(({ counters }) => counters));
 
   constructor(kit: Parts) {
     this.#kit = kit;
-    this.faults = new ClientFaults(kit.network, kit.faults);
-    this.#ledger = new WriteLedger(() => kit.members);
-    kit.log.onEvent((entry) => this.#ledger.onEvent(entry));
+    this.faults = new ClientFaults(kit);
+    const ledger = new WriteLedger(kit.members);
+    kit.log.onEvent((entry) => ledger.onEvent(entry));
+    this.#shared = { clock: kit.pump.clock, faults: this.faults, watchers: new Set(), ledger, hazards: null };
   }
 
   connect(node?: TestNode): Duplex {
@@ -66,14 +65,14 @@ export class Clients {
 
   async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
     const call = 'whenCommand()';
-    const { node, times = 1, timeout: _, limit: _limit, timeoutMs: _timeoutMs, ...filter } = options;
-    const isMeant = callPredicate(call, { ...filter, command });
+    const { node, times = 1 } = options;
+    const isMeant = callPredicate(call, { ...options, command });
     const calls: CommandCall[] = [];
     const watch: CallWatcher = (incoming) => {
       if (node !== undefined && incoming.call.node !== node) return;
       if (isMeant(incoming)) calls.push(incoming.call);
     };
-    this.#watchers.add(watch);
+    this.#shared.watchers.add(watch);
     try {
       await this.#kit.time.waitInRealTime(
         () => calls.length >= times,
@@ -82,7 +81,7 @@ export class Clients {
       );
       return calls;
     } finally {
-      this.#watchers.delete(watch);
+      this.#shared.watchers.delete(watch);
     }
   }
 
@@ -120,22 +119,22 @@ export class Clients {
     // Both filters are checked before either recording starts.
     const watch = commands && this.#commandRecorder(commands === true ? {} : commands);
     const removeTap = messages && this.#recordMessages(messages === true ? {} : messages);
-    if (watch !== undefined) this.#watchers.add(watch);
+    if (watch !== undefined) this.#shared.watchers.add(watch);
     return {
       [Symbol.dispose]: () => {
-        if (watch !== undefined) this.#watchers.delete(watch);
+        if (watch !== undefined) this.#shared.watchers.delete(watch);
         removeTap?.();
       },
     };
   }
 
   lostWrites(): readonly LostWrite[] {
-    return this.#ledger.lost;
+    return this.#shared.ledger.lost;
   }
 
   get hazards(): HazardDetector {
     return (
-      this.#hazards ??
+      this.#shared.hazards ??
       invalid(
         'clusterHazards()',
         'hazards are not recorded. Start with the option hazards: true, or with --hazards.',
@@ -143,33 +142,30 @@ export class Clients {
     );
   }
 
-  recordHazards(detector: HazardDetector): void {
-    this.#hazards = detector;
-    for (const door of this.#doors.values()) door.hazards = detector;
+  /** @param clusterDatabases the directive cluster-databases. */
+  async recordHazards(clusterDatabases: number): Promise<void> {
+    const hazards = await import('../hazards/hazard-detector.js');
+    this.#shared.hazards = new hazards.HazardDetector(this.#kit.members, clusterDatabases);
   }
 
   countersOf(node: TestNode): Counters {
-    return new Counters(() => [this.#doors.get(node)?.counters ?? []].flat());
+    return new Counters(() => [this.#interceptors.get(node)?.counters ?? []].flat());
   }
 
-  /** Counts and gates the clients of a node that came to the cluster. */
+  /** Intercepts the clients of a new member. */
   watch(node: TestNode): void {
-    const nowMs = (): number => this.#kit.pump.clock.nowMs();
-    const door = new NodeDoor(node, this.faults, this.#watchers, nowMs, (session, command, argv) =>
-      this.#ledger.onWrite(node, session, command, argv, nowMs()),
-    );
-    door.hazards = this.#hazards;
-    this.#doors.set(node, door);
-    node.instance.gate = door;
+    const interceptor = new Interceptor(node, this.#shared);
+    this.#interceptors.set(node, interceptor);
+    node.instance.gate = interceptor;
   }
 
   /** Forgets counters and lost writes. */
   reset(): void {
-    this.#ledger.clear();
+    this.#shared.ledger.clear();
     const members = new Set(this.#kit.members);
-    for (const node of this.#doors.keys()) if (!members.has(node)) this.#doors.delete(node);
-    this.#hazards?.reset();
-    for (const { counters, latest } of this.#doors.values()) {
+    for (const node of this.#interceptors.keys()) if (!members.has(node)) this.#interceptors.delete(node);
+    this.#shared.hazards?.reset();
+    for (const { counters, latest } of this.#interceptors.values()) {
       counters.reset();
       latest.clear();
     }
@@ -177,7 +173,7 @@ export class Clients {
 
   /** What clients sent to a node last, oldest first. */
   latestOf(node: TestNode): readonly LatestCommand[] {
-    return this.#doors.get(node)?.latest.list ?? [];
+    return this.#interceptors.get(node)?.latest.list ?? [];
   }
 
   #commandRecorder(filter: CallFilter): CallWatcher {

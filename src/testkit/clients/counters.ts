@@ -1,61 +1,36 @@
 /** What clients did to a node, counted: commands, connections, redirections. Restarts of the node do not reset them. */
+import type { KnownCommand } from '../../commands/known-command.js';
 import type { ConnectionCounts, RedirectCounts } from '../../protocol/types/clients.js';
+import { type ByteString, fromByteString } from '../../resp/byte-string.js';
 
-interface CommandCount {
-  readonly name: string;
-  times: number;
-  /** Of a container, by the second word. */
-  readonly subcommands: Map<string, CommandCount> | null;
-}
+/** Limits for names that no release has. No real command is that long, and no client uses that many. */
+const LONGEST_NAME = 100;
+const MOST_NAMES = 2000;
 
-/** Counts of one node, or of a whole cluster. Commands of `node.command()` are not clients' commands. */
+/** The counts of one node. Commands of `node.command()` are not clients' commands. */
 export class ClientCounters {
-  /** By the first word of the command as clients spell it: looked up for every command. */
-  readonly #words = new Map<string, CommandCount>();
+  /** By the full name of a command, or by the first word of an unknown one. */
+  readonly commands = new Map<ByteString, number>();
   opened = 0;
   closed = 0;
   refused = 0;
   moved = 0;
   ask = 0;
 
-  /** @returns false, and has not counted it, when the word is new or does not tell all. Every command comes by here. */
-  countKnown(word: string): boolean {
-    const count = this.#words.get(word);
-    if (count === undefined || count.subcommands !== null) return false;
-    count.times++;
-    return true;
-  }
-
-  /**
-   * @param isContainer whether the second word belongs to the name.
-   * @param nameOf the command's name, asked for when its words are new.
-   */
-  countCommand(argv: readonly string[], isContainer: boolean, nameOf: () => string): void {
-    const word = argv[0] ?? '';
-    let count = this.#words.get(word);
-    if (count === undefined) {
-      if (!hasRoom(this.#words, word)) {
-        countWord(this.#words, word, nameOf);
-        return;
-      }
-      count = { name: nameOf(), times: 0, subcommands: isContainer ? new Map() : null };
-      this.#words.set(word, count);
-    }
-    if (count.subcommands === null) count.times++;
-    else countWord(count.subcommands, argv[1] ?? '', nameOf);
-  }
-
-  /** By name in capitals, with the subcommand; a name may come more than once. */
-  get byCommand(): (readonly [name: string, times: number])[] {
-    return [...this.#words.values()].flatMap(({ name, times, subcommands }) =>
-      subcommands === null
-        ? [[name, times] as const]
-        : [...subcommands.values()].map((count) => [count.name, count.times] as const),
-    );
+  countCommand(command: KnownCommand | undefined, argv: readonly ByteString[]): void {
+    const { commands } = this;
+    let name = command?.fullName ?? argv[0] ?? '';
+    if (
+      command === undefined &&
+      !commands.has(name) &&
+      (name.length > LONGEST_NAME || commands.size >= MOST_NAMES)
+    )
+      name = '(other)';
+    commands.set(name, (commands.get(name) ?? 0) + 1);
   }
 
   reset(): void {
-    this.#words.clear();
+    this.commands.clear();
     // What is open stays open.
     this.opened -= this.closed;
     this.closed = 0;
@@ -63,21 +38,6 @@ export class ClientCounters {
     this.moved = 0;
     this.ask = 0;
   }
-}
-
-/** No real command is that long, and no client uses that many. */
-function hasRoom(counts: ReadonlyMap<string, CommandCount>, word: string): boolean {
-  return word.length <= 100 && counts.size < 2000;
-}
-
-const OTHER = '(OTHER)';
-
-function countWord(counts: Map<string, CommandCount>, word: string, nameOf: () => string): void {
-  const key = counts.has(word) || hasRoom(counts, word) ? word : OTHER;
-  const count = counts.get(key);
-  if (count === undefined)
-    counts.set(key, { name: key === OTHER ? OTHER : nameOf(), times: 1, subcommands: null });
-  else count.times++;
 }
 
 /** Counts of what clients did. They survive restarts and are cleared by reset(). `node.command()` is not counted. */
@@ -128,7 +88,11 @@ export class Counters {
   }
 
   #all(): (readonly [command: string, times: number])[] {
-    return this.#parts().flatMap((part) => [...part.byCommand]);
+    return this.#parts().flatMap(({ commands }) =>
+      [...commands].map(
+        ([name, times]) => [fromByteString(name).replace('|', ' ').toUpperCase(), times] as const,
+      ),
+    );
   }
 
   #sum(field: 'opened' | 'closed' | 'refused' | 'moved' | 'ask'): number {

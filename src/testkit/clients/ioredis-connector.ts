@@ -1,21 +1,10 @@
-/** Lets ioredis reach the nodes without sockets, by its `Connector` option. */
+/** Lets ioredis reach the nodes without sockets, with its `Connector` option. */
 import type { Duplex } from 'node:stream';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** What ioredis makes for each of its connections. */
-export interface MemoryConnector {
-  connect(): Promise<Duplex>;
-  disconnect(): void;
-  check(info: unknown): boolean;
-}
-
-/** @param nodeAt finds the node that a client means; it may throw. */
-export function memoryConnector(
-  nodeAt: (port: number) => TestNode,
-): new (options: {
-  readonly port?: number;
-}) => MemoryConnector {
-  return class implements MemoryConnector {
+/** @param nodeAt finds the node that a client means; it may throw. @returns the class that ioredis instantiates for each connection. */
+export function memoryConnector(nodeAt: (port: number) => TestNode): unknown {
+  return class {
     /** Read by ioredis, as that of its own connectors. */
     connecting = false;
     readonly #port: number;

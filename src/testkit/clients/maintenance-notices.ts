@@ -1,15 +1,14 @@
-/** The maintenance notices of Redis Enterprise and Redis Cloud, as clients get them: what a test says, turned into the items of a push. */
+/** The maintenance notices of Redis Enterprise and Redis Cloud, as the items of a push message. */
 
 import { invalid, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
-import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
+import { SLOT_COUNT } from '../../cluster/constants.js';
 import type { MaintenanceNotice, NoticeSlots, Place } from '../../protocol/types/pushes.js';
 import { toByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
 import { clientAddressOf } from '../nodes/client-address.js';
 
 const CALL = 'push()';
-const LAST_SLOT = 16_383;
 const SLOTS = /^\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*$/;
 
 /**
@@ -17,10 +16,9 @@ const SLOTS = /^\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*$/;
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function itemsOfNotice(notice: MaintenanceNotice, nextSequence: () => number): Reply[] {
-  const word = notice.notice;
   const details = detailsOf(notice);
   const { sequence = nextSequence() } = notice;
-  return [word, sequence, ...details];
+  return [notice.notice, sequence, ...details];
 }
 
 function detailsOf(notice: MaintenanceNotice): Reply[] {
@@ -29,18 +27,14 @@ function detailsOf(notice: MaintenanceNotice): Reply[] {
       return [secondsOf(notice.within), notice.to == null ? null : placeOf(notice.to)];
     case 'MIGRATING':
     case 'FAILING_OVER':
-      return [secondsOf(notice.within), shardsOf(notice.shards)];
+      return [secondsOf(notice.within), toByteString(notice.shards ?? '1')];
     case 'MIGRATED':
     case 'FAILED_OVER':
-      return [shardsOf(notice.shards)];
+      return [toByteString(notice.shards ?? '1')];
     case 'SMIGRATING':
       return [slotsOf(notice.slots)];
     case 'SMIGRATED':
-      return [
-        notice.moves.map((move) => {
-          return [placeOf(move.from), placeOf(move.to), slotsOf(move.slots)];
-        }),
-      ];
+      return [notice.moves.map(({ from, to, slots }) => [placeOf(from), placeOf(to), slotsOf(slots)])];
   }
 }
 
@@ -50,10 +44,6 @@ function secondsOf(within: Duration = '15s'): number {
   return seconds;
 }
 
-function shardsOf(shards = '1'): string {
-  return toByteString(shards);
-}
-
 function placeOf(place: Place | string): string {
   if (typeof place === 'string') return toByteString(place);
   const { host, port } = clientAddressOf(place);
@@ -61,14 +51,15 @@ function placeOf(place: Place | string): string {
 }
 
 function slotsOf(slots: NoticeSlots): string {
-  const text = Array.isArray(slots)
-    ? (slots as SlotRanges).map((range) => (Array.isArray(range) ? textOf(range) : '')).join(',')
-    : String(slots);
+  const text =
+    typeof slots === 'object'
+      ? slots.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',')
+      : String(slots);
   const isRight =
     SLOTS.test(text) &&
     text.split(',').every((range) => {
       const [first = 0, last = first] = range.split('-').map(Number);
-      return first <= last && last <= LAST_SLOT;
+      return first <= last && last < SLOT_COUNT;
     });
   if (!isRight)
     invalid(
@@ -76,8 +67,4 @@ function slotsOf(slots: NoticeSlots): string {
       `slots must be a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200', got ${show(slots)}`,
     );
   return text;
-}
-
-function textOf([first, last]: readonly number[]): string {
-  return first === last ? String(first) : `${first}-${last}`;
 }

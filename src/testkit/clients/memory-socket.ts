@@ -18,19 +18,19 @@ export class MemorySocket extends Duplex {
   readonly remoteFamily = 'IPv4';
   connecting = true;
   readonly #pump: RealTimePump;
-  readonly #node: { readonly instance: Instance };
+  readonly #instance: Instance;
   #link: ClientInput | null = null;
   #toldEnd = false;
 
   /** It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED. */
-  constructor(pump: RealTimePump, node: { readonly instance: Instance }) {
+  constructor(pump: RealTimePump, instance: Instance) {
     super({ allowHalfOpen: false });
     this.#pump = pump;
-    this.#node = node;
-    this.remoteAddress = node.instance.ports.host;
-    this.remotePort = node.instance.ports.port;
-    this.localPort = node.instance.network.nextEphemeralPort();
-    // As late as a socket: who asked for it has to be able to listen.
+    this.#instance = instance;
+    this.remoteAddress = instance.ports.host;
+    this.remotePort = instance.ports.port;
+    this.localPort = instance.network.nextEphemeralPort();
+    // In a later turn, as with a socket, so that the caller can add listeners.
     void nextLoopTurn().then(() => this.#connect());
   }
 
@@ -82,16 +82,16 @@ export class MemorySocket extends Duplex {
 
   #connect(): void {
     if (this.destroyed) return;
-    if (!this.#node.instance.isRunning || !this.#node.instance.ports.admitsClients) {
-      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#node.instance.name}`));
+    if (!this.#instance.isRunning || !this.#instance.ports.admitsClients) {
+      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#instance.name}`));
       return;
     }
     this.connecting = false;
     this.#pump.input(() => {
-      this.#link = ClientLink.accept(this.#node.instance, {
+      this.#link = ClientLink.accept(this.#instance, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,
-        localAddress: this.#node.instance.name,
-        tls: this.#node.instance.ports.isSecure,
+        localAddress: this.#instance.name,
+        tls: this.#instance.ports.isSecure,
         pendingBytes: 0,
         write: (bytes) => this.#receive(bytes),
         end: () => this.#closedByNode(),

@@ -1,4 +1,4 @@
-/** What a cluster tells its clients without being asked, and connections that it ends while nothing goes over them. */
+/** Sends push messages to clients, and resets their connections, including idle ones. */
 
 import { invalid, show } from '../../base/arguments.js';
 import type { ClientSession } from '../../node/clients/client-session.js';

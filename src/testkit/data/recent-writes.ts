@@ -14,7 +14,7 @@ export interface Write {
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
   readonly atMs: number;
-  /** The node that has it: the one that executed it, later whoever was promoted with it. */
+  /** The node that has it: the one that executed it, later the replica that was promoted with it. */
   holder: TestNode;
   /** Its place in a replication stream. */
   replicationId: string;

@@ -3,8 +3,8 @@
  * memory of its process, with the promotion of a replica that had not got that far in the stream, or because it was accepted
  * by a master that had been replaced already. https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety
  *
- * It takes the offsets for what they say, at little cost for each write. That they tell the truth is what the ledger of the
- * simulation checks (simulation/invariants/write-ledger.ts): it knows keys of its own alone, and looks whether they are there.
+ * It trusts replication offsets, which costs little per write. The simulation's ledger (simulation/invariants/write-ledger.ts)
+ * checks those offsets against the keys that the nodes really have.
  */
 
 import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
@@ -24,11 +24,11 @@ import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
 const KEPT_WRITES = 50_000;
 /** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
 const KEPT_LENGTH = 256;
-/** They write no key that could get lost: they empty everything, or take keys to where these are written anew. */
+/** They write no key that could get lost: they empty everything, or take keys to where these are written again. */
 const NO_WRITES = new Set(['flushall', 'flushdb', 'migrate']);
 
 export class WriteLedger {
-  readonly #nodes: () => readonly TestNode[];
+  readonly #nodes: readonly TestNode[];
   readonly #recent = new RecentWrites(KEPT_WRITES);
   /** Older than the recent ones: an event has been through them. */
   #older: Write[] = [];
@@ -46,7 +46,7 @@ export class WriteLedger {
   /** Role changes that are not accounted for yet, because a node reports them before it has carried them out. */
   #pending: ClusterLogEntry[] = [];
 
-  constructor(nodes: () => readonly TestNode[]) {
+  constructor(nodes: readonly TestNode[]) {
     this.#nodes = nodes;
   }
 
@@ -99,7 +99,7 @@ export class WriteLedger {
     const pending = this.#pending;
     this.#pending = [];
     for (const { atMs, node: name, event } of pending) {
-      const node = this.#nodes().find((candidate) => candidate.name === name);
+      const node = this.#nodes.find((candidate) => candidate.name === name);
       if (node === undefined || node.instance.builtIn === null) continue;
       if (event.kind === 'promoted') this.#onPromotion(node, event.formerMaster, atMs);
       else this.#onDemotion(node, atMs);
@@ -107,7 +107,7 @@ export class WriteLedger {
   }
 
   #onPromotion(winner: TestNode, formerMasterId: string, atMs: number): void {
-    const former = this.#nodes().find(({ id }) => id === formerMasterId);
+    const former = this.#nodes.find(({ id }) => id === formerMasterId);
     if (former === undefined || !winner.isRunning) return;
     this.#replaced.set(former, { atMs, by: winner });
     this.#replaced.delete(winner);
@@ -133,20 +133,10 @@ export class WriteLedger {
         return true;
       }
       const where = `${former.name} executed it at offset ${write.offset} of its stream`;
-      if (sameHistory)
-        this.#lose(
-          write,
-          atMs,
-          'not-replicated',
-          `${where}; ${winner.name} had reached ${got} when it was promoted (replication is asynchronous)`,
-        );
-      else
-        this.#lose(
-          write,
-          atMs,
-          'replica-not-in-sync',
-          `${where}; ${winner.name}, which was promoted, was not replicating that stream`,
-        );
+      const why = sameHistory
+        ? `${winner.name} had reached ${got} when it was promoted (replication is asynchronous)`
+        : `${winner.name}, which was promoted, was not replicating that stream`;
+      this.#lose(write, atMs, sameHistory ? 'not-replicated' : 'replica-not-in-sync', `${where}; ${why}`);
       return false;
     });
   }
@@ -174,9 +164,7 @@ export class WriteLedger {
     this.#runs.set(node, after);
     this.#keep((write) => {
       if (write.holder !== node) return true;
-      const keys = write.command
-        .keyPositions(write.argv)
-        .map((position) => write.argv[position] as ByteString);
+      const keys = keysOf(write);
       if (hasData(after, keys, after.nowMs())) return true;
       if (hasData(before, keys, after.nowMs()))
         this.#lose(
@@ -205,19 +193,16 @@ export class WriteLedger {
     const database = node.process.node.keyspace.databases[0];
     const migrated = this.#migrated.get(node) ?? new Map<ByteString, number>();
     this.#migrated.set(node, migrated);
-    for (const position of command.keyPositions(argv)) {
-      const key = argv[position] as ByteString;
+    for (const key of keysOf({ command, argv }))
       if (database?.isStored(key) !== true) migrated.set(key, atMs);
-    }
   }
 
-  /** Its keys live on where MIGRATE took them: from there it would get lost, if it did. */
-  #hasMoved({ node, command, argv, atMs }: Write): boolean {
-    const migrated = this.#migrated.get(node);
-    if (migrated === undefined) return false;
-    return command
-      .keyPositions(argv)
-      .every((position) => (migrated.get(argv[position] as ByteString) ?? 0) >= atMs);
+  /** MIGRATE has taken its keys to another node, where they count as a new write. */
+  #hasMoved(write: Write): boolean {
+    const keys = keysOf(write);
+    return (
+      keys.length > 0 && keys.every((key) => (this.#migrated.get(write.node)?.get(key) ?? 0) >= write.atMs)
+    );
   }
 
   #lose(write: Write, lostAtMs: number, reason: LossReason, why: string): void {
@@ -225,6 +210,10 @@ export class WriteLedger {
     const call = callOf(write.node, write.session, write.command, write.argv, write.atMs);
     this.#lost.add({ ...call, lostAtMs, reason, why });
   }
+}
+
+function keysOf({ command, argv }: Pick<Write, 'command' | 'argv'>): ByteString[] {
+  return command.keyPositions(argv).map((position) => argv[position] as ByteString);
 }
 
 /** Whether the node has one of the keys. For a write without keys, such as FUNCTION LOAD, any data counts. */

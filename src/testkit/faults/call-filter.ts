@@ -1,4 +1,4 @@
-/** Which commands of which clients a fault is about. */
+/** Selects the commands and clients that a fault, a wait or a recording applies to. */
 
 import { slotForKey } from '../../../fixtures/keys.js';
 import { invalid, show } from '../../base/arguments.js';
@@ -9,8 +9,10 @@ import type { ClientFilter } from '../../protocol/types/clients.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CallFilter, CommandCall } from '../types.js';
+import { writtenName } from './command-call.js';
 import { commandNameOf, isKeyless } from './command-names.js';
-import { describeHits, listOf } from './message-filter.js';
+import { listOf } from './message-filter.js';
+import { describeHits } from './triggers.js';
 
 /** A command as it comes in; `call` is made when it is asked for. */
 export interface IncomingCall {
@@ -39,7 +41,7 @@ export function callPredicate(
       : listOf(filter.command).map((name) => commandNameOf(caller, name, takesAnyCommand));
   const slots = slotsOf(caller, filter.slot);
   checkKeys(caller, commands, key, slots);
-  const matches = match === undefined ? null : answersAtOnce(caller, 'match', match, 'a call');
+  const matches = match === undefined ? null : answersAtOnce(caller, 'match', match);
   return (incoming) => {
     const { command, argv, session } = incoming;
     if (commands !== null) {
@@ -84,10 +86,7 @@ function checkKeys(
 ): void {
   if (key === undefined && slots === null) return;
   if (commands?.every(isKeyless) === true)
-    invalid(
-      caller,
-      `${commands.join(', ').replaceAll('|', ' ').toUpperCase()} has no keys, so key and slot never match`,
-    );
+    invalid(caller, `${commands.map(writtenName).join(', ')} has no keys, so key and slot never match`);
   if (typeof key !== 'string' || slots === null) return;
   const slot = slotForKey(key);
   if (slot < slots[0] || slot > slots[1])

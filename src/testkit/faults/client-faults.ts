@@ -1,14 +1,14 @@
-/** Makes faults on clients out of what a test asks for. */
+/** Faults on the commands and connections of clients. */
 
 import { types } from 'node:util';
 import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
-import type { Network } from '../../network/network.js';
 import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
-import type { HandlerReply, StrikesAt } from '../../protocol/types/client-faults.js';
+import type { HandlerReply, RefuseOptions, StrikesAt } from '../../protocol/types/client-faults.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
+import type { Core } from '../core.js';
 import { clientAddressOf } from '../nodes/client-address.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type {
@@ -19,58 +19,46 @@ import type {
   HeldCall,
   RefusedConnection,
 } from '../types.js';
+import type { ActiveFaults } from './active-faults.js';
 import { callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
 import { shownArguments } from './command-call.js';
 import { errorOf } from './error-words.js';
 import { Fault } from './fault.js';
-import type { FaultBook } from './fault-book.js';
 import { HoldingFault } from './fault-handles.js';
 import { HeldCalls } from './held-calls.js';
-import { delayRange } from './link-faults.js';
-import { HitRule } from './message-filter.js';
+import { delayOf, HitRule } from './triggers.js';
 
 const CALL = 'inject()';
 
 /** A fault on clients. Its hits are the commands that triggered it. */
 export class ClientFault extends HoldingFault<CommandCall, HeldCall> {}
 
-/** A fault as the doors of the nodes ask it. */
-interface Installed {
-  readonly nodes: readonly TestNode[] | null;
-  /** Null = this fault has no say. */
-  fateOf(incoming: IncomingCall): CommandFate | null;
-}
+/** Returns null to leave the command to older faults. */
+type Rule = (incoming: IncomingCall) => CommandFate | null;
 
-/** What a spec does to the calls it is about. */
+/** What a spec does to the matching calls. */
 interface Effect {
   readonly words: string;
-  fateOf(incoming: IncomingCall): CommandFate | null;
-  /** It takes effect by itself on some of the calls only. */
-  readonly decidesItself?: boolean;
+  readonly fateOf: Rule;
+  /** It applies to only some of them, and only those count for `times`, `after` and `probability`. */
+  readonly isSelective?: boolean;
   readonly held?: HeldCalls;
 }
 
-interface InstalledRefusal {
-  readonly nodes: readonly TestNode[];
-  readonly how: 'reset' | 'stall';
-  readonly hit: HitRule;
-  readonly fault: Fault<RefusedConnection>;
-}
+type Parts = Core & { readonly faults: ActiveFaults };
 
 export class ClientFaults {
-  readonly #network: Network;
-  readonly #book: FaultBook;
-  /** The latest first: it decides. */
-  #installed: Installed[] = [];
-  #refusals: InstalledRefusal[] = [];
+  readonly #kit: Parts;
+  /** Newest first. */
+  #rules: readonly Rule[] = [];
+  #refusals: readonly ((node: TestNode, address: string) => 'reset' | 'stall' | null)[] = [];
 
-  constructor(network: Network, book: FaultBook) {
-    this.#network = network;
-    this.#book = book;
+  constructor(kit: Parts) {
+    this.#kit = kit;
   }
 
   get isEmpty(): boolean {
-    return this.#installed.length === 0;
+    return this.#rules.length === 0;
   }
 
   /** @param nodes null = all. @throws RedisTestClusterError INVALID_ARGUMENT */
@@ -79,77 +67,70 @@ export class ClientFaults {
     spec: ClientFaultSpec,
     filter: CallFilter & HitOptions,
   ): ClientFault {
-    const isMeant = callPredicate(CALL, filter, Object.hasOwn(Object(spec), 'handler'));
-    const hit = new HitRule(filter, this.#book.random);
-    const effect = this.#effectOf(spec);
-    const installed: Installed = {
-      nodes,
-      fateOf: (incoming) => {
-        if (hit.isSpent || !isMeant(incoming)) return null;
-        if (effect.decidesItself !== true && !hit.takesEffect()) return null;
-        const fate = effect.fateOf(incoming);
-        if (fate === null || (effect.decidesItself === true && !hit.takesEffect())) return null;
-        fault.count({ ...incoming.call, args: shownArguments(incoming) });
-        return fate;
-      },
+    const isMeant = callPredicate(CALL, filter, 'handler' in spec);
+    const hit = new HitRule(filter, this.#kit.faults.random);
+    const { words, fateOf, isSelective = false, held } = this.#effectOf(spec);
+    const rule: Rule = (incoming) => {
+      if (hit.isSpent || nodes?.includes(incoming.call.node) === false || !isMeant(incoming)) return null;
+      if (!isSelective && !hit.triggers()) return null;
+      const fate = fateOf(incoming);
+      if (fate === null || (isSelective && !hit.triggers())) return null;
+      fault.count({ ...incoming.call, args: shownArguments(incoming) });
+      return fate;
     };
-    this.#installed = [installed, ...this.#installed];
+    this.#rules = [rule, ...this.#rules];
     const where = nodes === null ? '' : ` at ${nodes.map(({ name }) => name).join(', ')}`;
-    const fault = new ClientFault(this.#book, `${effect.words}: ${describeCalls(filter)}${where}`, () => {
-      this.#installed = this.#installed.filter((other) => other !== installed);
-      effect.held?.end();
+    const fault = new ClientFault(this.#kit.faults, `${words}: ${describeCalls(filter)}${where}`, () => {
+      this.#rules = this.#rules.filter((other) => other !== rule);
+      held?.end();
     });
-    fault.holding = () => effect.held?.list ?? [];
+    fault.holding = () => held?.list ?? [];
     return fault;
   }
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT */
-  refuse(
-    nodes: readonly TestNode[],
-    how: 'refuse' | 'reset' | 'stall',
-    options: HitOptions,
-  ): Fault<RefusedConnection> {
-    const where = nodes.map(({ name }) => name).join(', ');
-    if (how === 'refuse') return this.#closePorts(nodes, where, options);
+  refuse(node: TestNode, { how = 'refuse', ...options }: RefuseOptions): Fault<RefusedConnection> {
+    if (how === 'refuse') return this.#closePort(node, options);
+    const { faults, pump } = this.#kit;
+    const hit = new HitRule(options, faults.random);
+    const refusal = (target: TestNode, address: string) => {
+      if (target !== node || !hit.triggers()) return null;
+      fault.count({ atMs: pump.clock.nowMs(), node, address });
+      return how;
+    };
+    this.#refusals = [refusal, ...this.#refusals];
     const words = how === 'reset' ? 'resets new connections' : 'never replies on new connections';
-    const fault: Fault<RefusedConnection> = new Fault<RefusedConnection>(
-      this.#book,
-      `${words}: ${where}`,
-      () => {
-        this.#refusals = this.#refusals.filter((other) => other.fault !== fault);
-      },
-    );
-    this.#refusals.unshift({ nodes, how, hit: new HitRule(options, this.#book.random), fault });
+    const fault = new Fault<RefusedConnection>(faults, `${words}: ${node.name}`, () => {
+      this.#refusals = this.#refusals.filter((other) => other !== refusal);
+    });
     return fault;
   }
 
-  #closePorts(nodes: readonly TestNode[], where: string, options: HitOptions): Fault<RefusedConnection> {
-    if (Object.keys(options).length > 0)
+  #closePort(node: TestNode, options: HitOptions): Fault<RefusedConnection> {
+    if (Object.values(options).some((value) => value !== undefined))
       invalid(
         'refuseConnections()',
         "a closed port refuses every client. For times, after or probability, use { how: 'reset' }",
       );
-    for (const node of nodes) node.ports.refuseClients();
-    return new Fault<RefusedConnection>(this.#book, `refuses connections: ${where}`, () => {
-      // Whoever took the port meanwhile keeps it: the node stays without clients until it is restarted.
-      for (const node of nodes) node.ports.admitClients().catch(() => undefined);
+    node.ports.refuseClients();
+    return new Fault(this.#kit.faults, `refuses connections: ${node.name}`, () => {
+      // If another program has taken the port meanwhile, the node stays without clients until it is restarted.
+      node.ports.admitClients().catch(() => undefined);
     });
   }
 
   fateOf(incoming: IncomingCall): CommandFate | null {
-    for (const installed of this.#installed) {
-      if (installed.nodes !== null && !installed.nodes.includes(incoming.call.node)) continue;
-      const fate = installed.fateOf(incoming);
+    for (const rule of this.#rules) {
+      const fate = rule(incoming);
       if (fate !== null) return fate;
     }
     return null;
   }
 
   onConnect(node: TestNode, address: string): 'accept' | 'reset' | 'stall' {
-    for (const { nodes, how, hit, fault } of this.#refusals) {
-      if (!nodes.includes(node) || !hit.takesEffect()) continue;
-      fault.count({ atMs: this.#book.nowMs, node, address });
-      return how;
+    for (const refusal of this.#refusals) {
+      const how = refusal(node, address);
+      if (how !== null) return how;
     }
     return 'accept';
   }
@@ -164,8 +145,8 @@ export class ClientFaults {
     if ('delay' in spec) return this.#delayEffect(spec);
     if ('hold' in spec) {
       const at = spec.hold;
-      const held = new HeldCalls(this.#network, this.#book);
-      return { words: `holds the ${at}`, held, fateOf: ({ call }) => held.hold(call, at, 'by-hand') };
+      const held = new HeldCalls(this.#kit);
+      return { words: `holds the ${at}`, held, fateOf: ({ call }) => held.hold(call, at) };
     }
     if ('reset' in spec) return endingEffect('reset', spec.reset);
     if ('close' in spec) return endingEffect('close', spec.close);
@@ -181,17 +162,14 @@ export class ClientFaults {
   }
 
   #delayEffect(spec: Extract<ClientFaultSpec, { delay: unknown }>): Effect {
-    const { minMs, maxMs } = delayRange(CALL, spec.delay);
+    const { words, drawMs } = delayOf(CALL, spec.delay, this.#kit.faults.random);
     const at = spec.at ?? 'reply';
     const clock = spec.clock ?? 'virtual';
-    const held = new HeldCalls(this.#network, this.#book);
+    const held = new HeldCalls(this.#kit);
     return {
-      words: `delays the ${at} by ${minMs === maxMs ? minMs : `${minMs} to ${maxMs}`} ms of ${clock} time`,
+      words: `delays the ${at} by ${words} of ${clock} time`,
       held,
-      fateOf: ({ call }) => {
-        const afterMs = minMs + (maxMs > minMs ? this.#book.random.below(maxMs - minMs + 1) : 0);
-        return held.hold(call, at, { clock, afterMs });
-      },
+      fateOf: ({ call }) => held.hold(call, at, { clock, ms: drawMs() }),
     };
   }
 }
@@ -227,7 +205,7 @@ function lastReplyEffect(count: number, ending: Ending): Effect {
   const replies = new WeakMap<object, number>();
   return {
     words: `ends connections after ${count} repl${count === 1 ? 'y' : 'ies'}`,
-    decidesItself: true,
+    isSelective: true,
     fateOf: ({ session }) => {
       const seen = (replies.get(session) ?? 0) + 1;
       replies.set(session, seen);
@@ -237,10 +215,10 @@ function lastReplyEffect(count: number, ending: Ending): Effect {
 }
 
 function handlerEffect(given: CommandHandler): Effect {
-  const handler = answersAtOnce(CALL, 'handler', given, 'a call');
+  const handler = answersAtOnce(CALL, 'handler', given);
   return {
     words: 'handled by the test',
-    decidesItself: true,
+    isSelective: true,
     fateOf: ({ call }) => {
       const answer = handler(call);
       return answer === undefined ? null : { kind: 'answer', reply: replyOf(answer) };

@@ -4,14 +4,17 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { redactArguments } from '../../base/secrets.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
-import type { ByteString } from '../../resp/byte-string.js';
-import { fromByteString } from '../../resp/byte-string.js';
+import { type ByteString, fromByteString } from '../../resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall } from '../types.js';
 
-/** The name of a command as users write it: `CLUSTER SLOTS`. */
+/** `cluster|slots` as users write it: `CLUSTER SLOTS`. */
+export function writtenName(fullName: string): string {
+  return fullName.replace('|', ' ').toUpperCase();
+}
+
 export function commandName(command: KnownCommand | undefined, argv: readonly ByteString[]): string {
-  return (command?.fullName ?? fromByteString(argv[0] ?? '')).replace('|', ' ').toUpperCase();
+  return writtenName(command?.fullName ?? fromByteString(argv[0] ?? ''));
 }
 
 export function callOf(
@@ -27,21 +30,21 @@ export function callOf(
     atMs,
     node,
     command: commandName(command, argv),
-    args: argv.slice(command?.fullName.includes('|') === true ? 2 : 1).map(fromByteString),
+    args: argumentsOf(command, argv),
     keys: positions.map((position) => fromByteString(argv[position] as ByteString)),
     slot: first === undefined ? null : hashSlotOfBytes(argv[first] as ByteString),
     client: { id: session.id, name: fromByteString(session.name), address: session.address },
   };
 }
 
-/** What follows the command, as it may be written down: without passwords. */
-export function shownArguments({
-  command,
-  argv,
-}: {
+/** The arguments without passwords, for logs and reports. */
+export function shownArguments(call: {
   readonly command: KnownCommand | undefined;
   readonly argv: readonly ByteString[];
-}): readonly string[] {
-  const shown = redactArguments(argv, command?.fullName.split('|')[0]);
-  return shown.slice(command?.fullName.includes('|') === true ? 2 : 1).map(fromByteString);
+}): string[] {
+  return argumentsOf(call.command, redactArguments(call.argv, call.command?.fullName.split('|')[0]));
+}
+
+function argumentsOf(command: KnownCommand | undefined, argv: readonly ByteString[]): string[] {
+  return argv.slice(command?.fullName.includes('|') ? 2 : 1).map(fromByteString);
 }

@@ -1,7 +1,9 @@
 /** Names of commands as people write them in filters. */
+
 import { didYouMean, invalid, show } from '../../base/arguments.js';
 import type { Command } from '../../commands/command.js';
 import { COMMAND_GROUPS } from '../../commands/groups.js';
+import { writtenName } from './command-call.js';
 
 /** Of all releases, by the names that the command table gives them: `get`, `cluster|slots`. */
 let declared: ReadonlyMap<string, Command> | null = null;
@@ -12,8 +14,8 @@ let declared: ReadonlyMap<string, Command> | null = null;
  * @returns as the command table has it: `cluster|slots`.
  * @throws RedisTestClusterError INVALID_ARGUMENT for a name that no client can have sent with success.
  */
-export function commandNameOf(call: string, given: unknown, takesAny = false): string {
-  if (typeof given !== 'string' || given.trim() === '')
+export function commandNameOf(call: string, given: string, takesAny = false): string {
+  if (given.trim() === '')
     invalid(
       call,
       `command must be a name such as 'GET' or 'CLUSTER SLOTS', or an array of names, got ${show(given)}`,
@@ -25,7 +27,7 @@ export function commandNameOf(call: string, given: unknown, takesAny = false): s
   const container = known.get(name.split('|')[0] as string);
   if (container !== undefined && container.subcommands === undefined)
     invalid(call, `command takes only the name; use key or match to filter by arguments: ${show(given)}`);
-  const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), [...known.keys()].map(written));
+  const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), [...known.keys()].map(writtenName));
   return invalid(call, `there is no command ${show(given)}${meant}`);
 }
 
@@ -39,11 +41,6 @@ function mayHaveKeys(command: Command): boolean {
   const { keySpecs = [], keyPositions, channelPositions, subcommands = [] } = command;
   const ownKeys = keySpecs.length > 0 || keyPositions !== undefined || channelPositions !== undefined;
   return ownKeys || subcommands.some(mayHaveKeys);
-}
-
-/** As in `CLUSTER SLOTS`. */
-function written(name: string): string {
-  return name.replace('|', ' ').toUpperCase();
 }
 
 function commands(): ReadonlyMap<string, Command> {

@@ -1,7 +1,8 @@
 /** Errors that a test names by their first word, with the text that Redis gives them. */
 
-import { RedisTestClusterError } from '../../base/error.js';
+import { invalid } from '../../base/arguments.js';
 import type { ErrorWord } from '../../protocol/types/client-faults.js';
+import { toByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 
@@ -22,14 +23,11 @@ const TEXTS: Readonly<Record<ErrorWord, ErrorReply>> = {
 };
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function errorOf(given: unknown): ErrorReply {
-  if (typeof given !== 'string' || given.trim() === '') {
-    throw new RedisTestClusterError(
-      'INVALID_ARGUMENT',
-      `inject(): error must be one of ${Object.keys(TEXTS).join(', ')} or a full error such as 'ERR no', got ${given === '' ? 'an empty string' : String(given)}`,
+export function errorOf(given: string): ErrorReply {
+  if (given.trim() === '')
+    invalid(
+      'inject()',
+      `error must be one of ${Object.keys(TEXTS).join(', ')} or a full error such as 'ERR no', got an empty string`,
     );
-  }
-  return Object.hasOwn(TEXTS, given)
-    ? TEXTS[given as ErrorWord]
-    : new ErrorReply(Buffer.from(given, 'utf8').toString('latin1'));
+  return Object.hasOwn(TEXTS, given) ? TEXTS[given as ErrorWord] : new ErrorReply(toByteString(given));
 }

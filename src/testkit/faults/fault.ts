@@ -1,4 +1,4 @@
-/** What every fault is for the test that made it: a handle that counts what it hit and ends it. */
+/** The handle of a fault: it counts the hits and ends the fault. */
 
 import { BoundedLog } from '../../base/bounded-log.js';
 import { type LimitOptions, limitOf } from '../../base/limit.js';
@@ -26,18 +26,18 @@ export class Fault<Hit = unknown> implements Disposable {
 
   /** What it does, as the timeline shows it. */
   readonly description: string;
-  readonly #book: FaultRegistry;
+  readonly #registry: FaultRegistry;
   readonly #end: () => void;
   #hits = 0;
   readonly #log = new BoundedLog<Hit>({ entries: 10_000, bytes: 8_000_000, truncate: truncateFields });
   #active = true;
 
   /** @hidden `end` removes the fault and is called once. */
-  constructor(book: FaultRegistry, description: string, end: () => void) {
-    this.#book = book;
+  constructor(registry: FaultRegistry, description: string, end: () => void) {
+    this.#registry = registry;
     this.description = description;
     this.#end = end;
-    book.begin(this);
+    registry.begin(this);
   }
 
   /** How often it has triggered. */
@@ -61,7 +61,7 @@ export class Fault<Hit = unknown> implements Disposable {
    */
   async whenHit(times = 1, options: LimitOptions = {}): Promise<void> {
     const call = 'whenHit()';
-    await this.#book.when(
+    await this.#registry.when(
       () => this.#hits >= times,
       () => `${this.description}: ${times} hit(s), had ${this.#hits}`,
       limitOf(call, options),
@@ -72,7 +72,7 @@ export class Fault<Hit = unknown> implements Disposable {
   dispose(): void {
     if (!this.#active) return;
     this.#active = false;
-    this.#book.end(this, this.#end);
+    this.#registry.end(this, this.#end);
   }
 
   [Symbol.dispose](): void {

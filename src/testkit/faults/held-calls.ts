@@ -1,31 +1,25 @@
-/** Commands and replies that a fault keeps waiting, and what lets them go: a time, or a hand. */
+/** The commands and replies that a fault holds, until a delay is over or the test releases them. */
 import { startRealTimer } from '../../io/natives.js';
-import type { FrameInfo, Network } from '../../network/network.js';
 import type { CommandFate } from '../../node/clients/client-gate.js';
 import type { StrikesAt } from '../../protocol/types/client-faults.js';
+import type { Core } from '../core.js';
 import type { CommandCall, HeldCall } from '../types.js';
-import type { FaultBook } from './fault-book.js';
-
-/** When a held call goes on by itself. */
-export type ReleaseTime = 'by-hand' | { readonly clock: 'virtual' | 'real'; readonly afterMs: number };
 
 interface Waiting extends HeldCall {
-  /** Of a command: what runs it. */
+  /** Runs a held command; null for a reply. */
   resume: (() => void) | null;
 }
 
 export class HeldCalls {
-  readonly #network: Network;
-  readonly #book: FaultBook;
-  /** By the mark of its reply; a command is its own mark. */
+  readonly #kit: Core;
+  /** By the mark that identifies a reply in the network. */
   readonly #waiting = new Map<object, Waiting>();
   readonly #removeCut: () => void;
 
-  constructor(network: Network, book: FaultBook) {
-    this.#network = network;
-    this.#book = book;
-    this.#removeCut = network.addCut((frame: FrameInfo) =>
-      frame.mark !== undefined && this.#waiting.has(frame.mark) ? 'hold' : 'pass',
+  constructor(kit: Core) {
+    this.#kit = kit;
+    this.#removeCut = kit.network.addCut(({ mark }) =>
+      mark !== undefined && this.#waiting.has(mark) ? 'hold' : 'pass',
     );
   }
 
@@ -33,16 +27,18 @@ export class HeldCalls {
     return [...this.#waiting.values()];
   }
 
-  /** @returns the fate of a command that waits itself or whose reply does. */
-  hold(call: CommandCall, at: StrikesAt, until: ReleaseTime): CommandFate {
+  /** @param delay without one, it is held until it is released. */
+  hold(call: CommandCall, at: StrikesAt, delay?: { clock: 'virtual' | 'real'; ms: number }): CommandFate {
+    const { network, pump } = this.#kit;
     const mark = {};
-    const waiting: Waiting = {
-      call,
-      resume: null,
-      release: () => this.#book.input(() => this.#letGo(mark)),
-    };
+    const waiting: Waiting = { call, resume: null, release: () => pump.input(() => this.#release(mark)) };
     this.#waiting.set(mark, waiting);
-    if (until !== 'by-hand') this.#letGoLater(mark, until.clock, until.afterMs);
+    if (delay?.clock === 'real') startRealTimer(delay.ms, waiting.release);
+    else if (delay !== undefined) {
+      const dueAtMs = network.clock.nowMs() + delay.ms;
+      network.heldUntil.set(mark, dueAtMs);
+      network.clock.schedule(dueAtMs, () => this.#release(mark));
+    }
     if (at === 'reply') return { kind: 'run', reply: { kind: 'mark', mark } };
     return {
       kind: 'wait',
@@ -52,27 +48,18 @@ export class HeldCalls {
     };
   }
 
-  /** All go on, and nothing is held any more. */
+  /** Releases all of them. */
   end(): void {
-    for (const mark of [...this.#waiting.keys()]) this.#letGo(mark);
+    for (const mark of [...this.#waiting.keys()]) this.#release(mark);
     this.#removeCut();
   }
 
-  #letGoLater(mark: object, clock: 'virtual' | 'real', afterMs: number): void {
-    if (clock === 'real') startRealTimer(afterMs, () => this.#book.input(() => this.#letGo(mark)));
-    else {
-      const dueAtMs = this.#network.clock.nowMs() + afterMs;
-      this.#network.heldUntil.set(mark, dueAtMs);
-      this.#network.clock.schedule(dueAtMs, () => this.#letGo(mark));
-    }
-  }
-
-  #letGo(mark: object): void {
+  #release(mark: object): void {
     const waiting = this.#waiting.get(mark);
     if (waiting === undefined) return;
     this.#waiting.delete(mark);
-    this.#network.heldUntil.delete(mark);
-    if (waiting.resume === null) this.#network.rulesChanged();
+    this.#kit.network.heldUntil.delete(mark);
+    if (waiting.resume === null) this.#kit.network.rulesChanged();
     else waiting.resume();
   }
 }

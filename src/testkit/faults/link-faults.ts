@@ -1,27 +1,26 @@
 /** Faults between nodes: rules on the directed links of the bus and of replication, as TCP would let them happen. */
 
 import { invalid } from '../../base/arguments.js';
-import { toMilliseconds } from '../../base/duration.js';
 import type { WaitingFrame } from '../../network/lane.js';
-import { CLIENTS, type FrameInfo, type Rule, type Traffic } from '../../network/network.js';
+import { CLIENTS, type FrameInfo, type Traffic } from '../../network/network.js';
 import type { Delay, HitOptions, LinkScope, PartitionOptions } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { InFlightMessage, Message, MessageFilter } from '../types.js';
+import type { ActiveFaults } from './active-faults.js';
 import { Fault } from './fault.js';
-import type { FaultBook } from './fault-book.js';
 import { HealableFault, HoldingFault } from './fault-handles.js';
 import { messageOf } from './message.js';
 import {
   describeFilter,
   type FramePredicate,
   framePredicate,
-  HitRule,
   listOf,
   scopesOfFilter,
   withDefaultScope,
 } from './message-filter.js';
+import { delayOf, HitRule } from './triggers.js';
 
 /** The names of the nodes on each side. With `oneWay`, only traffic from `group` is blocked. */
 export interface PartitionSides {
@@ -43,11 +42,11 @@ const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
 const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
 
-type Parts = Core & { readonly faults: FaultBook };
+type Parts = Core & { readonly faults: ActiveFaults };
 
 export class LinkFaults {
   readonly #kit: Parts;
-  /** Each message is the same object as long as it is on its way. */
+  /** A message is the same object for as long as it is in flight. */
   readonly #messages = new WeakMap<WaitingFrame, InFlightMessage>();
 
   #cuts = 0;
@@ -56,7 +55,7 @@ export class LinkFaults {
     this.#kit = kit;
   }
 
-  /** Something that goes between nodes is held until a test lets it go. */
+  /** A partition or a hold is active. */
   get isCutting(): boolean {
     return this.#cuts > 0;
   }
@@ -69,13 +68,17 @@ export class LinkFaults {
   ): Partition {
     const { members: nodes } = this.#kit;
     const scopes = scopesOf(options.scope);
-    const { here, there } = sidesOf(call, nodes, group, others, scopes);
+    const here = new Set(group.map(({ name }) => name));
+    const there = new Set((others ?? nodes.filter((node) => !group.includes(node))).map(({ name }) => name));
+    if (scopes.has('clients')) there.add(CLIENTS);
+    if (here.size === 0 || there.size === 0) invalid(call, 'needs at least one node on each side');
+    for (const name of here) if (there.has(name)) invalid(call, `${name} is on both sides`);
     const oneWay = options.oneWay ?? false;
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
       scopes.has(traffic) &&
       ((here.has(from) && there.has(to)) || (!oneWay && there.has(from) && here.has(to)));
     const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is partitioned from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
-    const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses, null);
+    const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses);
     partition.sides = { group: [...here], others: [...there], oneWay };
     return partition;
   }
@@ -83,19 +86,18 @@ export class LinkFaults {
   delay(call: string, by: Delay, given: MessageFilter & HitOptions): Fault<Message> {
     const filter = withDefaultScope(given, this.#kit.members);
     const { faults, network, names } = this.#kit;
-    const { minMs, maxMs } = delayRange(call, by);
+    const { words, drawMs } = delayOf(call, by, faults.random);
     const isMeant = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (!isMeant(frame)) return 'pass';
-      // Heartbeats that are always late are heartbeats as ever: long stretches of them can be left out.
-      if (hit.isFickle) network.notable++;
-      if (!hit.takesEffect()) return 'pass';
+      // Idle time can still be skipped if every heartbeat is delayed alike.
+      if (hit.isVarying) network.notable++;
+      if (!hit.triggers()) return 'pass';
       fault.count(messageOf(frame, names));
-      return { delayMs: minMs + (maxMs > minMs ? faults.random.below(maxMs - minMs + 1) : 0) };
+      return { delayMs: drawMs() };
     });
-    const range = minMs === maxMs ? `${minMs} ms` : `${minMs} to ${maxMs} ms`;
-    const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${range}`, remove);
+    const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${words}`, remove);
     return fault;
   }
 
@@ -116,10 +118,10 @@ export class LinkFaults {
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (frame.step !== 'data' || !isMeant(frame)) return 'pass';
-      const isFickle = hit.isFickle;
-      const takesEffect = hit.takesEffect();
-      if (isFickle || takesEffect) network.notable++;
-      if (!takesEffect) return 'pass';
+      const isVarying = hit.isVarying;
+      const triggers = hit.triggers();
+      if (isVarying || triggers) network.notable++;
+      if (!triggers) return 'pass';
       fault.count(messageOf(frame, names));
       return 'drop';
     });
@@ -133,11 +135,11 @@ export class LinkFaults {
     const isMeant = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
     const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isMeant, hit);
-    hold.holding = () => this.#inFlight((frame) => isMeant(frame)).filter(({ dueAtMs }) => dueAtMs === null);
+    hold.holding = () => this.#inFlight(isMeant).filter(({ dueAtMs }) => dueAtMs === null);
     return hold;
   }
 
-  /** Messages on their way that the filter lets through, link by link in the order of sending. */
+  /** The matching messages in flight, link by link in the order of sending. */
   inFlight(call: string, filter: MessageFilter): InFlightMessage[] {
     const { names, members } = this.#kit;
     const isMeant = framePredicate(
@@ -159,7 +161,7 @@ export class LinkFaults {
   }
 
   #inFlightMessage(waiting: WaitingFrame): InFlightMessage {
-    const { faults, names } = this.#kit;
+    const { pump, names } = this.#kit;
     const message = messageOf(waiting.frame, names);
     return {
       ...message,
@@ -167,11 +169,11 @@ export class LinkFaults {
       get dueAtMs() {
         return waiting.dueAtMs;
       },
-      deliver: () => faults.input(() => waiting.deliver()),
+      deliver: () => pump.input(() => waiting.deliver()),
       drop: () => {
         if (message.scope !== 'bus' || waiting.frame.step !== 'data')
           invalid('drop()', 'only cluster bus messages can be dropped, not parts of a TCP stream');
-        faults.input(() => void waiting.drop());
+        pump.input(() => void waiting.drop());
       },
     };
   }
@@ -181,26 +183,25 @@ export class LinkFaults {
     Type: new (...args: ConstructorParameters<typeof Fault>) => F,
     description: string,
     isMeant: FramePredicate,
-    hitRule: HitRule | null,
+    hit?: HitRule,
   ): F {
     const { names, network, faults } = this.#kit;
     const decided = new WeakMap<FrameInfo, boolean>();
-    const rule: Rule = (frame) => {
-      if (!isMeant(frame)) return 'pass';
-      let holds = decided.get(frame);
-      if (holds === undefined) {
-        if (hitRule?.isFickle === true) network.notable++;
-        holds = hitRule === null || hitRule.takesEffect();
-        decided.set(frame, holds);
-        if (holds) fault.count(messageOf(frame, names));
-      }
-      return holds ? 'hold' : 'pass';
-    };
     const fault = new Type(faults, description, () => {
       this.#cuts--;
       remove();
     });
-    const remove = network.addCut(rule);
+    const remove = network.addCut((frame) => {
+      if (!isMeant(frame)) return 'pass';
+      let holds = decided.get(frame);
+      if (holds === undefined) {
+        if (hit?.isVarying) network.notable++;
+        holds = hit?.triggers() ?? true;
+        decided.set(frame, holds);
+        if (holds) fault.count(messageOf(frame, names));
+      }
+      return holds ? 'hold' : 'pass';
+    });
     this.#cuts++;
     return fault;
   }
@@ -208,35 +209,4 @@ export class LinkFaults {
 
 function scopesOf(given: OneOrMore<LinkScope> = NODE_TRAFFIC): ReadonlySet<Traffic> {
   return new Set(listOf(given).flatMap((scope) => (scope === 'all' ? TRAFFIC : scope)));
-}
-
-function sidesOf(
-  call: string,
-  nodes: readonly TestNode[],
-  group: readonly TestNode[],
-  others: readonly TestNode[] | undefined,
-  scopes: ReadonlySet<Traffic>,
-): { here: ReadonlySet<string>; there: ReadonlySet<string> } {
-  const rest = others ?? nodes.filter((node) => !group.includes(node));
-  if (group.length === 0 || (rest.length === 0 && !scopes.has('clients')))
-    invalid(call, 'needs at least one node on each side');
-  for (const node of [...group, ...rest]) {
-    if (group.includes(node) && rest.includes(node)) invalid(call, `${node.name} is on both sides`);
-  }
-  const here = new Set(group.map(({ name }) => name));
-  const there = new Set(rest.map(({ name }) => name));
-  if (scopes.has('clients')) there.add(CLIENTS);
-  return { here, there };
-}
-
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function delayRange(call: string, by: Delay): { minMs: number; maxMs: number } {
-  if (typeof by !== 'object' || by === null) {
-    const ms = toMilliseconds(by, `${call}: the delay`);
-    return { minMs: ms, maxMs: ms };
-  }
-  const minMs = toMilliseconds(by.min, `${call}: min`);
-  const maxMs = toMilliseconds(by.max, `${call}: max`);
-  if (maxMs < minMs) invalid(call, `max must not be below min, got ${minMs} to ${maxMs} ms`);
-  return { minMs, maxMs };
 }

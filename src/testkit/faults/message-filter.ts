@@ -1,4 +1,4 @@
-/** Which messages a fault is about: options of tests, checked and turned into a question to each frame. */
+/** Selects the messages between nodes that a fault or a recording applies to. */
 
 import { invalid } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
@@ -6,10 +6,10 @@ import { RedisTestClusterError } from '../../base/error.js';
 import type { FrameInfo } from '../../network/network.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import type { OneOrMore } from '../../protocol/types/nodes.js';
-import type { Random } from '../../time/random.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { MessageFilter } from '../types.js';
 import { type MessageNames, messageOf, typeOfFrame } from './message.js';
+import { describeHits } from './triggers.js';
 
 export type FramePredicate = (frame: FrameInfo) => boolean;
 
@@ -24,9 +24,11 @@ export function framePredicate(
   const between = hostsOf(filter.between);
   const scopes = scopesOfFilter(filter);
   const types = filter.type === undefined ? null : new Set(listOf(filter.type));
-  checkWay(call, from, to, between);
+  if (between?.size === 1) invalid(call, 'between needs two nodes or more');
+  if (from !== null && to !== null && new Set([...from, ...to]).size === 1)
+    invalid(call, 'from and to are the same node, which sends nothing to itself');
   const { match } = filter;
-  const matches = match === undefined ? null : answersAtOnce(call, 'match', match, 'a message');
+  const matches = match === undefined ? null : answersAtOnce(call, 'match', match);
   return (frame) =>
     scopes.has(frame.traffic as 'bus') &&
     (from === null || from.has(frame.from)) &&
@@ -43,50 +45,6 @@ export function scopesOfFilter(filter: MessageFilter): ReadonlySet<'bus' | 'repl
   return scopes;
 }
 
-/** No node sends messages to itself. */
-function checkWay(call: string, ...given: readonly (ReadonlySet<string> | null)[]): void {
-  const [from, to, between] = given;
-  const isAlone = (nodes: ReadonlySet<string> | null | undefined): boolean => nodes?.size === 1;
-  if (isAlone(between)) invalid(call, 'between needs two nodes or more');
-  if (isAlone(from) && isAlone(to) && [...(from ?? [])][0] === [...(to ?? [])][0])
-    invalid(call, 'from and to are the same node, which sends nothing to itself');
-}
-
-/** Counts what a fault could take effect on, and says when it does. */
-export class HitRule {
-  readonly #options: HitOptions;
-  readonly #random: Random;
-  #seen = 0;
-  #hits = 0;
-
-  constructor(options: HitOptions, random: Random) {
-    this.#options = options;
-    this.#random = random;
-  }
-
-  /** It took effect as often as it may. */
-  get isSpent(): boolean {
-    const { times } = this.#options;
-    return times !== undefined && this.#hits >= times;
-  }
-
-  /** What comes next may be treated otherwise than what came last. */
-  get isFickle(): boolean {
-    const { times, after, probability = 1 } = this.#options;
-    if (this.isSpent || probability === 0) return false;
-    return times !== undefined || this.#seen < (after ?? 0) || probability < 1;
-  }
-
-  takesEffect(): boolean {
-    const { after = 0, probability } = this.#options;
-    if (this.isSpent) return false;
-    if (this.#seen++ < after) return false;
-    if (probability !== undefined && this.#random.fraction() >= probability) return false;
-    this.#hits++;
-    return true;
-  }
-}
-
 /** The names of nodes for the network's rules; null when none are given. */
 function hostsOf(given: OneOrMore<TestNode> | undefined): ReadonlySet<string> | null {
   return given === undefined ? null : new Set(listOf(given).map(({ name }) => name));
@@ -99,10 +57,7 @@ export function listOf<T>(given: OneOrMore<T>): readonly T[] {
 /** In words, for the timeline. */
 export function describeFilter(filter: MessageFilter & HitOptions): string {
   const { from, to, between, scope = 'bus', type, match } = filter;
-  const names = (nodes: OneOrMore<TestNode>): string =>
-    listOf(nodes)
-      .map(({ name }) => name)
-      .join(', ');
+  const names = (nodes: OneOrMore<TestNode>): string => [...(hostsOf(nodes) ?? [])].join(', ');
   return describeHits(filter, [
     type === undefined ? `${listOf(scope).join(' and ')} messages` : `${listOf(type).join(', ')} messages`,
     from === undefined ? '' : `from ${names(from)}`,
@@ -110,18 +65,6 @@ export function describeFilter(filter: MessageFilter & HitOptions): string {
     between === undefined ? '' : `between ${names(between)}`,
     match === undefined ? '' : 'that match',
   ]);
-}
-
-/** Joins the parts of a description, and adds how often the fault triggers. */
-export function describeHits({ times, after, probability }: HitOptions, parts: readonly string[]): string {
-  return [
-    ...parts,
-    probability === undefined ? '' : `with probability ${probability}`,
-    times === undefined ? '' : `${times} time(s)`,
-    after === undefined ? '' : `after the first ${after}`,
-  ]
-    .filter((part) => part !== '')
-    .join(' ');
 }
 
 const REPLICATION_TYPES = ['STREAM', 'CONNECT', 'ACCEPT', 'CLOSE'];

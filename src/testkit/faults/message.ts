@@ -1,4 +1,4 @@
-/** What goes between nodes, as a test sees it: typed, with sender and receiver, and a line that says what is in it. */
+/** A frame between nodes as a test sees it: with its type, sender, receiver and a summary. */
 
 import { redactArguments } from '../../base/secrets.js';
 import type { BusMessage, MessageType as WireType } from '../../cluster/bus/message.js';

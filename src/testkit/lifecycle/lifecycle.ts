@@ -3,13 +3,13 @@
 import type { Baseline, BaselineHost } from '../../backends/backend.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Core } from '../core.js';
-import type { FaultBook } from '../faults/fault-book.js';
+import type { ActiveFaults } from '../faults/active-faults.js';
 import { runOn } from '../nodes/operator.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
 
-type Parts = Core & { readonly time: Time; readonly faults: FaultBook; clearHistory(): void };
+type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults; clearHistory(): void };
 
 export class Lifecycle {
   readonly #kit: Parts;

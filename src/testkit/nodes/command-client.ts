@@ -32,8 +32,7 @@ export class CommandClient {
   readonly #tls: boolean;
   readonly #isOperator: boolean;
   #session: ClientSession | null = null;
-  #parser: RedisParser | null = null;
-  #waiting: Waiting[] = [];
+  readonly #waiting: Waiting[] = [];
 
   /**
    * @param options `tls`: the node shall take it for a client that came over TLS. `isOperator`: no `rename-command` stands in its
@@ -56,18 +55,12 @@ export class CommandClient {
     return reply as CommandReply;
   }
 
-  /** As run(), with the bytes of texts as they came. */
-  async runForBytes(args: readonly CommandArgument[]): Promise<BufferReply> {
-    const [reply] = await this.runAllForBytes([args]);
-    return reply as BufferReply;
-  }
-
   /** Sends commands in one piece, as a pipeline. @returns all replies; rejects as run() when one of them is an error. */
   runAll(commands: readonly (readonly CommandArgument[])[]): Promise<CommandReply[]> {
     return this.#exchange(commands, asText);
   }
 
-  /** As runAll(), with the bytes of texts as they came: those of DUMP are no text. */
+  /** Like runAll(), but returns strings as Buffers. */
   runAllForBytes(commands: readonly (readonly CommandArgument[])[]): Promise<BufferReply[]> {
     return this.#exchange(commands, asBytes);
   }
@@ -115,7 +108,7 @@ export class CommandClient {
 
   #openSession(): ClientSession {
     if (this.#session !== null && !this.#session.closed) return this.#session;
-    this.#parser = new RedisParser({
+    const parser = new RedisParser({
       returnBuffers: true,
       returnReply: (reply: BufferReply) => this.#waiting.shift()?.(reply),
       returnError: (error: Error) => this.#waiting.shift()?.(new Refusal(error.message)),
@@ -129,12 +122,12 @@ export class CommandClient {
       write: (bytes) => {
         // A fast-forward lets the caller react before time moves on.
         this.#pump.traffic++;
-        this.#parser?.execute(Buffer.from(bytes as string, 'latin1'));
+        parser.execute(Buffer.from(bytes as string, 'latin1'));
       },
       end: () => this.#onClosed(),
       destroy: () => this.#onClosed(),
     });
-    // Who holds the cluster needs no password and no rights.
+    // The owner of the handle needs no password and no permissions.
     session.authenticated = true;
     session.user = null;
     session.usesOriginalNames = this.#isOperator;
@@ -148,9 +141,7 @@ export class CommandClient {
   }
 
   #failAll(reason: string): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const answer of waiting) answer(new Refusal(reason));
+    for (const answer of this.#waiting.splice(0)) answer(new Refusal(reason));
   }
 }
 

@@ -1,4 +1,4 @@
-/** What a test holds of one node of its cluster. */
+/** The handle of one node. */
 
 import type { Duplex } from 'node:stream';
 import type { Instance } from '../../backends/backend.js';
@@ -8,10 +8,8 @@ import { RedisTestClusterError } from '../../base/error.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import type { NodePorts } from '../../io/node-ports.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
-import type { MemoryStorage } from '../../network/memory-storage.js';
 import type { NodeProcess, ProcessState } from '../../network/node-process.js';
-import type { CallTarget } from '../../protocol/check-calls.js';
-import { checkCalls } from '../../protocol/check-calls.js';
+import { type CallTarget, checkCalls } from '../../protocol/check-calls.js';
 import { ShownNode } from '../../protocol/shown.js';
 import type {
   ClientFaultSpecOf,
@@ -69,11 +67,7 @@ interface NodeOwner extends CallTarget {
         spec: ClientFaultSpecOf<TestNode>,
         filter: CallFilterOf<TestNode> & HitOptions,
       ): HoldingFault<CommandCallOf<TestNode>, HeldCallOf<TestNode>>;
-      refuse(
-        nodes: readonly TestNode[],
-        how: NonNullable<RefuseOptions['how']>,
-        hits: HitOptions,
-      ): Fault<RefusedConnectionOf<TestNode>>;
+      refuse(node: TestNode, options: RefuseOptions): Fault<RefusedConnectionOf<TestNode>>;
     };
   };
   readonly pushes: {
@@ -212,7 +206,8 @@ export class TestNode extends ShownNode {
    * await node.command('RESTORE', 'copy', 0, dump);
    */
   async commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply> {
-    return await this.#client.runForBytes(args);
+    const [reply] = await this.#client.runAllForBytes([args]);
+    return reply as BufferReply;
   }
 
   /**
@@ -293,8 +288,7 @@ export class TestNode extends ShownNode {
    *   never replies. The last two take `times`, `after` and `probability`.
    */
   refuseConnections(options: RefuseOptions = {}): Fault<RefusedConnectionOf<TestNode>> {
-    const { how = 'refuse', ...hits } = options;
-    return this.#owner.clients.faults.refuse([this], how, hits);
+    return this.#owner.clients.faults.refuse(this, options);
   }
 
   /** Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. */
@@ -320,7 +314,7 @@ export class TestNode extends ShownNode {
 
   /** Opens a client connection without a socket. Client faults apply, and commands arrive in program order. */
   createConnection(): Duplex {
-    return new MemorySocket(this.#owner.pump, this);
+    return new MemorySocket(this.#owner.pump, this.#instance);
   }
 
   /** Counts of the commands, connections and redirects of this node's clients. */
@@ -362,7 +356,7 @@ export class TestNode extends ShownNode {
     });
   }
 
-  /** @internal From now on it lives there. Its process must not run. */
+  /** @internal Moves the stopped node to another instance. */
   moveTo(instance: Instance): void {
     instance.gate = this.#instance.gate;
     instance.busFilter = this.#instance.busFilter;
@@ -397,11 +391,6 @@ export class TestNode extends ShownNode {
   /** The number of open client sockets. */
   get connectionCount(): number {
     return this.ports.connectionCount;
-  }
-
-  /** @internal The disk of a built-in node. */
-  get disk(): MemoryStorage {
-    return this.process.storage as MemoryStorage;
   }
 
   #assertReplica(call: string): void {

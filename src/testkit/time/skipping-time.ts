@@ -1,12 +1,12 @@
 /**
- * `clock: 'skipping'`: time that stands still while clients work, and goes on by itself when those who asked for something wait
- * for time alone: in a blocking command with a timeout, for a reply that is held back, for the end of CLIENT PAUSE.
+ * `clock: 'skipping'`: time is paused while clients work. When every pending command waits on a timer (a blocking command with a
+ * timeout, a delayed reply, CLIENT PAUSE), the clock jumps to the next deadline.
  */
 import { holdProcessFor, startRealTimer } from '../../io/natives.js';
 import type { Core } from '../core.js';
 import type { TimeControl } from './time-control.js';
 
-/** Real time without a word from any client after which nobody is at work. */
+/** Real time without traffic after which the clients count as waiting. */
 const QUIET_MS = 5;
 
 export class SkippingTime {
@@ -31,7 +31,7 @@ export class SkippingTime {
 
   /** Something came in, or time went on. */
   look(): void {
-    if (!this.#isOn || this.#isBusy || this.#nextMomentMs === null) return;
+    if (!this.#isOn || this.#isBusy || this.#nextDeadlineMs === null) return;
     this.#isBusy = true;
     const end = (): void => {
       this.#isBusy = false;
@@ -45,15 +45,15 @@ export class SkippingTime {
       const { traffic } = pump;
       await holdProcessFor(new Promise<void>((resolve) => void startRealTimer(QUIET_MS, resolve)));
       await this.#control.settle();
-      const momentMs = this.#nextMomentMs;
-      if (momentMs === null || !this.#isOn) return;
+      const deadlineMs = this.#nextDeadlineMs;
+      if (deadlineMs === null || !this.#isOn) return;
       if (pump.traffic !== traffic) continue;
-      await this.#control.approach(momentMs, () => this.#isOn && pump.traffic === traffic);
+      await this.#control.approach(deadlineMs, () => this.#isOn && pump.traffic === traffic);
     }
   }
 
   /** Unix ms: the next time that a client waits for; null: none does. */
-  get #nextMomentMs(): number | null {
+  get #nextDeadlineMs(): number | null {
     const { members: nodes, network, pump } = this.#kit;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const dueAtMs of network.heldUntil.values()) nextMs = Math.min(nextMs, dueAtMs);

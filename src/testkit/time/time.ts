@@ -33,23 +33,23 @@ export class Time {
   readonly #waits = new RealTimeWaits();
   /** The mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
-  /** Null: time does not go on by itself when clients wait for it. */
+  /** Only with `clock: 'skipping'`. */
   #skipping: SkippingTime | null = null;
 
-  constructor(kit: Parts, underWay: () => UnderWay | null) {
+  constructor(kit: Parts, inProgress: () => UnderWay | null) {
     const { pump, members, network, log, events } = kit;
     this.#kit = kit;
     const idleTime = new IdleTime(members, pump, network, log);
     this.#virtual = new TimeControl(pump);
     this.#virtual.idleTime = idleTime;
-    this.#control = kit.backend.createTime?.(underWay) ?? this.#virtual;
+    this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
     pump.rush = (targetMs) => idleTime.rush(targetMs);
     pump.onShift = (byMs) => {
       network.shiftTime(byMs);
       events.shiftTimeline(byMs);
     };
     pump.afterWork = () => {
-      if (!this.#waits.isEmpty) this.#waits.check();
+      this.#waits.check();
       this.#skipping?.look();
     };
   }
@@ -86,8 +86,12 @@ export class Time {
     return this.#control.nowMs - startMs;
   }
 
-  async runUntil(condition: Condition, options: WaitOptions = {}): Promise<boolean> {
-    const { held } = await this.#forward('runUntil()', condition, options);
+  async runUntil(condition: Condition, options: WaitOptions = {}, call = 'runUntil()'): Promise<boolean> {
+    const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
+    const held = await withPredicate(this.#kit, condition, (holds) =>
+      this.#control.advanceUntil(holds, limitMs, inStep(options)),
+    );
+    this.#kit.assertRunning();
     return held;
   }
 
@@ -107,7 +111,7 @@ export class Time {
     if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
   }
 
-  /** From now on time stands still but for what clients wait for. */
+  /** Starts `clock: 'skipping'`. */
   skip(): void {
     this.#skipping = new SkippingTime(this.#kit, this.#virtual);
   }
@@ -122,18 +126,17 @@ export class Time {
 
   async waitFor(condition: Condition, options: WaitOptions = {}): Promise<number> {
     const startedAtMs = this.#control.nowMs;
-    const { held, limitMs } = await this.#forward('waitFor()', condition, options);
-    if (held) return this.#control.nowMs - startedAtMs;
+    if (await this.runUntil(condition, options, 'waitFor()')) return this.#control.nowMs - startedAtMs;
+    const limitMs = limitOf('waitFor()', options) ?? DEFAULT_WAIT_MS;
     const isNamed = typeof condition === 'string';
     const what = options.what ?? (isNamed ? NAMED[condition] : 'a condition');
     const reason = isNamed ? `: ${this.#kit.topology.problem(condition) ?? ''}` : '';
     const kind = this.#control === this.#virtual ? 'virtual' : 'real';
-    throw this.#kit.events.failure('TIMEOUT', `waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
+    throw this.#kit.events.timeout(`waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
-    const call = 'when()';
-    await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf(call, options));
+    await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf('when()', options));
   }
 
   /** @param what is waited for, for the error: asked when it is needed. */
@@ -144,31 +147,14 @@ export class Time {
   ): Promise<void> {
     this.#kit.assertRunning();
     const startedAtMs = this.#control.nowMs;
-    await this.#waits.wait(
-      condition,
-      () =>
-        this.#kit.events.failure(
-          'TIMEOUT',
-          `waited ${timeoutMs} ms of real time (${this.#control.nowMs - startedAtMs} ms of virtual time) for ${what()}`,
-        ),
-      timeoutMs,
+    if (await this.#waits.wait(condition, timeoutMs)) return;
+    const virtualMs = this.#control.nowMs - startedAtMs;
+    throw this.#kit.events.timeout(
+      `waited ${timeoutMs} ms of real time (${virtualMs} ms of virtual time) for ${what()}`,
     );
   }
 
-  async #forward(
-    call: string,
-    condition: Condition,
-    options: WaitOptions,
-  ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
-    const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const held = await withPredicate(this.#kit, condition, (holds) =>
-      this.#control.advanceUntil(holds, limitMs, inStep(options)),
-    );
-    this.#kit.assertRunning();
-    return { held, limitMs };
-  }
-
-  /** The cluster ends: nobody waits any longer. */
+  /** Fails the waits in real time, because the nodes have stopped. */
   endWaits(): void {
     this.#waits.failAll(stopped());
   }
@@ -179,8 +165,8 @@ export class Time {
   }
 
   /**
-   * Sockets have not settled before that has had a turn, again and again.
-   * @returns a function that takes it back.
+   * Adds a round trip to another process to every turn of settle().
+   * @returns a function that removes it.
    */
   settleWith(turn: () => Promise<void>): () => void {
     this.#virtual.turnsElsewhere.add(turn);

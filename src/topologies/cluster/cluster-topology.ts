@@ -5,13 +5,12 @@ import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { HealthCondition, Topology } from '../../testkit/topology.js';
-import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
+import { TimeControl } from '../../testkit/time/time-control.js';
+import { FORMATION_LIMIT_MS, type HealthCondition, type Topology } from '../../testkit/topology.js';
 import { syncProblem } from '../replication.js';
-import { startTogether } from './born-formed.js';
+import { restUntil, startTogether } from './born-formed.js';
 import { stateOf } from './cluster-state-of.js';
-import type { ClusterShape } from './form-cluster.js';
-import { announceReplicas, awaitListing } from './formation-wait.js';
+import { announceReplicas } from './formation-wait.js';
 import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
 
 const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync': syncProblem };
@@ -21,7 +20,7 @@ export type ClusterKit = Kit<ClusterTopology>;
 export class ClusterTopology implements Topology {
   readonly kind = 'cluster';
   readonly endpoint = null;
-  readonly shape: Pick<ClusterShape, 'zones' | 'masters' | 'formed'>;
+  readonly shape: { readonly zones: readonly string[]; readonly formed: boolean };
   /** Paused migrations end with reset(). Their handles must not act on the new nodes. */
   resetCount = 0;
   readonly #kit: Kit;
@@ -59,14 +58,22 @@ export class ClusterTopology implements Topology {
     if (index >= 0) this.#kit.members.splice(index, 1);
   }
 
-  async start(): Promise<void> {
-    const { pump, members, backend, builtIn: processes } = this.#kit;
-    const announces = backend.kind === 'built-in' && this.shape.formed;
-    if (processes[0]?.options.born === undefined) this.#kit.startNodes();
-    else startTogether(pump, processes, null);
-    if (announces && !everyReplicaIsListed(members)) await announceReplicas(pump, members);
+  /** @param readyAtMs at the first start: the virtual time at which built-in nodes are to be ready. */
+  async start(readyAtMs: number | null = null): Promise<void> {
+    const { pump, time, members, backend, builtIn: processes } = this.#kit;
+    const isPreconfigured = processes[0]?.options.born !== undefined;
+    if (isPreconfigured) startTogether(pump, processes, readyAtMs);
+    else this.#kit.startNodes();
+    if (backend.kind !== 'built-in' || !this.shape.formed) {
+      await time.settle();
+      if (this.shape.formed) await this.untilReady();
+      return;
+    }
+    if (!everyReplicaIsListed(members)) await announceReplicas(pump, members);
     await this.untilReady();
-    if (announces) await awaitListing(pump, members, FORMATION_LIMIT_MS);
+    const limitMs = readyAtMs === null ? FORMATION_LIMIT_MS : Math.max(0, readyAtMs - pump.clock.nowMs());
+    await new TimeControl(pump).advanceUntil(() => everyReplicaIsListed(members), limitMs);
+    if (isPreconfigured && readyAtMs !== null) restUntil(pump, processes, readyAtMs);
   }
 
   async untilReady(): Promise<void> {

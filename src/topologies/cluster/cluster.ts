@@ -22,15 +22,13 @@ import type {
   ReshardOptions,
   RollingReplaceOptions,
 } from '../../testkit/types.js';
-import type { Services } from '../deployment.js';
-import { Deployment } from '../deployment.js';
+import { Deployment, type Services } from '../deployment.js';
 import { addNode, rebalance, removeNode, reshard, rollingReplace } from './cluster-members.js';
 import { ClusterTopology } from './cluster-topology.js';
 import { announce, changeAddress, disputeSlot, staleView } from './cluster-views.js';
 import { migrateSlot, migrateSlotAtomically } from './migrate-slot.js';
 import type { AtomicMove } from './moves/atomic-move.js';
-import type { FailoverResult } from './moves/failover.js';
-import { failover } from './moves/failover.js';
+import { type FailoverResult, failover } from './moves/failover.js';
 import type { SlotMove } from './moves/slot-move.js';
 
 /**
@@ -263,5 +261,5 @@ export class Cluster extends Deployment {
 }
 
 function isAtomic(options: MigrateSlotOptions | AtomicMigrateOptions): options is AtomicMigrateOptions {
-  return (options as Partial<AtomicMigrateOptions> | undefined)?.how !== undefined;
+  return (options as Partial<AtomicMigrateOptions>).how !== undefined;
 }

@@ -5,15 +5,14 @@ import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { TimeControl } from '../../testkit/time/time-control.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
-import { everyReplicaIsListed } from './readiness.js';
 
-/** Up to so many nodes every replica tells all others of itself; beyond, that would be a million messages. */
+/** Up to so many nodes every replica announces itself to all others; beyond, that would be a million messages. */
 const MOST_ANNOUNCED = 200;
 
 /**
  * Redis lists a replica in CLUSTER SLOTS once it has heard of an offset other than 0 from it, which begins with the
- * first ping in its master's stream. By heartbeats alone that news takes seconds to get around in a small cluster and
- * minutes in one of a hundred nodes; so each replica tells everybody at once, as it would after a promotion.
+ * first ping in its master's stream. By heartbeats alone that update takes seconds to spread in a small cluster and
+ * minutes in one of a hundred nodes; so each replica broadcasts it at once, as it would after a promotion.
  */
 export async function announceReplicas(pump: RealTimePump, nodes: readonly TestNode[]): Promise<void> {
   const replicas = nodes.filter((node) => node.process.node.cluster?.state.myself.isReplica === true);
@@ -24,7 +23,7 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
     if (next !== undefined) assertAdmitted(next);
     return streaming === replicas.length;
   };
-  // What keeps them from it is told by the wait for 'ok' that follows.
+  // After a timeout, the wait for 'ok' that follows reports the reason.
   if (!(await new TimeControl(pump).advanceUntil(allStream, FORMATION_LIMIT_MS))) return;
   const to = nodes.length <= MOST_ANNOUNCED ? 'all' : 'my-master';
   pump.input(() => {
@@ -33,8 +32,8 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
 }
 
 /**
- * A replica that its master refuses tries for ever, and no waiting mends that.
- * @throws RedisTestClusterError START_FAILED with the master's words.
+ * A replica that its master refuses retries forever, so waiting does not help.
+ * @throws RedisTestClusterError START_FAILED with the master's error.
  */
 export function assertAdmitted(replica: TestNode): void {
   const refusal = replica.isRunning ? (replica.instance.builtIn?.node.replication.refusal ?? null) : null;
@@ -43,13 +42,4 @@ export function assertAdmitted(replica: TestNode): void {
     'START_FAILED',
     `the replica ${replica.name} is refused by its master ${replica.master?.name ?? ''}: "${refusal.slice(1)}"; the directives masteruser and masterauth must name a user with the permissions +psync +replconf +ping`,
   );
-}
-
-/** Until every node lists every replica in CLUSTER SLOTS, for so long at most. */
-export async function awaitListing(
-  pump: RealTimePump,
-  nodes: readonly TestNode[],
-  limitMs: number,
-): Promise<void> {
-  await new TimeControl(pump).advanceUntil(() => everyReplicaIsListed(nodes), Math.max(0, limitMs));
 }

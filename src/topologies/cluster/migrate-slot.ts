@@ -42,7 +42,7 @@ export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions):
     if (pauseAt === undefined) await move.continue();
     else await move.continueTo(pauseAt);
   } catch (error) {
-    // Nobody has the handle.
+    // The caller gets no handle with which to abort it.
     if (move.state !== 'node-dst' && move.state !== 'node-src') await move.abort().catch(() => undefined);
     throw error;
   }

@@ -2,32 +2,26 @@
 
 import { createServer } from 'node:net';
 import { onListening } from '../../io/listening.js';
-import type { NodePorts } from '../../io/node-ports.js';
-import { bindPort } from '../../io/node-ports.js';
+import { bindPort, type NodePorts } from '../../io/node-ports.js';
 import { giveBackPort } from '../../io/port-range.js';
+import type { Lifecycle } from '../../testkit/lifecycle/lifecycle.js';
 
-export interface PrimaryEndpoint {
-  readonly port: number;
-  close(): Promise<void>;
-}
-
-/** A connection stays with the node that accepted it. @param wanted null: a free port. */
+/** A connection stays with the node that accepted it. @param wanted null: a free port. @returns the port. */
 export async function openPrimaryEndpoint(
   host: string,
   wanted: number | null,
   primary: () => NodePorts,
-): Promise<PrimaryEndpoint> {
+  life: Lifecycle,
+): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => primary().adopt(socket)).unref();
   const port = await bindPort(host, wanted, async (choice) => {
     await onListening(server, { host, port: choice });
     return choice;
   });
-  return {
-    port,
-    close: () => {
-      // The nodes own the open connections and close them.
-      server.close();
-      return giveBackPort(port);
-    },
-  };
+  life.onStop(() => {
+    // The nodes own the open connections and close them.
+    server.close();
+    return giveBackPort(port);
+  });
+  return port;
 }

@@ -8,8 +8,7 @@ import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ServerFailoverOptions } from '../../testkit/types.js';
-import type { Services } from '../deployment.js';
-import { Deployment } from '../deployment.js';
+import { Deployment, type Services } from '../deployment.js';
 import { failOver } from './server-failover.js';
 import { StandaloneTopology } from './standalone-topology.js';
 

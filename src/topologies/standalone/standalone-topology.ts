@@ -7,8 +7,7 @@ import type { Fault } from '../../testkit/faults/fault.js';
 import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { HealthCondition, Topology } from '../../testkit/topology.js';
-import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
+import { FORMATION_LIMIT_MS, type HealthCondition, type Topology } from '../../testkit/topology.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
@@ -57,9 +56,7 @@ export class StandaloneTopology implements Topology {
       this.#ids.set(this.#kit.addNode(instance), backend.random.hex(NODE_ID_LENGTH));
     await this.start();
     if (replicas === 0) return;
-    const endpoint = await openPrimaryEndpoint(this.primary.host, port, () => this.primary.ports);
-    this.#endpointPort = endpoint.port;
-    life.onStop(() => endpoint.close());
+    this.#endpointPort = await openPrimaryEndpoint(this.primary.host, port, () => this.primary.ports, life);
   }
 
   /** Makes a replica the primary. @param partition hides the old primary, which is demoted when it heals. */
@@ -160,13 +157,8 @@ export class StandaloneTopology implements Topology {
       this.#uninformed.delete(node);
       if (!node.isRunning) continue;
       const { id, instance } = this.primary;
-      await runOn(
-        node,
-        this.#kit.pump,
-        'REPLICAOF',
-        instance.addressForNodes.ip,
-        instance.addressForNodes.port,
-      );
+      const { ip, port } = instance.addressForNodes;
+      await runOn(node, this.#kit.pump, 'REPLICAOF', ip, port);
       this.#record(node, { kind: 'became-replica', of: id });
     }
   }

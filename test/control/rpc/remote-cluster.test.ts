@@ -35,14 +35,7 @@ function ioredis(shared: RemoteCluster): IoRedis {
 
 /** Names that only a cluster of this process can have: streams, what the test kit uses itself, and the end of all. */
 type Local = 'connect' | 'Connector' | 'openControl' | 'stop';
-type LocalOfNode =
-  | 'createConnection'
-  | 'forgetConnection'
-  | 'moveTo'
-  | 'ports'
-  | 'instance'
-  | 'process'
-  | 'disk';
+type LocalOfNode = 'createConnection' | 'forgetConnection' | 'moveTo' | 'ports' | 'instance' | 'process';
 
 describe('a remote cluster', () => {
   it('has what a cluster has, but for what cannot leave its process', () => {

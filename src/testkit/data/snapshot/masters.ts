@@ -35,7 +35,7 @@ export class Masters {
     if (this.#owners.includes(undefined)) this.#checkCoverage(call, views);
   }
 
-  /** Whether clients are served this node's copy of the key. A deposed master has keys that nobody sees. */
+  /** Whether clients are served this node's copy of the key. A deposed master has keys that no client sees. */
   serves(node: TestNode, key: ByteString): boolean {
     const slot = hashSlotOfBytes(key);
     return (this.#owners[slot] ?? node) === node || stateOf(node)?.slots.importingFrom.has(slot) === true;

@@ -175,7 +175,8 @@ async function scan(client: CommandClient): Promise<string[]> {
   const names = new Set<string>();
   let cursor = '0';
   do {
-    const [next, found] = (await client.runForBytes(['SCAN', cursor, 'COUNT', BATCH])) as [Buffer, Buffer[]];
+    const [page] = await client.runAllForBytes([['SCAN', cursor, 'COUNT', BATCH]]);
+    const [next, found] = page as [Buffer, Buffer[]];
     for (const name of found) names.add(name.toString('latin1'));
     cursor = String(next);
   } while (cursor !== '0');

@@ -10,8 +10,6 @@ import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import type { ClusterKit } from '../cluster-topology.js';
 
-type Migrations = Pick<SlotMigrations, 'family' | 'latestOf'>;
-
 /** States of either end in which a migration can be held, in the order in which it comes through them. */
 const POINTS: Readonly<Record<SlotMigrations['family'], readonly AtomicMovePoint[]>> = {
   valkey: [
@@ -74,26 +72,26 @@ export class AtomicMove implements AsyncDisposable {
 
   /** @hidden The first step. */
   async begin(point: AtomicMovePoint | undefined): Promise<void> {
-    const { family } = this.#migrations;
-    for (const end of [this.source, this.target]) {
-      if (end.instance.node.slotMigrations?.family === family) continue;
+    const call = 'migrateSlot()';
+    const { source, target, slot } = this;
+    const family =
+      source.instance.node.slotMigrations?.family ??
       invalid(
-        'migrateSlot()',
-        `how: 'atomic' needs two Redis nodes or two Valkey nodes, and ${end.name} is ${end.version}`,
+        call,
+        `how: 'atomic' needs version '8.6', 'valkey-9.0' or later; ${source.name} is ${source.version}`,
       );
-    }
+    if (target.instance.node.slotMigrations?.family !== family)
+      invalid(
+        call,
+        `how: 'atomic' needs two Redis nodes or two Valkey nodes, and ${target.name} is ${target.version}`,
+      );
     if (point !== undefined && !POINTS[family].includes(point))
-      invalid('migrateSlot()', `pauseAt must be one of ${POINTS[family].join(', ')}, got ${show(point)}`);
+      invalid(call, `pauseAt must be one of ${POINTS[family].join(', ')}, got ${show(point)}`);
     const { pump } = this.#kit;
     if (point !== undefined) for (const holds of this.#holds) holds.hold(point);
-    const slot = String(this.slot);
     if (family === 'valkey')
-      await runOn(
-        this.source,
-        pump,
-        ...['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', this.target.id],
-      );
-    else await runOn(this.target, pump, 'CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
+      await runOn(source, pump, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', target.id);
+    else await runOn(target, pump, 'CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
     if (point === undefined) await this.#untilEnd();
     else await this.#wait(() => this.#heldState !== null || this.isFinished, `slot ${slot} to be ${point}`);
   }
@@ -171,20 +169,9 @@ export class AtomicMove implements AsyncDisposable {
   get #latest(): Progress {
     if (this.#outcome !== null) return this.#outcome;
     const { instance, name } = this.#leader;
-    if (instance.isRunning && !this.#wasReset)
-      return (instance.node.slotMigrations as Migrations).latestOf(this.slot);
+    if (instance.isRunning && !this.#wasReset) return instance.node.slotMigrations!.latestOf(this.slot);
     const reason = this.#wasReset ? 'the cluster was reset' : `${name} is stopped`;
     return { state: 'failed', isFinished: true, hasMoved: false, reason };
-  }
-
-  get #migrations(): Migrations {
-    const { slotMigrations } = this.source.instance.node;
-    if (slotMigrations === null)
-      return invalid(
-        'migrateSlot()',
-        `how: 'atomic' needs version '8.6', 'valkey-9.0' or later; ${this.source.name} is ${this.source.version}`,
-      );
-    return slotMigrations;
   }
 
   get #holds(): SlotMigrations['holds'][] {

@@ -1,6 +1,6 @@
 /**
- * What a move has to wait for before it begins: the end of the one before it. Redis tells its news by heartbeats, elects
- * nobody twice within some node timeouts, and forgets a manual failover after five seconds.
+ * What a topology change waits for before it begins: the end of the previous one. Redis spreads updates with heartbeats, does not
+ * repeat an election within a few node timeouts, and forgets a manual failover after five seconds.
  */
 
 import type { ClusterState } from '../../../cluster/cluster-state.js';
@@ -11,21 +11,22 @@ import { syncProblem } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import { disagreement } from '../readiness.js';
 
-/** Virtual time after which a move begins all the same, and says by itself what is in its way. */
+/** Virtual time after which a change begins anyway, and reports any obstacle itself. */
 const PATIENCE_MS = 60_000;
 
-/** Resolves when the running nodes agree on who is what, and replicas have what their masters sent. At once where they do. */
+/** Resolves when the running nodes agree on roles, slots and epochs, and all replicas are in sync. */
 export async function untilCalm({ members: nodes, links, time, backend }: Kit): Promise<void> {
   // Real servers do not show what is in progress.
   if (!backend.capabilities.has('node-state')) return;
-  if (isCalm(nodes) || links.isCutting || nodes.some(({ instance }) => instance.busFilter !== null)) return;
-  await time.runUntil(() => isCalm(nodes), { timeout: PATIENCE_MS });
+  if (isSettled(nodes) || links.isCutting || nodes.some(({ instance }) => instance.busFilter !== null))
+    return;
+  await time.runUntil(() => isSettled(nodes), { timeout: PATIENCE_MS });
 }
 
-function isCalm(nodes: readonly TestNode[]): boolean {
+function isSettled(nodes: readonly TestNode[]): boolean {
   const running = nodes.filter(({ state }) => state === 'running');
   return (
-    running.every((node) => !isUnderWay(stateOf(node))) &&
+    running.every((node) => !isInProgress(stateOf(node))) &&
     disagreement(running) === null &&
     knowEpochs(running) &&
     syncProblem(nodes) === null &&
@@ -34,8 +35,8 @@ function isCalm(nodes: readonly TestNode[]): boolean {
 }
 
 /**
- * A master that gets a slot takes a new epoch only when it knows of one that is not below its own: older news of who had the
- * slot, still on their way, would take it away again, and nobody had it.
+ * A master that gets a slot takes a new epoch only when it knows of one that is not below its own: otherwise an older claim that is
+ * still in flight would take the slot away again, and leave it without an owner.
  */
 function knowEpochs(running: readonly TestNode[]): boolean {
   const masters = running.filter(({ role }) => role === 'master').map((node) => stateOf(node)?.myself);
@@ -53,7 +54,7 @@ function isCovered(running: readonly TestNode[]): boolean {
   return served >= SLOT_COUNT;
 }
 
-function isUnderWay(state: ClusterState | null): boolean {
+function isInProgress(state: ClusterState | null): boolean {
   return (
     state !== null && (state.manualFailover.endMs !== 0 || state.nodes.list.some((node) => node.inHandshake))
   );
@@ -61,7 +62,7 @@ function isUnderWay(state: ClusterState | null): boolean {
 
 /**
  * When the replica can win an election: it counts the votes of its last one again for four node timeouts
- * (clusterHandleSlaveFailover of cluster.c), and nobody votes about one master twice within two.
+ * (clusterHandleSlaveFailover of cluster.c), and no node votes about one master twice within two.
  * @returns Unix ms.
  */
 export function electableAtMs(replica: TestNode, master: TestNode, nodes: readonly TestNode[]): number {

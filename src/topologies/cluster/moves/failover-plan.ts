@@ -5,18 +5,13 @@ import { limitOf } from '../../../base/limit.js';
 import type { FailoverMode, FailoverOptions } from '../../../protocol/types/topology.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 
-/** The commands that come before it. */
-interface CommandsBefore {
-  readonly commands: number;
-  readonly command: string | undefined;
-  /** Real time to wait for them; undefined: the usual one. */
-  readonly limitMs: number | undefined;
-}
-
 export interface FailoverPlan {
   readonly mode: FailoverMode;
   readonly oldMaster: 'replica' | 'dead' | 'partitioned';
-  readonly after: CommandsBefore | null;
+  /** The commands to wait for first, and the real time that they may take. */
+  readonly after:
+    | (NonNullable<FailoverOptions['after']> & { readonly limitMs: number | undefined })
+    | undefined;
   readonly master: TestNode;
   /** The replica that is to be promoted; null = whichever wins. */
   readonly candidate: TestNode | null;
@@ -43,16 +38,10 @@ export function planFailover(node: TestNode, options: FailoverOptions): Failover
   return {
     mode,
     oldMaster: master.isRunning ? oldMaster : 'dead',
-    after: checkAfter(options.after),
+    after: options.after && { ...options.after, limitMs: limitOf(`${CALL} after`, options.after) },
     master,
     candidate: candidateOf(node, master, mode),
   };
-}
-
-function checkAfter(after: FailoverOptions['after']): FailoverPlan['after'] {
-  if (after === undefined) return null;
-  const call = `${CALL} after`;
-  return { commands: after.commands, command: after.command, limitMs: limitOf(call, after) };
 }
 
 /** The node itself when it is a replica; of a master the replica with most data, as the election would have it. */

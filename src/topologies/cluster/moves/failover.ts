@@ -1,4 +1,4 @@
-/** Carries out a failover: brings it about, waits until it is seen, and leaves the old master as it was asked for. */
+/** Starts a failover, waits until all nodes see it, and leaves the old master in the requested state. */
 
 import type { FailoverOptions, FailoverResultOf } from '../../../protocol/types/topology.js';
 import type { ClientFault } from '../../../testkit/faults/client-faults.js';
@@ -7,8 +7,7 @@ import type { Kit } from '../../../testkit/kit.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { electableAtMs, followsWell, untilCalm } from './calm.js';
-import type { FailoverPlan } from './failover-plan.js';
-import { planFailover } from './failover-plan.js';
+import { type FailoverPlan, planFailover } from './failover-plan.js';
 
 /** The outcome of a failover. */
 export type FailoverResult = FailoverResultOf<TestNode, Partition>;
@@ -32,7 +31,6 @@ class Failover {
   readonly #plan: FailoverPlan;
   readonly #candidates: readonly TestNode[];
   #partition: Partition | null = null;
-  #promoted: TestNode | null = null;
   #isAsking = false;
   #askedAtMs = 0;
 
@@ -46,28 +44,28 @@ class Failover {
   async run(): Promise<FailoverResult> {
     const { after, master, mode, oldMaster } = this.#plan;
     await this.#untilElectable();
-    const waiting = after === null ? null : await this.#waitForCommands(after);
+    const waiting = after && (await this.#waitForCommands(after));
     const startedAtMs = this.#kit.time.now();
     const restore = await this.#keepOthersOut();
     try {
       await this.#begin();
       // At a master that is forced out its commands wait for the new order; at any other they go on as they would.
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
-      await this.#untilPromoted();
+      const promoted = await this.#untilPromoted();
       waiting?.dispose();
       if (mode === 'graceful' && oldMaster === 'dead') await master.kill();
       if (mode === 'crash' && oldMaster === 'replica') await master.restart();
-      await this.#untilSeen();
+      await this.#untilSeen(promoted);
+      return {
+        promoted,
+        demoted: master,
+        ms: this.#kit.time.now() - startedAtMs,
+        partition: this.#partition,
+      };
     } finally {
       waiting?.dispose();
       await restore();
     }
-    return {
-      promoted: this.#promoted as TestNode,
-      demoted: master,
-      ms: this.#kit.time.now() - startedAtMs,
-      partition: this.#partition,
-    };
   }
 
   /** @returns what holds the commands behind the last one that the master still runs. */
@@ -95,7 +93,7 @@ class Failover {
   }
 
   /**
-   * A replica that was chosen to win an election by itself wins it when no other one stands, and when it does not leave for
+   * A replica that was chosen to win an automatic election wins it if no other one stands, and if it does not migrate to
    * an orphaned master before. @returns what undoes that.
    */
   async #keepOthersOut(): Promise<() => Promise<void>> {
@@ -136,7 +134,7 @@ class Failover {
     await runOn(candidate, this.#kit.pump, 'CLUSTER', 'FAILOVER', ...word);
   }
 
-  /** An election too soon after the last one would be lost. Where links are cut, a graceful one may wait for its replica in vain. */
+  /** An election too soon after the last one would be lost. During a partition, the replica of a graceful one may never be ready. */
   async #untilElectable(): Promise<void> {
     const { mode, master } = this.#plan;
     const { members: nodes, links } = this.#kit;
@@ -149,7 +147,7 @@ class Failover {
     await this.#waitUntil(isReady, `${master.name} to be ready for a failover`);
   }
 
-  /** Redis gives up after 5 seconds, and nobody tries again by himself. */
+  /** Redis gives up after 5 seconds and does not retry. */
   #askAgain(): void {
     const { mode, candidate } = this.#plan;
     if (candidate?.state !== 'running' || (mode !== 'graceful' && mode !== 'force')) return;
@@ -165,29 +163,29 @@ class Failover {
     this.#ask(candidate).then(done, done);
   }
 
-  async #untilPromoted(): Promise<void> {
+  async #untilPromoted(): Promise<TestNode> {
     const { master, mode } = this.#plan;
+    let promoted: TestNode | undefined;
     await this.#waitUntil(() => {
-      this.#promoted =
-        this.#candidates.find((node) => node.state === 'running' && node.role === 'master') ?? null;
-      if (this.#promoted === null) this.#askAgain();
-      return this.#promoted !== null;
+      promoted = this.#candidates.find((node) => node.state === 'running' && node.role === 'master');
+      if (promoted === undefined) this.#askAgain();
+      return promoted !== undefined;
     }, `the ${mode} failover of ${master.name}`);
+    return promoted as TestNode;
   }
 
-  /** Who is cut off cannot see it; that is everybody who has not heard of it within the node timeout. */
-  async #untilSeen(): Promise<void> {
+  /** A node that has not heard of it within the node timeout counts as partitioned. */
+  async #untilSeen(promoted: TestNode): Promise<void> {
     const { master, oldMaster } = this.#plan;
     const patienceEndsAtMs = this.#kit.time.now() + this.#nodeTimeoutMs;
     const demotedWell = (): boolean => oldMaster !== 'replica' || master.role === 'replica';
     await this.#waitUntil(
-      () => demotedWell() && (this.#isSeenByAll() || this.#kit.time.now() >= patienceEndsAtMs),
+      () => demotedWell() && (this.#isSeenByAll(promoted) || this.#kit.time.now() >= patienceEndsAtMs),
       `all nodes to see the failover of ${master.name}`,
     );
   }
 
-  #isSeenByAll(): boolean {
-    const promoted = this.#promoted as TestNode;
+  #isSeenByAll(promoted: TestNode): boolean {
     const own = promoted.instance.node.cluster?.state.myself;
     return this.#kit.members.every((viewer) => {
       if (viewer.state !== 'running' || (this.#partition?.isActive === true && viewer === this.#plan.master))
@@ -203,11 +201,8 @@ class Failover {
   }
 
   #waitUntil(condition: () => boolean, what: string): Promise<number> {
-    return this.#kit.time.waitFor(condition, { what, timeout: this.#limitMs });
-  }
-
-  get #limitMs(): number {
-    return Math.max(LEAST_LIMIT_MS, TIMEOUTS_TO_WAIT * this.#nodeTimeoutMs);
+    const timeout = Math.max(LEAST_LIMIT_MS, TIMEOUTS_TO_WAIT * this.#nodeTimeoutMs);
+    return this.#kit.time.waitFor(condition, { what, timeout });
   }
 
   get #nodeTimeoutMs(): number {

@@ -2,7 +2,6 @@
 
 import { invalid } from '../../../base/arguments.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
-import type { Database } from '../../../keyspace/database.js';
 import type { CommandArgument } from '../../../protocol/types/nodes.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { pipelineOn, runOn } from '../../../testkit/nodes/operator.js';
@@ -27,7 +26,7 @@ export async function migrateKeys(
   ];
   const databases =
     from.instance.filledDatabases ??
-    databasesOf(from)
+    (from.isRunning ? (from.instance.builtIn?.node.keyspace.databases ?? []) : [])
       .filter((database) => keys.some((key) => database.isStored(key)))
       .map(({ index }) => index);
   await withLogin(pump, to, (login) =>
@@ -40,6 +39,17 @@ export async function migrateKeys(
   );
 }
 
+/** Sends CLUSTER SETSLOT for all slots in one pipeline. */
+export async function setSlots(
+  pump: RealTimePump,
+  node: TestNode,
+  slots: readonly number[],
+  ...action: readonly string[]
+): Promise<void> {
+  const commands = slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...action]);
+  await pipelineOn(node, pump, commands);
+}
+
 /** Keys of a slot that a node has, those that have expired and are not gone yet included. */
 export function keysOfSlot(
   node: TestNode,
@@ -47,10 +57,6 @@ export function keysOfSlot(
   most: number = Number.POSITIVE_INFINITY,
 ): ByteString[] {
   return node.isRunning ? node.instance.keysInSlot(slot, most) : [];
-}
-
-function databasesOf(node: TestNode): readonly Database[] {
-  return node.isRunning ? (node.instance.builtIn?.node.keyspace.databases ?? []) : [];
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a running master. */

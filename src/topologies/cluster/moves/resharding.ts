@@ -1,13 +1,12 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
 
-import { SLOT_COUNT } from '../../../cluster/constants.js';
+import { SlotBitmap, slotsIn } from '../../../cluster/slots/slot-bitmap.js';
 import { nextLoopTurn, realNowMs } from '../../../io/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
 import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { keysOfSlot, migrateKeys } from './node-commands.js';
+import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
-/** One slot on its way. */
 export interface PlannedMove {
   readonly slot: number;
   readonly from: TestNode;
@@ -25,7 +24,7 @@ const GOSSIP_MS = 2000;
 
 /**
  * Moves slots in groups: each command of a slot's move is sent for all slots of a group at once, so that a node saves its
- * nodes.conf and tells its news once for a group. Clients go on meanwhile, and virtual time does not.
+ * nodes.conf and announces the change once for a group. Clients go on meanwhile, and virtual time does not.
  */
 export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promise<void> {
   for (let first = 0; first < moves.length; ) {
@@ -35,48 +34,32 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
       if (next.from !== from || next.to !== to) break;
       candidates.push(next.slot);
     }
-    // Asked anew for each group: clients go on writing.
+    // Asked again for each group: clients go on writing.
     const filled = await from.instance.filledSlots(candidates);
     const isEmpty = !filled.has(slot);
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
-    const slots = candidates.slice(0, Math.min(end < 0 ? candidates.length : end, mostOf(isEmpty)));
+    const slots = candidates.slice(0, end < 0 ? undefined : end).slice(0, isEmpty ? undefined : GROUP_SIZE);
     kit.assertRunning();
     if (!isEmpty) await moveGroup(kit, from, to, slots);
-    else
-      await (from.instance.builtIn === null ? moveEmptyGroupOnServers : moveEmptyGroup)(kit, from, to, slots);
+    else if (from.instance.builtIn === null) await moveEmptyGroupOnServers(kit, from, to, slots);
+    else {
+      await claim(kit, from, to, slots);
+      await tellOthers(kit, from, to, slots);
+    }
     first += slots.length;
     await nextLoopTurn();
   }
   await kit.time.advance(0);
 }
 
-function mostOf(isEmpty: boolean): number {
-  return isEmpty ? EMPTY_GROUP_SIZE : GROUP_SIZE;
-}
-
 async function moveGroup(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
-  const { pump } = kit;
-  await setSlots(kit, to, slots, 'IMPORTING', from);
-  await setSlots(kit, from, slots, 'MIGRATING', to);
+  await setSlots(kit.pump, to, slots, 'IMPORTING', from.id);
+  await setSlots(kit.pump, from, slots, 'MIGRATING', to.id);
   for (const slot of slots) {
     for (let keys = keysOfSlot(from, slot, BATCH); keys.length > 0; keys = keysOfSlot(from, slot, BATCH))
-      await migrateKeys(pump, from, to, keys);
+      await migrateKeys(kit.pump, from, to, keys);
   }
-  await setSlots(kit, to, slots, 'NODE', to);
-  await tellOthers(kit, from, to, slots);
-}
-
-/**
- * Nobody can meet ASK in the middle of it, so the new owner takes them as whole ranges. Only the last one is opened: with it
- * the new owner gets its epoch and tells everybody of all.
- */
-async function moveEmptyGroup(
-  kit: Kit,
-  from: TestNode,
-  to: TestNode,
-  slots: readonly number[],
-): Promise<void> {
-  await claim(kit, from, to, slots);
+  await setSlots(kit.pump, to, slots, 'NODE', to.id);
   await tellOthers(kit, from, to, slots);
 }
 
@@ -108,58 +91,39 @@ async function moveEmptyGroupOnServers(
     await moveGroup(kit, from, to, rest.slice(first, first + GROUP_SIZE));
 }
 
+/**
+ * No client can get ASK for an empty slot, so the new owner takes whole ranges. Only the last slot is migrated, which gives
+ * the new owner its epoch and makes it announce all of them.
+ */
 async function claim(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
   const last = slots.slice(-1);
-  const ranges = rangesOf(slots.slice(0, -1)).flat();
-  await setSlots(kit, to, last, 'IMPORTING', from);
+  const others = new SlotBitmap();
+  for (const slot of slots.slice(0, -1)) others.addRange(slot, slot);
+  const ranges = others.ranges.flat();
+  await setSlots(kit.pump, to, last, 'IMPORTING', from.id);
   if (ranges.length > 0) {
     await pipelineOn(to, kit.pump, [
       ['CLUSTER', 'DELSLOTSRANGE', ...ranges],
       ['CLUSTER', 'ADDSLOTSRANGE', ...ranges],
     ]);
   }
-  await setSlots(kit, to, last, 'NODE', to);
+  await setSlots(kit.pump, to, last, 'NODE', to.id);
   await kit.time.advance(0);
 }
 
-/** Of ascending slots. */
-function rangesOf(slots: readonly number[]): readonly (readonly [first: number, last: number])[] {
-  const ranges: [number, number][] = [];
-  for (const slot of slots) {
-    const range = ranges.at(-1);
-    if (range?.[1] === slot - 1) range[1] = slot;
-    else ranges.push([slot, slot]);
-  }
-  return ranges;
-}
-
-/** First who had them, then all other masters, unless they know it already. */
+/** First the source, then all other masters that do not know the new owner yet. */
 async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
   for (const node of [from, ...kit.members.filter((other) => other !== from && other !== to)]) {
-    // Who has just lost its last slot is a replica by now.
+    // A master that has just lost its last slot is a replica by now.
     if (node.state !== 'running' || node.role !== 'master') continue;
     const known = node.instance.node.cluster?.state.slots;
-    const news = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
-    if (news.length === 0) continue;
-    await setSlots(kit, node, news, 'NODE', to).catch((error: unknown) => {
+    const stale = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
+    if (stale.length === 0) continue;
+    await setSlots(kit.pump, node, stale, 'NODE', to.id).catch((error: unknown) => {
       // A real server can become one while these commands run.
       if (node.role === 'master') throw error;
     });
   }
-}
-
-async function setSlots(
-  { pump }: Kit,
-  node: TestNode,
-  slots: readonly number[],
-  action: string,
-  other: TestNode,
-): Promise<void> {
-  await pipelineOn(
-    node,
-    pump,
-    slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, action, other.id]),
-  );
 }
 
 /** The slots that a reshard takes: from each source in proportion to what it has, the lowest first; see clusterManagerComputeReshardTable. */
@@ -211,7 +175,7 @@ export function planRebalance(
     return { node, slots, excess: slots.length - Math.floor(share) };
   });
   if (!isOff) return [];
-  // What rounding left over stays with those who have too much.
+  // What rounding left over stays with the masters that have too much.
   for (const balance of balances.toSorted((one, other) => other.excess - one.excess)) {
     if (spare === 0) break;
     if (weightOf(balance.node) === 0) continue;
@@ -238,9 +202,5 @@ function isOverThreshold(has: number, share: number, thresholdPercent: number): 
 
 /** All of them, ascending. */
 export function slotsOf(node: TestNode): number[] {
-  const slots: number[] = [];
-  for (const [first, last] of node.slots) {
-    for (let slot = first; slot <= last && slot < SLOT_COUNT; slot++) slots.push(slot);
-  }
-  return slots;
+  return [...slotsIn(node.slots)];
 }

@@ -1,14 +1,12 @@
-/** A hash slot on its way from one master to another, step by step, in the order of redis-cli --cluster reshard. */
+/** Migrates a hash slot from one master to another, step by step, in the order of redis-cli --cluster reshard. */
 
 import { invalid } from '../../../base/arguments.js';
 import { checkCalls } from '../../../protocol/check-calls.js';
 import type { SlotMovePoint, SlotMoveState } from '../../../protocol/types/topology.js';
-import type { ByteString } from '../../../resp/byte-string.js';
-import { fromByteString, toByteString } from '../../../resp/byte-string.js';
-import { runOn } from '../../../testkit/nodes/operator.js';
+import { type ByteString, fromByteString, toByteString } from '../../../resp/byte-string.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import type { ClusterKit } from '../cluster-topology.js';
-import { keysOfSlot, migrateKeys } from './node-commands.js';
+import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
 /**
  * A slot migration. It stays paused until step(), continue() or abort(). With `await using`, an unfinished
@@ -33,7 +31,7 @@ export class SlotMove implements AsyncDisposable {
   readonly #resetCount: number;
   #state: SlotMoveState = 'importing';
   #moved: ByteString[] = [];
-  /** Steps are taken one after the other, whoever asks for them. */
+  /** Overlapping calls run one after the other. */
   #work: Promise<void> = Promise.resolve();
 
   /** @internal `batch` is the number of keys per MIGRATE. */
@@ -73,7 +71,7 @@ export class SlotMove implements AsyncDisposable {
 
   /** @hidden The first step. */
   async begin(): Promise<void> {
-    await this.#setSlot(this.target, 'IMPORTING', this.source);
+    await this.#setSlot(this.target, 'IMPORTING', this.source.id);
     await this.#kit.time.advance(0);
   }
 
@@ -84,7 +82,7 @@ export class SlotMove implements AsyncDisposable {
    * @throws RedisTestClusterError COMMAND_FAILED when a node refuses. The state is then unchanged.
    */
   async step(): Promise<SlotMoveState> {
-    await this.#inTurn(() => this.#step(this.#batch));
+    await this.#inTurn(() => this.#step());
     return this.#state;
   }
 
@@ -93,14 +91,14 @@ export class SlotMove implements AsyncDisposable {
     await this.#inTurn(async () => {
       const isBeforeHandover = ['importing', 'migrating', 'keys'].includes(this.#state);
       if (typeof point === 'object' && isBeforeHandover) await this.#moveKeys(point.keys);
-      else while (this.#state !== point && !this.isFinished) await this.#step(this.#batch);
+      else while (this.#state !== point && !this.isFinished) await this.#step();
     });
   }
 
   /** Completes the migration. */
   async continue(): Promise<void> {
     await this.#inTurn(async () => {
-      while (!this.isFinished) await this.#step(this.#batch);
+      while (!this.isFinished) await this.#step();
     });
   }
 
@@ -128,21 +126,21 @@ export class SlotMove implements AsyncDisposable {
     if (!this.isFinished && !this.#kit.isStopped) await this.abort();
   }
 
-  async #step(keys: number): Promise<void> {
+  async #step(): Promise<void> {
     switch (this.#state) {
       case 'importing':
-        await this.#setSlot(this.source, 'MIGRATING', this.target);
+        await this.#setSlot(this.source, 'MIGRATING', this.target.id);
         this.#state = 'migrating';
         break;
       case 'migrating':
       case 'keys': {
-        const next = this.#keysOf(this.source, keys);
+        const next = this.#keysOf(this.source, this.#batch);
         if (next.length > 0) {
           await this.#migrate(next);
           this.#state = 'keys';
           break;
         }
-        await this.#setSlot(this.target, 'NODE', this.target);
+        await this.#setSlot(this.target, 'NODE', this.target.id);
         this.#state = 'node-dst';
         break;
       }
@@ -154,7 +152,7 @@ export class SlotMove implements AsyncDisposable {
         for (const node of this.#kit.members) {
           if (node === this.source || node === this.target) continue;
           if (node.state === 'running' && node.role === 'master')
-            await this.#setSlot(node, 'NODE', this.target);
+            await this.#setSlot(node, 'NODE', this.target.id);
         }
         this.#state = 'done';
         break;
@@ -167,7 +165,7 @@ export class SlotMove implements AsyncDisposable {
 
   /** @param wanted how many, or which. All that are there when there are fewer. */
   async #moveKeys(wanted: number | readonly string[]): Promise<void> {
-    while (this.#state === 'importing') await this.#step(0);
+    if (this.#state === 'importing') await this.#step();
     if (typeof wanted !== 'number') {
       const present = new Set(this.#keysOf(this.source));
       const named = wanted.map(toByteString);
@@ -201,10 +199,10 @@ export class SlotMove implements AsyncDisposable {
     }
   }
 
-  /** When that was its last slot, and the target's news came first, it is a replica by now and refuses: all is well then. */
+  /** If that was its last slot and the target's update came first, it is a replica by now and would refuse. */
   async #tellSource(): Promise<void> {
     if (this.source.isRunning && this.source.role === 'replica') return;
-    await this.#setSlot(this.source, 'NODE', this.target);
+    await this.#setSlot(this.source, 'NODE', this.target.id);
   }
 
   /** First the source, which otherwise sends the keys that come back away again. */
@@ -232,22 +230,14 @@ export class SlotMove implements AsyncDisposable {
         'abort()',
         `slot ${this.slot} was the last one of ${this.source.name}, which is a replica of ${this.target.name} now; continue() instead`,
       );
-    await this.#setSlot(this.source, 'IMPORTING', this.target);
-    await this.#setSlot(this.target, 'MIGRATING', this.source);
+    await this.#setSlot(this.source, 'IMPORTING', this.target.id);
+    await this.#setSlot(this.target, 'MIGRATING', this.source.id);
     await this.#returnKeys();
-    for (const node of [this.source, this.target]) await this.#setSlot(node, 'NODE', this.source);
+    for (const node of [this.source, this.target]) await this.#setSlot(node, 'NODE', this.source.id);
   }
 
-  async #setSlot(node: TestNode, action: string, other?: TestNode): Promise<void> {
-    await runOn(
-      node,
-      this.#kit.pump,
-      'CLUSTER',
-      'SETSLOT',
-      this.slot,
-      action,
-      ...(other === undefined ? [] : [other.id]),
-    );
+  #setSlot(node: TestNode, ...action: readonly string[]): Promise<void> {
+    return setSlots(this.#kit.pump, node, [this.slot], ...action);
   }
 
   #keysOf(node: TestNode, most?: number): ByteString[] {

@@ -1,4 +1,4 @@
-/** What a node hears whose view of the cluster shall stay as it is: that the others are alive, and nothing new of them. */
+/** Filters the bus messages of a node with a stale view: it learns that the others are alive, and nothing else. */
 
 import type { BusMessage, MessageHeader } from '../../../cluster/bus/message.js';
 import type { ClusterState } from '../../../cluster/cluster-state.js';
@@ -7,7 +7,7 @@ import { NodeFlag } from '../../../cluster/membership/node-flags.js';
 
 const ROLES = NodeFlag.MASTER | NodeFlag.REPLICA;
 
-/** A message without its news; null when it is nothing but news. */
+/** The message without its updates; null if nothing else is left. */
 export function withoutNews(message: BusMessage, state: ClusterState): BusMessage | null {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined) return null;
@@ -25,7 +25,7 @@ export function withoutNews(message: BusMessage, state: ClusterState): BusMessag
   }
 }
 
-/** The message says of its sender what the receiver believes of it already, or it says nothing at all. */
+/** The message would change the receiver's view. */
 export function isNews(message: BusMessage, state: ClusterState): boolean {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined || message.type === 'fail' || message.type === 'update') return true;

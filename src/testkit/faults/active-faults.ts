@@ -1,4 +1,4 @@
-/** The faults that are in force in a cluster. */
+/** The active faults of a deployment. */
 
 import { Random } from '../../time/random.js';
 import type { Core } from '../core.js';
@@ -9,7 +9,7 @@ const FAULT_SEED = 0x5eed_fa17;
 
 type Parts = Core & { readonly time: Time };
 
-export class FaultBook implements FaultRegistry {
+export class ActiveFaults implements FaultRegistry {
   /** Separate from the nodes' generator, so that a fault does not change what they draw. */
   readonly random: Random;
   readonly #kit: Parts;
@@ -24,26 +24,17 @@ export class FaultBook implements FaultRegistry {
     return [...this.#active];
   }
 
-  get nowMs(): number {
-    return this.#kit.pump.clock.nowMs();
-  }
-
-  /** Runs something that changes what the nodes see, at the present of a flowing clock. */
-  input(run: () => void): void {
-    this.#kit.pump.input(run);
-  }
-
   begin(fault: Fault): void {
     this.#kit.assertRunning();
     this.#active.add(fault);
     this.#kit.record('cluster', { kind: 'fault', step: 'begins', what: fault.description });
   }
 
-  end(fault: Fault, takeOut: () => void): void {
+  end(fault: Fault, remove: () => void): void {
     this.#active.delete(fault);
     this.#kit.pump.input(() => {
       this.#kit.record('cluster', { kind: 'fault', step: 'ends', what: fault.description });
-      takeOut();
+      remove();
     });
   }
 

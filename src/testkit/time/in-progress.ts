@@ -1,23 +1,22 @@
-/** What takes its time in a cluster beside keys that get older. */
+/** What depends on time in a deployment, other than TTLs. advance() on real servers cannot skip it. */
 
 import type { UnderWay } from '../../backends/backend.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
-import type { Network } from '../../network/network.js';
+import type { Core } from '../core.js';
 import { ClientFault } from '../faults/client-faults.js';
 import type { Fault } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Topology } from '../topology.js';
 import type { BlockedClient } from '../types.js';
 
-/** Null: nothing does. */
-export function whatIsUnderWay(
-  nodes: readonly TestNode[],
-  faults: readonly Fault[],
-  blocked: readonly BlockedClient[],
-  network: Network,
-  topology: Topology,
-): UnderWay | null {
-  const lasting = whatLasts(nodes, faults, blocked, network);
+interface Parts extends Core {
+  readonly faults: { readonly active: readonly Fault[] };
+  readonly clients: { readonly blockedClients: readonly BlockedClient[] };
+}
+
+/** Null if nothing is in progress. */
+export function whatIsInProgress(kit: Parts): UnderWay | null {
+  const { members: nodes, topology } = kit;
+  const lasting = whatLasts(kit);
   if (lasting !== null) return { words: lasting, isPassing: false };
   const problem = topology.problem('ok');
   if (problem === null) return unnoticedFailure(nodes);
@@ -51,18 +50,13 @@ function viewsOf({ id }: TestNode, nodes: readonly TestNode[]): ClusterNode[] {
     .flatMap(({ instance }) => instance.node.cluster?.state.nodes.get(id) ?? []);
 }
 
-function whatLasts(
-  nodes: readonly TestNode[],
-  faults: readonly Fault[],
-  blocked: readonly BlockedClient[],
-  network: Network,
-): string | null {
-  const absent = nodes.find(({ state }) => state === 'paused');
-  if (absent !== undefined) return `${absent.name} is ${absent.state}`;
-  // What strikes clients takes no time, unless it holds something back.
-  const fault = faults.find((one) => !(one instanceof ClientFault));
+function whatLasts({ members, faults, clients, network }: Parts): string | null {
+  const paused = members.find(({ state }) => state === 'paused');
+  if (paused !== undefined) return `${paused.name} is paused`;
+  // A fault on clients takes no time, unless it is delaying something.
+  const fault = faults.active.find((one) => !(one instanceof ClientFault));
   if (fault !== undefined) return `a fault is active (${fault.description})`;
-  const [client] = blocked;
+  const [client] = clients.blockedClients;
   if (client !== undefined) return `a client is blocked in ${client.command}`;
   if (network.heldUntil.size > 0) return 'a fault is delaying a command or a reply';
   return null;
