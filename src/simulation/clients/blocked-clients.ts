@@ -1,8 +1,10 @@
 /** Clients that block on keys that are never written. S21: a node unblocks them when it no longer serves the key. */
+
 import { slotForKey } from '../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, serves, stateOf } from '../invariants/invariant.js';
 import type { Run } from '../run.js';
+import { replicasAsk } from './redirects.js';
 import type { WireConnection } from './wire-connection.js';
 
 interface BlockedClient {
@@ -65,7 +67,8 @@ export class BlockedClients implements Invariant {
     if (!connection.isOpen || session.blocked === null) this.#clients.delete(key);
     // A command that a pause holds back does not wait for its key yet (clusterRedirectBlockedClientIfNeeded of cluster.c).
     else if (node.state !== 'running' || session.blocked.kind === 'pause') client.lostAtMs = null;
-    else if (!stateOf(node).myself.isMaster)
+    // In Valkey a demoted master keeps its importing slots, and with them their blocked clients.
+    else if (!stateOf(node).myself.isMaster && !(replicasAsk(node.version) && serves(node, slotForKey(key))))
       this.#run.report('S21', `a client waits for ${key} at ${node.name}, which is a replica`);
     else if (stateOf(node).ok && serves(node, slotForKey(key))) client.lostAtMs = null;
     else client.lostAtMs ??= this.#run.nowMs();
