@@ -1,18 +1,34 @@
-/** Long simulations with every kind of fault. */
+/** Long simulations that reach rare states. Each asserts its state, because any change of timing can move a seed elsewhere. */
 import { describe, expect, it } from 'vitest';
-import { simulate } from '../../src/index.js';
+import { type Simulation, simulate } from '../../src/index.js';
 import { FAULT_KINDS } from '../../src/simulation/simulation-options.js';
 
-describe('simulate()', () => {
-  it.each([{ seeds: [60_000_108] }, { seeds: [50_001_281, 50_001_787], faults: FAULT_KINDS }])(
-    'converges with seeds $seeds',
-    { timeout: 60_000 },
-    async (options) => {
-      const runs = await simulate({ ...options, masters: [3, 7], replicas: [0, 2] });
-      expect(runs.map(({ seed }) => seed)).toEqual(options.seeds);
-    },
-  );
+const EVERYTHING = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;
+const VALKEY = { version: 'valkey-9.1' } as const;
 
+/** Takes the 14 steps of the default workload. @returns whether the state was reached in one of their rounds. */
+async function reaches(sim: Simulation, isReached: () => boolean): Promise<boolean> {
+  let wasReached = false;
+  for (let step = 0; step < 14; step++) {
+    await sim.step(() => {
+      wasReached ||= isReached();
+      sim.actSome();
+    });
+  }
+  return wasReached;
+}
+
+function promotionsOf({ cluster }: Simulation) {
+  return cluster.events.flatMap(({ node, event }) =>
+    event.kind === 'promoted' ? { ...event, winner: cluster.node(node).id } : [],
+  );
+}
+
+function runningNodesOf({ cluster }: Simulation) {
+  return cluster.nodes.filter(({ isRunning }) => isRunning).map(({ process }) => process.node);
+}
+
+describe('simulate()', () => {
   it('assigns the slots of a master that lost its nodes.conf and has no replica', async () => {
     await simulate({ seeds: 1, replicas: 0, faults: ['identity'] }, async (sim) => {
       const ids = sim.cluster.nodes.map(({ id }) => id);
@@ -23,18 +39,58 @@ describe('simulate()', () => {
     });
   });
 
-  it.each([
-    ['valkey-9.1', 82_000_054],
-    // A write follows ASK to a target that has become a replica.
-    ['valkey-9.1', 82_000_143],
-    ['valkey-9.1', 82_000_047],
-    ['valkey-9.1', 84_000_312],
-    ['7.2', 85_001_181],
-    ['7.2', 86_002_777],
-    ['7.2', 87_004_501],
-    ['valkey-8.1', 82_000_178],
-  ] as const)('holds on %s with seed %i', { timeout: 60_000 }, async (version, seed) => {
-    const options = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;
-    expect(await simulate({ ...options, seeds: [seed], cluster: { version } })).toHaveLength(1);
+  it('holds when a write follows ASK to a target that has become a replica', async () => {
+    await simulate({ ...EVERYTHING, seeds: [82_000_143], cluster: VALKEY }, async (sim) => {
+      const hasRefused = () => runningNodesOf(sim).some(({ stats }) => stats.errors.has('READONLY'));
+      expect(await reaches(sim, hasRefused)).toBe(true);
+    });
+  });
+
+  it('holds when a demoted master keeps a client blocked on a slot that it was importing', async () => {
+    await simulate(
+      { seeds: [15], replicas: 2, faults: ['migrate', 'failover'], cluster: VALKEY },
+      async (sim) => {
+        const isBlocked = () =>
+          runningNodesOf(sim).some(
+            ({ isReplica, blockedOnKeys }) => isReplica && blockedOnKeys.waiters.length > 0,
+          );
+        expect(await reaches(sim, isBlocked)).toBe(true);
+      },
+    );
+  });
+
+  it('holds when two replicas of one master both win', async () => {
+    const faults = ['migrate', 'failover', 'partition', 'pause'] as const;
+    await simulate({ seeds: [4], replicas: 2, faults, cluster: VALKEY }, async (sim) => {
+      for (let step = 0; step < 14; step++) await sim.step();
+      await sim.converge();
+      // The masters that were replaced, and have not been promoted since.
+      const replaced = new Set<string>();
+      const rivals = promotionsOf(sim).filter(({ winner, formerMaster }) => {
+        replaced.delete(winner);
+        return replaced.size === replaced.add(formerMaster).size;
+      });
+      expect(rivals).not.toEqual([]);
+    });
+  });
+
+  it('gives a master to a replica that won no slots', async () => {
+    await simulate(
+      { ...EVERYTHING, seeds: [82_000_178], cluster: { version: 'valkey-8.1' } },
+      async (sim) => {
+        expect(await reaches(sim, () => promotionsOf(sim).some(({ slotCount }) => slotCount === 0))).toBe(
+          true,
+        );
+      },
+    );
+  });
+
+  it('waits for a node that is loading before it joins one that lost its nodes.conf', async () => {
+    await simulate({ seeds: 1, faults: ['identity'] }, async (sim) => {
+      const ids = sim.cluster.nodes.map(({ id }) => id);
+      const newcomer = () => sim.cluster.nodes.find(({ id }) => !ids.includes(id));
+      while (newcomer() === undefined) await sim.step();
+      await newcomer()?.restart({ loadingFor: '1m' });
+    });
   });
 });
