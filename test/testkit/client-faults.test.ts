@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster, type TestNode } from '../../src/index.js';
-import { closed, failure, openSocket, read, START_TIME } from './testkit.js';
+import { closed, failure, isListening, openSocket, read, START_TIME, startStill } from './testkit.js';
 
 let cluster: Cluster;
 let node: TestNode;
@@ -274,6 +274,33 @@ describe('connections', () => {
     expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
   });
 
+  it('are refused until the last of several faults ends', async () => {
+    const [first, second] = [node.refuseConnections(), node.refuseConnections()];
+    first.dispose();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(false);
+    second.dispose();
+    const third = node.refuseConnections();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(false);
+    third.dispose();
+    await cluster.advance(0);
+    expect(await isListening(node.port)).toBe(true);
+  });
+
+  it.each(['restart', 'changeAddress'])('stay refused after %s()', async (how) => {
+    const own = await startStill({ replicas: 0 });
+    const refusing = own.nodes[0]!;
+    const fault = refusing.refuseConnections();
+    await (how === 'restart' ? refusing.restart() : own.changeAddress(refusing));
+    expect(await isListening(refusing.port)).toBe(false);
+    fault.dispose();
+    await own.advance(0);
+    expect(await isListening(refusing.port)).toBe(true);
+    await own.reset();
+    expect(await isListening(refusing.port)).toBe(true);
+  });
+
   it('are reset when they are accepted, or never answered', async () => {
     const before = node.counters.connections.refused;
     const fault = node.refuseConnections({ how: 'reset', times: 1 });
@@ -290,6 +317,13 @@ describe('connections', () => {
 });
 
 describe('what clients do', () => {
+  it('is counted by subcommand, also for a command that runs without one', async () => {
+    const own = await startStill({ masters: 1, replicas: 0 });
+    const socket = await connect(own.nodes[0]);
+    await ask(socket, 'COMMAND INFO nothing\r\ncommand info nothing\r\nCOMMAND COUNT\r\n', 20);
+    expect(own.counters.byCommand).toEqual({ 'COMMAND INFO': 2, 'COMMAND COUNT': 1 });
+  });
+
   it('is counted by node and command; what the test kit does itself is not', async () => {
     const socket = await connect();
     const { connections } = node.counters;

@@ -1,8 +1,8 @@
 /** Failure detection and what follows: S8 FAIL takes a majority, S10 no writes in a minority, S11 no master is back too soon. */
+import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import { NodeFlag } from '../../cluster/membership/node-flags.js';
-import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { clockOf, type Invariant, majorityOf, stateOf, type Watched } from './invariant.js';
+import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Watched } from './invariant.js';
 
 const CRON_MS = 100;
 const WRITABLE_DELAY_MS = 2000;
@@ -15,9 +15,9 @@ export class Availability implements Invariant {
   readonly #watched: Watched;
   // All times are those of the node's own clock, as they are in the node.
   readonly #startedAtMs = new Map<TestNode, number>();
-  /** When a node saw a majority again, in this life. */
+  /** When a node saw a majority again, since its last start. */
   readonly #minorityEndedAtMs = new Map<TestNode, number>();
-  /** Who sees no majority; looked at again when a node reports something. */
+  /** Nodes that see no majority; updated at their events. */
   readonly #inMinority = new Set<TestNode>();
   readonly #pausedAtMs = new Map<TestNode, number>();
   /** When a process that had been stopped went on, or its clock was set. */
@@ -27,14 +27,14 @@ export class Availability implements Invariant {
     this.#watched = watched;
   }
 
-  onEvent(node: TestNode, event: ClusterLogEntry['event']): void {
+  onEvent(node: TestNode, event: LoggedEvent): void {
     switch (event.kind) {
       case 'started':
         this.#startedAtMs.set(node, clockOf(node));
         this.#minorityEndedAtMs.delete(node);
         this.#inMinority.delete(node);
         return;
-      // While it loads it looks for nobody: all its waits begin here (clusterCron of cluster.c does not run before).
+      // While it loads it pings no node: all its waits begin here (clusterCron of cluster.c does not run before).
       case 'loaded':
         this.#startedAtMs.set(node, clockOf(node));
         return;
@@ -64,12 +64,12 @@ export class Availability implements Invariant {
       this.#inMinority.add(node);
       return;
     }
-    // A master that waits after its start does not look who is there; its wait counts from its first cron.
+    // A master that waits after its start does not count reachable masters; its wait counts from its first cron.
     if (this.#inMinority.delete(node) && !this.#isStarting(node))
       this.#minorityEndedAtMs.set(node, clockOf(node));
   }
 
-  /** S10: nobody writes who has heard nothing of the majority for so long that it must have noticed. */
+  /** S10: a node accepts no write after it has not heard from a majority for so long that it must have noticed. */
   onWrite(node: TestNode, key: string): void {
     const boundMs = 1.5 * this.#watched.nodeTimeoutMs + 2 * CRON_MS + SLACK_MS;
     const nowMs = clockOf(node);
@@ -78,7 +78,7 @@ export class Availability implements Invariant {
     const wentOnAtMs = Math.max(
       this.#countsFromMs.get(node) ?? 0,
       this.#startedAtMs.get(node) ?? 0,
-      node.process.frozenUntilMs - this.#watched.cluster.parts.time.now() + nowMs,
+      node.process.frozenUntilMs - this.#watched.nowMs() + nowMs,
     );
     if (wentOnAtMs >= sinceMs) return;
     const heard = seesMajority(
@@ -86,7 +86,7 @@ export class Availability implements Invariant {
       (known) =>
         Math.max(known.pongReceivedMs, known.dataReceivedMs) >= sinceMs ||
         known.isMyself ||
-        isTakenForThere(known),
+        countsAsReachable(known),
     );
     if (!heard)
       this.#watched.report(
@@ -109,7 +109,7 @@ export class Availability implements Invariant {
     return myself.isMaster && !ok && clockOf(node) - startedAtMs < WRITABLE_DELAY_MS + CRON_MS;
   }
 
-  /** S8: nobody is suspected of whom something came within the node timeout. */
+  /** S8: no node is suspected that sent something within the node timeout. */
   #wasSilent(viewer: TestNode, id: string): void {
     const suspect = stateOf(viewer).nodes.get(id);
     const silentMs = clockOf(viewer) - (suspect?.dataReceivedMs ?? 0);
@@ -137,21 +137,19 @@ export class Availability implements Invariant {
       report('S11', `${node.name} is ok ${sinceStartMs} ms after its start as a master`);
     const delayMs = Math.min(REJOIN_DELAY_MAX_MS, Math.max(REJOIN_DELAY_MIN_MS, nodeTimeoutMs));
     const sinceMs = clockOf(node) - (this.#minorityEndedAtMs.get(node) ?? Number.NEGATIVE_INFINITY);
-    // The brain looks at its state ten times a second.
+    // A node updates its state ten times a second.
     if (sinceMs < delayMs - CRON_MS)
       report('S11', `${node.name} is ok ${sinceMs} ms after it was in a minority`);
   }
 }
 
-type KnownNode = ReturnType<typeof stateOf>['myself'];
-
-/** Nobody looks any more whether a node without an address answers, and it counts as reachable (clusterCron, clusterUpdateState). */
-function isTakenForThere(known: KnownNode): boolean {
+/** A node without an address is no longer pinged, so it never fails (clusterCron, clusterUpdateState). */
+function countsAsReachable(known: ClusterNode): boolean {
   return known.hasFlag(NodeFlag.NOADDR) && !known.isFailing && !known.isPossiblyFailing;
 }
 
 /** True when the condition holds for a majority of the masters with slots that a node knows. */
-function seesMajority(viewer: TestNode, condition: (known: KnownNode) => boolean): boolean {
+function seesMajority(viewer: TestNode, condition: (known: ClusterNode) => boolean): boolean {
   let size = 0;
   let good = 0;
   for (const known of stateOf(viewer).nodes.list) {

@@ -1,7 +1,7 @@
 /** What holds in the end, when all faults are over: L1 to L8, one small function each. */
 import { NodeFlag } from '../../cluster/membership/node-flags.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf } from './invariant.js';
+import { isStored, stateOf } from './invariant.js';
 import type { Violation } from './violations.js';
 import type { WriteLedger } from './write-ledger.js';
 
@@ -9,11 +9,11 @@ export type Problem = Omit<Violation, 'atMs'> | null;
 
 /** What keeps the nodes from having met again: slots that are open for migration may keep them from more. */
 export function meetingProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
-  return nobodyIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
+  return noneIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
 }
 
 /**
- * What keeps the nodes from having found together; null = nothing does.
+ * Why the nodes have not converged; null if they have.
  * @param deadId of a node that is dead for good.
  */
 export function convergenceProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
@@ -25,7 +25,7 @@ export function convergenceProblem(nodes: readonly TestNode[], deadId: string | 
   );
 }
 
-/** What is wrong with a cluster that has found together, what is cheap to tell first; null = nothing is. */
+/** What is wrong with a cluster that has converged, cheap checks first; null if nothing is. */
 export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   return (
     convergenceProblem(nodes) ??
@@ -40,11 +40,13 @@ export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger):
 /** L4: cluster_state:ok everywhere. */
 function isOk(nodes: readonly TestNode[]): Problem {
   const down = nodes.find((node) => !stateOf(node).ok);
-  return down === undefined ? null : { invariant: 'L4', text: `${down.name} does not say cluster_state:ok` };
+  return down === undefined
+    ? null
+    : { invariant: 'L4', text: `${down.name} does not report cluster_state:ok` };
 }
 
 /** L6: no flags of failure are left. */
-function nobodyIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
+function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
   for (const node of nodes) {
     const suspect = stateOf(node).nodes.list.find(
       (known) => (known.isFailing || known.isPossiblyFailing) && known.id !== deadId,
@@ -76,7 +78,7 @@ function agree(one: TestNode, other: TestNode): boolean {
   );
 }
 
-/** L5: nobody follows the dead. */
+/** L5: no replica follows the dead master. */
 function followsLiving(nodes: readonly TestNode[], deadId: string): Problem {
   const lost = nodes.find((node) => stateOf(node).myself.replicaOf?.id === deadId);
   return lost === undefined
@@ -91,7 +93,7 @@ function distinctEpochs(nodes: readonly TestNode[]): Problem {
   return { invariant: 'L2', text: `the masters have config epochs ${epochs.join(' ')}` };
 }
 
-/** L5: whoever has no slots follows somebody. */
+/** L5: every node without slots is a replica. */
 function noIdleMaster(nodes: readonly TestNode[]): Problem {
   const idle = mastersOf(nodes).find((node) => node.slots.length === 0);
   return idle === undefined ? null : { invariant: 'L5', text: `${idle.name} is a master without slots` };
@@ -113,10 +115,10 @@ function sameData(nodes: readonly TestNode[]): Problem {
 }
 
 /**
- * L8: no master is without replicas while another one has some to give. All replicas agree on who moves, the one with the
+ * L8: no master is without replicas while another one has some to give. All replicas agree on which migrates, the one with the
  * smallest id at a master that has the most; but each has a mark of its own on masters that used to have replicas, which
  * goes when it sees the last one leave (clusterNodeRemoveSlave of cluster.c). Where the one that should move has no such
- * mark on the orphan, nobody moves, in Redis too.
+ * mark on the orphan, none migrates, in Redis too.
  */
 export function noOrphan(nodes: readonly TestNode[]): Problem {
   const masters = mastersOf(nodes);
@@ -143,8 +145,7 @@ function keptWrites(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   }));
   for (const { key, slot } of ledger.kept) {
     for (const node of shards.find(({ slots }) => slots.has(slot))?.members ?? []) {
-      if (node.process.node.keyspace.databases[0]?.isStored(key) !== true)
-        return { invariant: 'S12', text: `${node.name} has lost ${key}` };
+      if (!isStored(node, key)) return { invariant: 'S12', text: `${node.name} has lost ${key}` };
     }
   }
   return null;

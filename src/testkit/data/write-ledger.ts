@@ -3,14 +3,15 @@
  * memory of its process, with the promotion of a replica that had not got that far in the stream, or because it was accepted
  * by a master that had been replaced already. https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety
  *
- * It takes the offsets for what they say, at little cost for each write. That they tell the truth is what the ledger of the
- * simulation checks (simulation/invariants/write-ledger.ts): it knows keys of its own alone, and looks whether they are there.
+ * It trusts replication offsets, which costs little per write. The simulation's ledger (simulation/invariants/write-ledger.ts)
+ * checks those offsets against the keys that the nodes really have.
  */
 
 import { BoundedLog, bytesOf } from '../../base/bounded-log.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import { slotOfCommand } from '../../node/execution/slot-of-command.js';
+import type { Node } from '../../node/node.js';
 import type { LossReason } from '../../protocol/types/clients.js';
 import type { ClusterLogEntry } from '../../protocol/types/events.js';
 import { type ByteString, detached } from '../../resp/byte-string.js';
@@ -23,11 +24,11 @@ import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
 const KEPT_WRITES = 50_000;
 /** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
 const KEPT_LENGTH = 256;
-/** They write no key that could get lost: they empty everything, or take keys to where these are written anew. */
+/** They write no key that could get lost: they empty everything, or take keys to where these are written again. */
 const NO_WRITES = new Set(['flushall', 'flushdb', 'migrate']);
 
 export class WriteLedger {
-  readonly #nodes: () => readonly TestNode[];
+  readonly #nodes: readonly TestNode[];
   readonly #recent = new RecentWrites(KEPT_WRITES);
   /** Older than the recent ones: an event has been through them. */
   #older: Write[] = [];
@@ -40,10 +41,12 @@ export class WriteLedger {
   readonly #replaced = new Map<TestNode, { readonly atMs: number; readonly by: TestNode }>();
   /** Keys that MIGRATE took away from a node, and when it did last. */
   readonly #migrated = new Map<TestNode, Map<ByteString, number>>();
-  /** What happened since the ledger was last brought up to date: an event tells before its consequences are there. */
+  /** The state of each node that holds writes. After a kill it shows what the process had in memory. */
+  readonly #runs = new Map<TestNode, Node>();
+  /** Role changes that are not accounted for yet, because a node reports them before it has carried them out. */
   #pending: ClusterLogEntry[] = [];
 
-  constructor(nodes: () => readonly TestNode[]) {
+  constructor(nodes: readonly TestNode[]) {
     this.#nodes = nodes;
   }
 
@@ -60,6 +63,7 @@ export class WriteLedger {
     this.#pending = [];
     this.#replaced.clear();
     this.#migrated.clear();
+    this.#runs.clear();
   }
 
   onWrite(
@@ -75,6 +79,7 @@ export class WriteLedger {
       else this.#keep(({ holder }) => holder !== node);
       return;
     }
+    this.#runs.set(node, node.process.node);
     this.#recent.add(node, session, command, argv.some(isLong) ? shortened(command, argv) : argv, atMs);
     if (this.#older.length > 0 && this.#recent.count >= KEPT_WRITES) this.#older = [];
   }
@@ -83,9 +88,10 @@ export class WriteLedger {
     const { kind } = entry.event;
     if (kind !== 'promoted' && kind !== 'became-replica' && kind !== 'started') return;
     this.#catchUp();
-    // Who starts may have lost what was written, if anything was.
-    if (kind === 'started' && this.#recent.count === 0 && this.#older.length === 0) return;
-    this.#pending.push(entry);
+    if (kind !== 'started') this.#pending.push(entry);
+    else
+      for (const [node, run] of this.#runs)
+        if (node.name === entry.node) this.#onRestart(node, run, entry.atMs);
   }
 
   #catchUp(): void {
@@ -93,49 +99,44 @@ export class WriteLedger {
     const pending = this.#pending;
     this.#pending = [];
     for (const { atMs, node: name, event } of pending) {
-      const node = this.#nodes().find((candidate) => candidate.name === name);
+      const node = this.#nodes.find((candidate) => candidate.name === name);
       if (node === undefined || node.instance.builtIn === null) continue;
       if (event.kind === 'promoted') this.#onPromotion(node, event.formerMaster, atMs);
-      else if (event.kind === 'became-replica') this.#onDemotion(node, atMs);
-      else if (event.kind === 'started') this.#onStart(node, atMs);
+      else this.#onDemotion(node, atMs);
     }
   }
 
   #onPromotion(winner: TestNode, formerMasterId: string, atMs: number): void {
-    const former = this.#nodes().find(({ id }) => id === formerMasterId);
+    const former = this.#nodes.find(({ id }) => id === formerMasterId);
     if (former === undefined || !winner.isRunning) return;
     this.#replaced.set(former, { atMs, by: winner });
     this.#replaced.delete(winner);
     const { replication, cluster } = winner.process.node;
     const got = replication.secondReplicationOffset - 1;
+    const latest = this.#runs.get(former)?.replication;
+    const followedLatest = latest?.replicationId === replication.secondReplicationId;
+    this.#runs.set(winner, winner.process.node);
     this.#keep((write) => {
       if (write.holder !== former) return true;
       // Not asked when it is written: most writes never get lost.
       const slot = slotOfCommand(write.command, write.argv);
       if (slot !== null && cluster !== null && cluster.state.slots.ownerOf(slot)?.id !== winner.id)
         return true;
-      const sameHistory = write.replicationId === replication.secondReplicationId;
-      if (sameHistory && write.offset <= got) {
+      const sameHistory =
+        write.replicationId === replication.secondReplicationId ||
+        (followedLatest && write.replicationId === latest.secondReplicationId);
+      // A master begins a new stream when it restarts or gets its first replica. A full sync has copied what came before.
+      if (sameHistory ? write.offset <= got : followedLatest) {
         write.holder = winner;
         write.replicationId = replication.replicationId;
         write.offset = got;
         return true;
       }
       const where = `${former.name} executed it at offset ${write.offset} of its stream`;
-      if (sameHistory)
-        this.#lose(
-          write,
-          atMs,
-          'not-replicated',
-          `${where}; ${winner.name} had reached ${got} when it was promoted (replication is asynchronous)`,
-        );
-      else
-        this.#lose(
-          write,
-          atMs,
-          'replica-not-in-sync',
-          `${where}; ${winner.name}, which was promoted, was not replicating that stream`,
-        );
+      const why = sameHistory
+        ? `${winner.name} had reached ${got} when it was promoted (replication is asynchronous)`
+        : `${winner.name}, which was promoted, was not replicating that stream`;
+      this.#lose(write, atMs, sameHistory ? 'not-replicated' : 'replica-not-in-sync', `${where}; ${why}`);
       return false;
     });
   }
@@ -157,21 +158,21 @@ export class WriteLedger {
     });
   }
 
-  #onStart(node: TestNode, atMs: number): void {
-    if (!node.isRunning) return;
-    const { databases } = node.process.node.keyspace;
+  /** A write is lost if the restart took its keys. Those that were deleted, evicted or have expired do not count. */
+  #onRestart(node: TestNode, before: Node, atMs: number): void {
+    const after = node.process.node;
+    this.#runs.set(node, after);
     this.#keep((write) => {
       if (write.holder !== node) return true;
-      const keys = write.command
-        .keyPositions(write.argv)
-        .map((position) => write.argv[position] as ByteString);
-      if (keys.some((key) => databases.some((database) => database.isStored(key)))) return true;
-      this.#lose(
-        write,
-        atMs,
-        'restarted-empty',
-        `${node.name} restarted without it before a replica was promoted`,
-      );
+      const keys = keysOf(write);
+      if (hasData(after, keys, after.nowMs())) return true;
+      if (hasData(before, keys, after.nowMs()))
+        this.#lose(
+          write,
+          atMs,
+          'restarted-empty',
+          `${node.name} restarted without it before a replica was promoted`,
+        );
       return false;
     });
   }
@@ -192,19 +193,16 @@ export class WriteLedger {
     const database = node.process.node.keyspace.databases[0];
     const migrated = this.#migrated.get(node) ?? new Map<ByteString, number>();
     this.#migrated.set(node, migrated);
-    for (const position of command.keyPositions(argv)) {
-      const key = argv[position] as ByteString;
+    for (const key of keysOf({ command, argv }))
       if (database?.isStored(key) !== true) migrated.set(key, atMs);
-    }
   }
 
-  /** Its keys live on where MIGRATE took them: from there it would get lost, if it did. */
-  #hasMoved({ node, command, argv, atMs }: Write): boolean {
-    const migrated = this.#migrated.get(node);
-    if (migrated === undefined) return false;
-    return command
-      .keyPositions(argv)
-      .every((position) => (migrated.get(argv[position] as ByteString) ?? 0) >= atMs);
+  /** MIGRATE has taken its keys to another node, where they count as a new write. */
+  #hasMoved(write: Write): boolean {
+    const keys = keysOf(write);
+    return (
+      keys.length > 0 && keys.every((key) => (this.#migrated.get(write.node)?.get(key) ?? 0) >= write.atMs)
+    );
   }
 
   #lose(write: Write, lostAtMs: number, reason: LossReason, why: string): void {
@@ -212,6 +210,20 @@ export class WriteLedger {
     const call = callOf(write.node, write.session, write.command, write.argv, write.atMs);
     this.#lost.add({ ...call, lostAtMs, reason, why });
   }
+}
+
+function keysOf({ command, argv }: Pick<Write, 'command' | 'argv'>): ByteString[] {
+  return command.keyPositions(argv).map((position) => argv[position] as ByteString);
+}
+
+/** Whether the node has one of the keys. For a write without keys, such as FUNCTION LOAD, any data counts. */
+function hasData({ keyspace, functions }: Node, keys: readonly ByteString[], nowMs: number): boolean {
+  if (keys.length === 0) return keyspace.totalKeys > 0 || (functions?.libraryCount ?? 0) > 0;
+  return keyspace.databases.some((database) =>
+    keys.some(
+      (key) => database.isStored(key) && (database.expiresAtMs(key) ?? Number.POSITIVE_INFINITY) > nowMs,
+    ),
+  );
 }
 
 function isLong(argument: ByteString): boolean {

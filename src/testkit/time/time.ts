@@ -6,15 +6,10 @@ import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js'
 import { limitOf } from '../../base/limit.js';
 import { TimersInStep } from '../../io/fake-timers.js';
 import type { ClockMode } from '../../io/real-time-pump.js';
-import type {
-  AdvanceOptions,
-  StepOptions,
-  WaitCondition,
-  WaitOptions,
-  WhenOptions,
-} from '../../protocol/types/time.js';
+import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../protocol/types/time.js';
 import { type Core, stopped } from '../core.js';
 import type { Events } from '../events/events.js';
+import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
@@ -30,36 +25,31 @@ const NAMED = {
 
 type Parts = Core & { readonly events: Events };
 
-/** A condition of waitFor(), of which the function is about no cluster in particular. */
-type Condition = Exclude<WaitCondition, (...args: never[]) => unknown> | (() => boolean | Promise<boolean>);
-
 export class Time {
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
   readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
-  /** Time followed the test's Date when it was last asked. */
-  #follows = false;
-  /** How it flowed when the cluster was ready; null: nobody has changed it. */
+  /** The mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
-  /** Null: time does not go on by itself when clients wait for it. */
+  /** Only with `clock: 'skipping'`. */
   #skipping: SkippingTime | null = null;
 
-  constructor(kit: Parts, underWay: () => UnderWay | null) {
+  constructor(kit: Parts, inProgress: () => UnderWay | null) {
     const { pump, members, network, log, events } = kit;
     this.#kit = kit;
     const idleTime = new IdleTime(members, pump, network, log);
     this.#virtual = new TimeControl(pump);
     this.#virtual.idleTime = idleTime;
-    this.#control = kit.backend.createTime?.(underWay) ?? this.#virtual;
+    this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
     pump.rush = (targetMs) => idleTime.rush(targetMs);
     pump.onShift = (byMs) => {
       network.shiftTime(byMs);
       events.shiftTimeline(byMs);
     };
     pump.afterWork = () => {
-      if (!this.#waits.isEmpty) this.#waits.check();
+      this.#waits.check();
       this.#skipping?.look();
     };
   }
@@ -96,57 +86,57 @@ export class Time {
     return this.#control.nowMs - startMs;
   }
 
-  async runUntil(condition: Condition, options: WaitOptions = {}): Promise<boolean> {
-    const { held } = await this.#forward('runUntil()', condition, options);
+  async runUntil(condition: Condition, options: WaitOptions = {}, call = 'runUntil()'): Promise<boolean> {
+    const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
+    const held = await withPredicate(this.#kit, condition, (holds) =>
+      this.#control.advanceUntil(holds, limitMs, inStep(options)),
+    );
+    this.#kit.assertRunning();
     return held;
   }
 
   pause(): void {
     this.#firstMode ??= this.#kit.pump.mode;
     this.#skipping?.stop();
-    this.#follows = this.#kit.pump.mode === 'follow';
-    this.#kit.pump.setMode('manual');
+    this.#setMode('manual');
   }
 
   resume(): void {
-    this.#kit.assertRunning();
-    if (this.#skipping !== null) {
-      this.#skipping.start();
-      return;
-    }
     this.#firstMode ??= this.#kit.pump.mode;
-    this.#kit.pump.setMode(this.#follows ? 'follow' : 'flowing');
+    if (this.#skipping !== null) this.#skipping.start();
+    else this.#setMode(this.#firstMode === 'follow' ? 'follow' : 'flowing');
   }
 
-  /** From now on time stands still but for what clients wait for. */
+  #setMode(mode: ClockMode): void {
+    if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
+  }
+
+  /** Starts `clock: 'skipping'`. */
   skip(): void {
     this.#skipping = new SkippingTime(this.#kit, this.#virtual);
   }
 
   /** Time flows as it did before the first pause() or resume(). */
   restoreFlow(): void {
-    if (this.#firstMode !== null && this.#firstMode !== this.#kit.pump.mode)
-      this.#kit.pump.setMode(this.#firstMode);
+    if (this.#firstMode !== null) this.#setMode(this.#firstMode);
     this.#kit.pump.returnToDate();
     this.#firstMode = null;
-    this.#follows = false;
     this.#skipping?.start();
   }
 
   async waitFor(condition: Condition, options: WaitOptions = {}): Promise<number> {
     const startedAtMs = this.#control.nowMs;
-    const { held, limitMs } = await this.#forward('waitFor()', condition, options);
-    if (held) return this.#control.nowMs - startedAtMs;
+    if (await this.runUntil(condition, options, 'waitFor()')) return this.#control.nowMs - startedAtMs;
+    const limitMs = limitOf('waitFor()', options) ?? DEFAULT_WAIT_MS;
     const isNamed = typeof condition === 'string';
     const what = options.what ?? (isNamed ? NAMED[condition] : 'a condition');
     const reason = isNamed ? `: ${this.#kit.topology.problem(condition) ?? ''}` : '';
     const kind = this.#control === this.#virtual ? 'virtual' : 'real';
-    throw this.#kit.events.failure('TIMEOUT', `waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
+    throw this.#kit.events.timeout(`waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
-    const call = 'when()';
-    await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf(call, options));
+    await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf('when()', options));
   }
 
   /** @param what is waited for, for the error: asked when it is needed. */
@@ -157,31 +147,14 @@ export class Time {
   ): Promise<void> {
     this.#kit.assertRunning();
     const startedAtMs = this.#control.nowMs;
-    await this.#waits.wait(
-      condition,
-      () =>
-        this.#kit.events.failure(
-          'TIMEOUT',
-          `waited ${timeoutMs} ms of real time (${this.#control.nowMs - startedAtMs} ms of virtual time) for ${what()}`,
-        ),
-      timeoutMs,
+    if (await this.#waits.wait(condition, timeoutMs)) return;
+    const virtualMs = this.#control.nowMs - startedAtMs;
+    throw this.#kit.events.timeout(
+      `waited ${timeoutMs} ms of real time (${virtualMs} ms of virtual time) for ${what()}`,
     );
   }
 
-  async #forward(
-    call: string,
-    condition: Condition,
-    options: WaitOptions,
-  ): Promise<{ readonly held: boolean; readonly limitMs: number }> {
-    const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const test =
-      typeof condition === 'function' ? condition : () => this.#kit.topology.problem(condition) === null;
-    const held = await this.#control.advanceUntil(test, limitMs, inStep(options));
-    this.#kit.assertRunning();
-    return { held, limitMs };
-  }
-
-  /** The cluster ends: nobody waits any longer. */
+  /** Fails the waits in real time, because the nodes have stopped. */
   endWaits(): void {
     this.#waits.failAll(stopped());
   }
@@ -192,8 +165,8 @@ export class Time {
   }
 
   /**
-   * Sockets have not settled before that has had a turn, again and again.
-   * @returns a function that takes it back.
+   * Adds a round trip to another process to every turn of settle().
+   * @returns a function that removes it.
    */
   settleWith(turn: () => Promise<void>): () => void {
     this.#virtual.turnsElsewhere.add(turn);
