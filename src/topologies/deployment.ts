@@ -384,7 +384,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * The acknowledged writes that a failover or a restart has lost, each with the time and the reason. It covers the
-   * last 50,000 writes, including those of `node.command()`.
+   * last 50,000 writes, including those of `node.command()`. After a restart it lists only writes whose keys are missing,
+   * not those whose keys have an older value.
    * @example
    * expect(cluster.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'not-replicated' }]);
    */

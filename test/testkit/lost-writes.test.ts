@@ -1,6 +1,6 @@
 /** lostWrites(): which acknowledged writes are gone, and why that was possible. */
 import { describe, expect, it } from 'vitest';
-import { type Cluster, keyForSlot, type TestNode } from '../../src/index.js';
+import { type Cluster, keyForSlot, startServer, type TestNode } from '../../src/index.js';
 import { START_TIME, startStill } from './testkit.js';
 
 const KEYS = ['a', 'b', 'c'].map((prefix) => keyForSlot(0, { prefix }));
@@ -21,6 +21,16 @@ describe('lostWrites()', () => {
     await cluster.waitFor('ok');
     await replica.command('INCR', KEYS[0]!);
     expect(cluster.lostWrites()).toEqual([]);
+  });
+
+  it('forgets only the writes of the database that FLUSHDB empties', async () => {
+    await using server = await startServer();
+    await server.primary.command('SET', 'kept', 1);
+    await server.primary.command('SELECT', 1);
+    await server.primary.command('SET', 'flushed', 1);
+    await server.primary.command('FLUSHDB');
+    await server.primary.restart();
+    expect(server.lostWrites()).toMatchObject([{ keys: ['kept'] }]);
   });
 
   it('keeps the beginning of a long value', async () => {

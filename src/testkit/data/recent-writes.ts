@@ -13,6 +13,7 @@ export interface Write {
   readonly session: Session;
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
+  readonly db: number;
   readonly atMs: number;
   /** The node that has it: the one that executed it, later the replica that was promoted with it. */
   holder: TestNode;
@@ -28,7 +29,7 @@ export const MOST_WRITE_BYTES = 32_000_000;
 const PAGE_BYTES = 400_000;
 
 /** What writes that follow each other mostly share. */
-type Origin = Pick<Write, 'node' | 'session' | 'command' | 'replicationId'>;
+type Origin = Pick<Write, 'node' | 'session' | 'command' | 'db' | 'replicationId'>;
 
 /** Some writes one after the other, each thing about them in a list of its own. */
 class Page {
@@ -58,10 +59,11 @@ class Page {
     if (
       last?.session !== session ||
       last.command !== command ||
+      last.db !== session.dbIndex ||
       last.node !== node ||
       last.replicationId !== replicationId
     ) {
-      this.#origins.push({ node, session, command, replicationId });
+      this.#origins.push({ node, session, command, db: session.dbIndex, replicationId });
     }
     this.#originOf[index] = this.#origins.length - 1;
     this.#times[index] = atMs;

@@ -76,7 +76,8 @@ export class WriteLedger {
     this.#catchUp();
     if (NO_WRITES.has(command.fullName)) {
       if (command.fullName === 'migrate') this.#onMigrated(node, command, argv, atMs);
-      else this.#keep(({ holder }) => holder !== node);
+      else if (command.fullName === 'flushall') this.#keep(({ holder }) => holder !== node);
+      else this.#keep(({ holder, db }) => holder !== node || db !== session.dbIndex);
       return;
     }
     this.#runs.set(node, node.process.node);
