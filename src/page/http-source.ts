@@ -11,7 +11,7 @@ export function httpSource(token: string): Source {
         headers: { Authorization: `Bearer ${token}` },
         body: JSON.stringify(params),
       }).catch((cause: unknown) => {
-        throw new Error('The cluster does not answer any more: it was stopped, or its process ended.', {
+        throw new Error('The cluster does not answer any more: it was stopped, or its process stopped.', {
           cause,
         });
       });

@@ -164,9 +164,9 @@ describe('verbs', () => {
     const failover = JSON.parse(await ask('failover', first, '--json')) as { readonly demoted: string };
     expect(failover.demoted).toBe(`127.0.0.1:${first}`);
     await ask('kill', second);
-    expect(await ask('timeline', '--last', '1', '--kind', 'stopped')).toContain('process ended');
+    expect(await ask('timeline', '--last', '1', '--kind', 'stopped')).toContain('process stopped');
     expect(JSON.parse(await ask('partition', first, '--one-way', '--json'))).toMatchObject({
-      description: expect.stringContaining(`127.0.0.1:${first} no longer reaches the others`),
+      description: expect.stringContaining(`127.0.0.1:${first} cannot reach the others`),
     });
     expect(await ask('verbs')).toContain('  advance            Moves virtual time forward');
     expect(await ask('failover', '--help')).toContain('redis-test-cluster failover <target> [--mode ...]');

@@ -14,7 +14,7 @@ import { methodNames } from './scenarios.js';
 const key = keyForSlot(0);
 const TIMEOUTS = ['timeout', 'limit', 'timeoutMs'];
 const HITS = { times: 2, after: 1, probability: 0.5 };
-const HITS_TEXT = 'with probability 0.5 2 time(s) after the first 1';
+const HITS_TEXT = 'with probability 0.5 2 times after the first 1';
 const nameOf = (node) => node?.name ?? node;
 
 /** An in-memory RESP3 client, and a filter that selects it by every field. */
@@ -78,9 +78,9 @@ async function linkFaults(call, cluster, local) {
   };
   const cut = { scope: 'bus', oneWay: true };
   expect(await described('partition', { group: [a], others: [b], ...cut })).toContain(
-    `no longer reaches ${b.name} (bus)`,
+    `cannot reach ${b.name} (bus)`,
   );
-  expect(await described('isolate', { node: a, ...cut })).toContain('no longer reaches the others (bus)');
+  expect(await described('isolate', { node: a, ...cut })).toContain('cannot reach the others (bus)');
   const filter = {
     from: a,
     to: [b],

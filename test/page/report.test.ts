@@ -37,7 +37,7 @@ describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
     });
     await page.getByText(`waited 1000 ms of virtual time for ${what}`).waitFor();
     await page.locator('.repeat', { hasText: /^await startCluster\(.*seed: 42/ }).waitFor();
-    await page.locator('.timeline li', { hasText: 'process ended' }).waitFor();
+    await page.locator('.timeline li', { hasText: 'process stopped' }).waitFor();
     await page.getByRole('tab', { name: 'Clients' }).click();
     await page.getByText('PING "<img src=x onerror=alert(2)>"').waitFor();
     expect(await page.locator('img').count()).toBe(0);

@@ -234,7 +234,7 @@ describe('waitFor()', () => {
     await expect(failed).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced; 127\.0\.0\.1:\d+ says cluster_state:fail\nlast events \(seed 4\):\n/,
+        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced\nlast events \(seed 4\):\n/,
       ),
     );
     const lines = await failed.then(
@@ -250,17 +250,13 @@ describe('waitFor()', () => {
     const config = { 'cluster-require-full-coverage': 'no' };
     const alone = await startStill({ masters: 3, replicas: 0, config });
     await alone.masters[0]!.kill();
-    await expect(alone.waitFor('ok', { timeout: 0 })).rejects.toMatchObject(
-      failure(
-        'TIMEOUT',
-        `master ${alone.nodes[0]!.name} is stopped and has not been replaced; 5461 slots have no running master`,
-      ),
-    );
+    expect(alone.problem('ok')).toBe(`master ${alone.nodes[0]!.name} is stopped and has not been replaced`);
+    const partial = await startStill({ masters: 3, replicas: 0, config });
+    await partial.masters[0]!.command('CLUSTER', 'DELSLOTS', 0, 1);
+    expect(partial.problem('ok')).toBe('2 slots have no running master');
     const covered = await startStill({ masters: 3, replicas: 0 });
-    await covered.masters[0]!.kill();
-    await expect(covered.waitFor('ok', { timeout: '1m' })).rejects.toMatchObject(
-      failure('TIMEOUT', `has not been replaced; ${covered.nodes[1]!.name} says cluster_state:fail`),
-    );
+    await covered.masters[0]!.command('CLUSTER', 'DELSLOTS', 0);
+    expect(covered.problem('ok')).toBe(`${covered.nodes[0]!.name} reports cluster_state:fail`);
     const replicated = await startStill();
     const [master] = replicated.masters;
     await master!.command('CONFIG', 'SET', 'requirepass', 'secret');

@@ -15,7 +15,7 @@ const NAMES = new Map([
 /** One event of each kind, with the words for it. */
 const WORDS: readonly [event: NodeEvent, words: string][] = [
   [{ kind: 'started' }, 'process started'],
-  [{ kind: 'stopped' }, 'process ended'],
+  [{ kind: 'stopped' }, 'process stopped'],
   [{ kind: 'internal-error', message: 'get: it broke' }, 'INTERNAL ERROR get: it broke'],
   [{ kind: 'state-changed', ok: true }, 'cluster state changed: ok'],
   [{ kind: 'state-changed', ok: false }, 'cluster state changed: fail'],
@@ -50,7 +50,7 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
   ],
   [
     { kind: 'vote-received', from: B, epoch: 7, votes: 2 },
-    'has 2 vote(s) in epoch 7, the last from 127.0.0.1:7002',
+    'has 2 votes in epoch 7, the last from 127.0.0.1:7002',
   ],
   [{ kind: 'election-expired', epoch: 7 }, 'times out in the election of epoch 7'],
   [{ kind: 'election-won', epoch: 7 }, 'won the election of epoch 7'],
@@ -70,11 +70,11 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
   ],
   [
     { kind: 'slots-moved', from: A, to: B, slotCount: 3, epoch: 8 },
-    'sees 3 slot(s) move from 127.0.0.1:7001 to 127.0.0.1:7002 (epoch 8)',
+    'sees 3 slots move from 127.0.0.1:7001 to 127.0.0.1:7002 (epoch 8)',
   ],
   [
     { kind: 'slots-moved', from: null, to: B, slotCount: 1, epoch: 8 },
-    'sees 1 slot(s) move to 127.0.0.1:7002 (epoch 8)',
+    'sees 1 slot move to 127.0.0.1:7002 (epoch 8)',
   ],
   [{ kind: 'config-epoch-changed', epoch: 9, reason: 'collision' }, 'has config epoch 9 now (collision)'],
   [{ kind: 'manual-failover', step: 'paused' }, 'manual failover: paused'],
@@ -135,7 +135,7 @@ describe('the timeline', () => {
     const told = (node: string, words: string): number =>
       lines.findIndex((line) => line.includes(` ${node} `) && line.includes(words));
     const story = [
-      told(victim!.name, 'process ended'),
+      told(victim!.name, 'process stopped'),
       told(replica!.name, `lost the link to its master ${victim!.name} (offset `),
       told(voter!.name, `marks ${victim!.name} as possibly failing (PFAIL)`),
       told(replica!.name, 'cluster state changed: fail'),
@@ -144,7 +144,7 @@ describe('the timeline', () => {
       told(voter!.name, `votes for ${replica!.name} in epoch 7`),
       told(replica!.name, 'won the election of epoch 7'),
       told(replica!.name, `is now master of 5461 slots, in place of ${victim!.name} (epoch 7)`),
-      told(other!.name, `sees 5461 slot(s) move from ${victim!.name} to ${replica!.name} (epoch 7)`),
+      told(other!.name, `sees 5461 slots move from ${victim!.name} to ${replica!.name} (epoch 7)`),
       told(other!.name, 'cluster state changed: ok'),
     ];
     expect(story).not.toContain(-1);
@@ -159,7 +159,9 @@ describe('the timeline', () => {
     expect(cluster.timeline()).toBe('');
     await cluster.advance('2s');
     await cluster.nodes[0]!.kill();
-    expect(cluster.timeline()).toContain(`    +2.000s  ${cluster.nodes[0]!.name.padEnd(15)}  process ended`);
+    expect(cluster.timeline()).toContain(
+      `    +2.000s  ${cluster.nodes[0]!.name.padEnd(15)}  process stopped`,
+    );
     expect(cluster.timeline({ since: 0 })).toContain('process started');
   });
 
@@ -172,7 +174,7 @@ describe('the timeline', () => {
     await cluster.waitFor('ok');
     const lines = cluster.timeline({ since }).split('\n');
     expect(lines.slice(0, 3)).toContainEqual(
-      expect.stringMatching(/^ {4}\+0\.000s {2}127\.0\.0\.1:\d+ +process ended$/),
+      expect.stringMatching(/^ {4}\+0\.000s {2}127\.0\.0\.1:\d+ +process stopped$/),
     );
     expect(cluster.timeline({ since, last: 3 })).toBe(lines.slice(-3).join('\n'));
     expect(cluster.timeline({ last: 0 })).toBe('');

@@ -101,7 +101,7 @@ describe('in the middle of a pipeline', () => {
     const cluster = await startStill();
     const old = cluster.nodeForSlot(0);
     await expect(cluster.failover(old, { after: { commands: 1, timeout: '20ms' } })).rejects.toMatchObject(
-      failure('TIMEOUT', `1 command(s) at ${old.name} before its failover, saw 0`),
+      failure('TIMEOUT', `1 command at ${old.name} before its failover, saw 0`),
     );
     expect(cluster.faults).toEqual([]);
     expect(old.role).toBe('master');

@@ -196,7 +196,7 @@ it('is told what is wrong', async () => {
   const bad = (options: object): Promise<unknown> => cluster.migrateSlot(options as never);
   const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
   await expect(bad({ to: target })).rejects.toMatchObject(refuses('takes either a slot or a key'));
-  await expect(bad({ slot: 1, to: source })).rejects.toMatchObject(refuses('has slot 1 already'));
+  await expect(bad({ slot: 1, to: source })).rejects.toMatchObject(refuses('already owns slot 1'));
   await expect(bad({ slot: 1, to: 'a' })).rejects.toMatchObject(refuses('to must be a node of this cluster'));
   await expect(bad({ slot: 1, to: source.replicas[0] })).rejects.toMatchObject(
     refuses('to must be a master'),

@@ -1,7 +1,8 @@
 /** One line of progress: rewritten in place on a terminal, and repeated now and then in a log. */
+
+import { counted } from '../../base/words.js';
 import { realNowMs } from '../../io/natives.js';
 import type { ExploreCoverage } from '../types.js';
-import { counted } from './summary.js';
 
 const QUIET_START_MS = 1000;
 const TERMINAL_INTERVAL_MS = 100;

@@ -1,5 +1,7 @@
 /** Turns runs into results, errors and the HTML report. */
+
 import { inspect } from 'node:util';
+import { counted } from '../../base/words.js';
 import { writePageFile } from '../../report/page-file.js';
 import { reportFolderOf } from '../../report/reported.js';
 import { fromByteString } from '../../resp/byte-string.js';
@@ -13,7 +15,7 @@ import { diagnose, subjectOf } from './diagnose.js';
 import { errorLines } from './error-text.js';
 import { remedyFor } from './remedies.js';
 import { type Step, stepsOf, storyLines } from './story.js';
-import { counted, type Status, summaryOf } from './summary.js';
+import { type Status, summaryOf } from './summary.js';
 
 const STORY_STEPS = 8;
 const DIAGRAM_STEPS = 20;

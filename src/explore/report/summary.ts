@@ -1,4 +1,5 @@
 /** Says how much an exploration covered, and what it did not. */
+import { counted } from '../../base/words.js';
 import type { Group } from '../shrink.js';
 import type { ExploreCoverage } from '../types.js';
 
@@ -11,10 +12,6 @@ export interface Status {
   /** The limit that ended the search. */
   readonly stoppedBy: string | null;
   readonly unconfirmed: readonly Group[];
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 export function summaryOf(

@@ -21,9 +21,6 @@ Examples:
        ./redis-server --port 7777 --replicaof 127.0.0.1 8888
        ./redis-server /etc/myredis.conf --loglevel verbose -
        ./redis-server /etc/myredis.conf --loglevel verbose
-
-Sentinel mode:
-       ./redis-server /etc/sentinel.conf --sentinel
 `;
 
 function usageOf(name: string): string {

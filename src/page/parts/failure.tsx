@@ -1,8 +1,8 @@
 /** The top of a report: the failure, what was wrong with the nodes at that time, and how to reproduce it. */
 import type { JSX } from 'preact';
+import { listed } from '../../base/words.js';
 import type { Picture } from '../../report/picture.js';
 import type { Recorded } from '../../report/write-page.js';
-import { listed } from '../words.js';
 import { Exchange } from './clients.js';
 import { Scroll } from './scroll.js';
 

@@ -2,11 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
+import { counted } from '../../base/words.js';
 import type { NodePicture, Picture } from '../../report/picture.js';
 import { hueOf } from '../colours.js';
 import { CENTRE, type PlacedNode, type Point, partedBy, placeNodes } from '../layout.js';
 import { act, isAlive, isStandalone, picture, selected, shortName } from '../store.js';
-import { counted } from '../words.js';
 import { blocks, Partitions, partitionsOf, smallerSide } from './partitions.js';
 import { Slots } from './slot-ring.js';
 

@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { listed } from '../../base/words.js';
 import { type EventRow, foldEvents } from '../fold-events.js';
 import { act, events, isAlive, nodeNames, shortName, startMs } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
-import { listed } from '../words.js';
 import { Scroll } from './scroll.js';
 
 /** The kinds of event in each choice of the filter. */

@@ -1,7 +1,7 @@
 /** How the nodes see each other: a row for each distinct view, a column for each node. */
 import type { JSX } from 'preact';
+import { counted, listed } from '../../base/words.js';
 import { picture, selected, shortName } from '../store.js';
-import { counted, listed } from '../words.js';
 import { Scroll } from './scroll.js';
 
 const MEANINGS: Readonly<Record<string, readonly [sign: string, words: string]>> = {

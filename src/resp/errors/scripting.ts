@@ -44,7 +44,7 @@ export const BAD_SCRIPT_FLUSH = new ErrorReply('ERR SCRIPT FLUSH only support SY
 export const SCRIPT_DEBUG_IN_PIPELINE = new ErrorReply('ERR SCRIPT DEBUG must be called outside a pipeline');
 /** Ours alone: an OK would let a script run to its end that somebody means to step through. */
 export const NO_SCRIPT_DEBUGGER = new ErrorReply(
-  'ERR there is no Lua debugger here: SCRIPT DEBUG YES and SYNC are refused. Debug the script at a redis-server',
+  'ERR SCRIPT DEBUG YES and SYNC are not supported. Use a real server to debug scripts',
 );
 export const BAD_SCRIPT_DEBUG = new ErrorReply('ERR Use SCRIPT DEBUG YES/SYNC/NO');
 

@@ -1,5 +1,7 @@
 /** Events as lines that a person reads: virtual time, node, what it saw or did. */
+
 import { escaped } from '../../base/arguments.js';
+import { counted } from '../../base/words.js';
 import type { ClusterLogEntry } from '../../protocol/types/events.js';
 
 /** Turns a node id into something short, such as `127.0.0.1:7001`. */
@@ -55,7 +57,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'loaded':
       return 'has loaded its data';
     case 'stopped':
-      return 'process ended';
+      return 'process stopped';
     case 'internal-error':
       return `INTERNAL ERROR ${event.message}`;
     case 'state-changed':
@@ -89,14 +91,14 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'vote-denied':
       return `denies its vote to ${nameOf(event.to)} in epoch ${event.epoch}: ${event.reason}`;
     case 'vote-received':
-      return `has ${event.votes} vote(s) in epoch ${event.epoch}, the last from ${nameOf(event.from)}`;
+      return `has ${counted(event.votes, 'vote')} in epoch ${event.epoch}, the last from ${nameOf(event.from)}`;
     case 'election-expired':
       return `times out in the election of epoch ${event.epoch}`;
     case 'election-won':
       return `won the election of epoch ${event.epoch}`;
     case 'promoted':
       if (event.slotCount === 0) return `is now master in place of ${nameOf(event.formerMaster)}`;
-      return `is now master of ${event.slotCount} slots, in place of ${nameOf(event.formerMaster)} (epoch ${event.epoch})`;
+      return `is now master of ${counted(event.slotCount, 'slot')}, in place of ${nameOf(event.formerMaster)} (epoch ${event.epoch})`;
     case 'became-replica':
       return `is now a replica of ${nameOf(event.of)}`;
     case 'role-seen':
@@ -104,7 +106,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
         ? `sees ${nameOf(event.node)} as a master`
         : `sees ${nameOf(event.node)} as a replica of ${event.of === null ? 'an unknown node' : nameOf(event.of)}`;
     case 'slots-moved':
-      return `sees ${event.slotCount} slot(s) move ${event.from === null ? '' : `from ${nameOf(event.from)} `}to ${nameOf(event.to)} (epoch ${event.epoch})`;
+      return `sees ${counted(event.slotCount, 'slot')} move ${event.from === null ? '' : `from ${nameOf(event.from)} `}to ${nameOf(event.to)} (epoch ${event.epoch})`;
     case 'config-epoch-changed':
       return `has config epoch ${event.epoch} now (${event.reason})`;
     case 'manual-failover':

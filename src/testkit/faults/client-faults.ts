@@ -3,6 +3,7 @@
 import { types } from 'node:util';
 import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
+import { counted } from '../../base/words.js';
 import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
 import type { HandlerReply, RefuseOptions, StrikesAt } from '../../protocol/types/client-faults.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
@@ -156,7 +157,7 @@ export class ClientFaults {
     if ('closeAfterReplies' in spec) return lastReplyEffect(spec.closeAfterReplies, ending);
     const bytes = spec.truncate;
     return {
-      words: `truncates the reply after ${bytes} byte(s)`,
+      words: `truncates the reply after ${counted(bytes, 'byte')}`,
       fateOf: () => ({ kind: 'run', reply: { kind: 'cut', bytes, ending } }),
     };
   }

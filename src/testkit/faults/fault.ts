@@ -2,6 +2,7 @@
 
 import { BoundedLog } from '../../base/bounded-log.js';
 import { type LimitOptions, limitOf } from '../../base/limit.js';
+import { counted } from '../../base/words.js';
 import { checkCalls } from '../../protocol/check-calls.js';
 import { truncateFields } from '../events/truncation.js';
 
@@ -63,7 +64,7 @@ export class Fault<Hit = unknown> implements Disposable {
     const call = 'whenHit()';
     await this.#registry.when(
       () => this.#hits >= times,
-      () => `${this.description}: ${times} hit(s), had ${this.#hits}`,
+      () => `${this.description}: ${counted(times, 'hit')}, had ${this.#hits}`,
       limitOf(call, options),
     );
   }

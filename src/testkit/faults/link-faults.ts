@@ -77,7 +77,8 @@ export class LinkFaults {
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
       scopes.has(traffic) &&
       ((here.has(from) && there.has(to)) || (!oneWay && there.has(from) && here.has(to)));
-    const words = `${[...here].join(', ')} ${oneWay ? 'no longer reaches' : 'is partitioned from'} ${others === undefined ? 'the others' : [...there].join(', ')}`;
+    const verb = oneWay ? 'cannot reach' : `${here.size === 1 ? 'is' : 'are'} partitioned from`;
+    const words = `${[...here].join(', ')} ${verb} ${others === undefined ? 'the others' : [...there].join(', ')}`;
     const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses);
     partition.sides = { group: [...here], others: [...there], oneWay };
     return partition;

@@ -2,6 +2,7 @@
 
 import { invalid } from '../../base/arguments.js';
 import { toMilliseconds } from '../../base/duration.js';
+import { counted } from '../../base/words.js';
 import type { Delay, HitOptions } from '../../protocol/types/faults.js';
 import type { Random } from '../../time/random.js';
 
@@ -45,7 +46,7 @@ export function describeHits({ times, after, probability }: HitOptions, parts: r
   return [
     ...parts,
     probability === undefined ? '' : `with probability ${probability}`,
-    times === undefined ? '' : `${times} time(s)`,
+    times === undefined ? '' : counted(times, 'time'),
     after === undefined ? '' : `after the first ${after}`,
   ]
     .filter((part) => part !== '')

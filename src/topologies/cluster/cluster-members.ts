@@ -95,7 +95,7 @@ export async function reshard(kit: ClusterKit, options: ReshardOptions): Promise
   if (slots > available)
     invalid(
       call,
-      `slots must be a whole number from 1 to ${available}, which is all they have; got ${show(slots)}`,
+      `slots must be a whole number from 1 to ${available}, the number that the source masters own; got ${show(slots)}`,
     );
   const moves = planReshard(from, to, slots);
   await moveSlots(kit, moves);

@@ -58,7 +58,7 @@ function endsOf(
   const moving = slot ?? slotForKey(key as string);
   const source = kit.nodes.nodeForSlot(moving);
   const target = checkMaster(call, 'to', to);
-  if (source === target) invalid(call, `${target.name} has slot ${moving} already`);
+  if (source === target) invalid(call, `${target.name} already owns slot ${moving}`);
   if (source.state !== 'running')
     invalid(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
   return { slot: moving, source, target };

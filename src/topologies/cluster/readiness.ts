@@ -37,9 +37,7 @@ export function readinessProblem(nodes: readonly TestNode[]): string | null {
   if (symptom === null) return null;
   const known = nodes.find(({ state }) => state === 'running')?.instance.node.cluster?.state.nodes;
   const down = nodes.find((node) => node.state !== 'running' && (known?.get(node.id)?.slots.count ?? 0) > 0);
-  return down === undefined
-    ? symptom
-    : `master ${down.name} is ${down.state} and has not been replaced; ${symptom}`;
+  return down === undefined ? symptom : `master ${down.name} is ${down.state} and has not been replaced`;
 }
 
 function symptomOf(nodes: readonly TestNode[]): string | null {
@@ -62,12 +60,12 @@ function symptomOf(nodes: readonly TestNode[]): string | null {
 }
 
 function problemOf(node: TestNode, { ok, myself }: ClusterState): string | null {
-  if (!ok) return `${node.name} says cluster_state:fail`;
+  if (!ok) return `${node.name} reports cluster_state:fail`;
   if (myself.isMaster) return null;
   if (!node.instance.node.replication.isMasterLinkUp()) return `${node.name} is not in sync with its master`;
   const { master } = node;
   if (master?.isRunning !== true) return null;
-  if (!isOnline(master, node)) return `${master.name} does not count ${node.name} as online`;
+  if (!isOnline(master, node)) return `${master.name} does not list ${node.name} as an online replica`;
   return listsReplica(master, myself)
     ? null
     : `${master.name} does not list ${node.name} in CLUSTER SLOTS yet`;

@@ -584,7 +584,7 @@ describe('the HTTP API', () => {
       JSON.parse(data as string) as unknown,
     ]);
     expect(events).toEqual([
-      [numbers, expect.objectContaining({ node: a.name, kind: 'stopped', text: 'process ended' })],
+      [numbers, expect.objectContaining({ node: a.name, kind: 'stopped', text: 'process stopped' })],
       [numbers + 1, expect.objectContaining({ node: b.name, kind: 'stopped', number: numbers + 1 })],
     ]);
   });

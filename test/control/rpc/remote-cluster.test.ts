@@ -144,7 +144,7 @@ describe('a remote cluster', () => {
     await expect(shared.waitFor(() => false, { timeout: '1s', what: 'a wonder' })).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waitFor\(\): waited 1000 ms of virtual time for a wonder\nlast events \(seed 1\):\n(.*\n)*.*process ended/,
+        /^waitFor\(\): waited 1000 ms of virtual time for a wonder\nlast events \(seed 1\):\n(.*\n)*.*process stopped/,
       ),
     );
     await expect(shared.waitFor({ event: 'promoted', slot: 1 } as never)).rejects.toMatchObject(

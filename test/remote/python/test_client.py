@@ -35,8 +35,8 @@ def test_a_fault_is_its_own_handle(redis_cluster):
 
 def test_both_spellings_of_names(redis_cluster):
     node = redis_cluster.nodes()[0]["name"]
-    assert "no longer reaches" in redis_cluster.isolate(node, one_way=True)["description"]
-    assert "no longer reaches" in redis_cluster.isolate(node=node, oneWay=True)["description"]
+    assert "cannot reach" in redis_cluster.isolate(node, one_way=True)["description"]
+    assert "cannot reach" in redis_cluster.isolate(node=node, oneWay=True)["description"]
     assert node in redis_cluster.drop_messages(from_=node)["description"]
     assert redis_cluster.command(node=node, args=["ECHO", "a"]) == "a"
     assert redis_cluster.commandBuffer(node=node, args=["ECHO", "a"]) == "YQ=="

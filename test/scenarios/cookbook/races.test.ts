@@ -54,7 +54,7 @@ describe('23. a slot migrates while its shard fails over', () => {
     await source.restart();
     await cluster.advance('30s');
     // While it imports a slot, a node takes no news of its owner; and its owner has become a replica.
-    expect(cluster.problem('ok')).toContain(`${target.name} says cluster_state:fail`);
+    expect(cluster.problem('ok')).toContain(`${target.name} reports cluster_state:fail`);
     expect(await target.command('CLUSTER', 'SETSLOT', 0, 'STABLE')).toBe('OK');
     await cluster.waitFor('ok');
     expect(await redis.incr(key)).toBe(2);

@@ -1,6 +1,7 @@
 /** Snapshots of built-in nodes. Their keyspaces are read and written directly, at one instant, with no client's command in between. */
 
 import { RedisTestClusterError } from '../../../base/error.js';
+import { counted } from '../../../base/words.js';
 import type { KnownCommand } from '../../../commands/known-command.js';
 import { valueLimitsOf } from '../../../commands/value-limits.js';
 import type { RealTimePump } from '../../../io/real-time-pump.js';
@@ -94,7 +95,7 @@ function checkDatabases({ node, databases }: Plan): void {
   for (const db of databases.keys())
     if (db >= length)
       refuseRestore(
-        `the snapshot has keys in database ${db}, but ${node.name} (release ${node.version}) has ${length} database(s). ${remedy}`,
+        `the snapshot has keys in database ${db}, but ${node.name} (release ${node.version}) has ${counted(length, 'database')}. ${remedy}`,
       );
 }
 

@@ -1,5 +1,6 @@
 /** Starts a failover, waits until all nodes see it, and leaves the old master in the requested state. */
 
+import { counted } from '../../../base/words.js';
 import type { FailoverOptions, FailoverResultOf } from '../../../protocol/types/topology.js';
 import type { ClientFault } from '../../../testkit/faults/client-faults.js';
 import type { Partition } from '../../../testkit/faults/link-faults.js';
@@ -82,7 +83,7 @@ class Failover {
     try {
       await this.#kit.time.waitInRealTime(
         () => seen() >= commands && master.instance.hasAnswered,
-        () => `${commands} command(s) at ${master.name} before its failover, saw ${seen()}`,
+        () => `${counted(commands, 'command')} at ${master.name} before its failover, saw ${seen()}`,
         limitMs,
       );
       return hold;
