@@ -145,6 +145,8 @@ export interface Instance extends ClientHost {
   keysInSlot(slot: number, most: number): ByteString[];
   /** The keys of database 0. */
   keyNames(): Promise<readonly ByteString[]>;
+  /** Polls a real server for the number of its keys; 0 if it does not reply. */
+  countKeys?(): Promise<number>;
 }
 
 /** What can be read synchronously from a running node. For a real server it is the state at the last poll. */

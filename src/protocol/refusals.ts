@@ -27,10 +27,16 @@ const REMEDIES: Readonly<Record<Capability, string>> = {
 };
 
 export function lacking(call: string, kind: BackendKind, capability: Capability): RedisTestClusterError {
-  return new RedisTestClusterError(
-    'UNSUPPORTED',
-    `${call}: not supported on ${BACKENDS[kind]}. ${REMEDIES[capability]}`,
-  );
+  return unsupported(call, REMEDIES[capability], kind);
+}
+
+/** A refusal that depends on the state of real servers. Those that depend only on the call are declared in methods/. */
+export function unsupported(
+  call: string,
+  remedy: string,
+  kind: BackendKind = 'process',
+): RedisTestClusterError {
+  return new RedisTestClusterError('UNSUPPORTED', `${call}: not supported on ${BACKENDS[kind]}. ${remedy}`);
 }
 
 /** @param call appears in the message only. @throws RedisTestClusterError UNSUPPORTED, NOT_ALLOWED */

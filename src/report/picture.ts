@@ -14,8 +14,7 @@ import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { stateOf } from '../topologies/cluster/cluster-state-of.js';
 import type { Deployment } from '../topologies/deployment.js';
-import { askServers } from './ask-servers.js';
-import { type KeysPicture, keysOf } from './keys-picture.js';
+import { countKeys, type KeysPicture, keysPicture } from './keys-picture.js';
 
 export interface Picture {
   readonly topology: TopologyKind;
@@ -130,12 +129,9 @@ export async function pictureOf(
   handles: Numbering,
   mostCommands = MOST_COMMANDS,
 ): Promise<Picture> {
-  const picture = pictureAtOnce(cluster, handles, mostCommands);
-  return cluster.hasVirtualTime ? picture : { ...picture, ...(await askServers(cluster, picture.nodes)) };
-}
-
-function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: number): Picture {
-  const { nodes } = cluster;
+  const nodes = [...cluster.nodes];
+  // This polls real servers, so it comes first.
+  const keys = await Promise.all(nodes.map(countKeys));
   const views = viewsOf(nodes);
   const clients = nodes.flatMap((node) => clientsOf(node));
   const messages = cluster.inFlight();
@@ -147,7 +143,7 @@ function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: nu
     startMs: cluster.parts.events.timelineStartMs,
     isFlowing: cluster.parts.pump.mode !== 'manual',
     problem: cluster.problem('ok'),
-    nodes: nodes.map((node, index) => nodePicture(node, views[index] ?? '')),
+    nodes: nodes.map((node, index) => nodePicture(node, views[index] ?? '', keys[index]?.total ?? 0)),
     clients: clients.slice(0, MOST_CLIENTS).map((session) => clientPicture(cluster, session)),
     clientCount: clients.length,
     commands: commandsOf(cluster, mostCommands),
@@ -162,7 +158,7 @@ function pictureAtOnce(cluster: Deployment, handles: Numbering, mostCommands: nu
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
     }),
     messageCount: messages.length,
-    keys: keysOf(nodes),
+    keys: keysPicture(keys.filter((_, index) => nodes[index]?.role === 'master')),
   };
 }
 
@@ -199,7 +195,7 @@ function flagsOf(seen: ClusterNode): string[] {
   return flags;
 }
 
-function nodePicture(node: TestNode, sees: string): NodePicture {
+function nodePicture(node: TestNode, sees: string, keys: number): NodePicture {
   const state = stateOf(node);
   const running = node.isRunning ? node.instance.node : null;
   const master = node.master?.isRunning === true ? node.master.instance.node : null;
@@ -217,7 +213,7 @@ function nodePicture(node: TestNode, sees: string): NodePicture {
     offset,
     lag: running === null || master === null ? null : Math.max(0, master.replication.offset() - offset),
     isLinked: running?.isReplica === true && running.replication.isMasterLinkUp(),
-    keys: running === null ? 0 : (node.instance.builtIn?.node.keyspace.totalKeys ?? 0),
+    keys,
     clients: running === null ? 0 : clientsOf(node).length,
     moving: state === null ? [] : movingOf(state),
     sees,

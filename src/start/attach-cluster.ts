@@ -1,8 +1,8 @@
 /** attachCluster(): a handle for a cluster that is already running. */
 
-import { whileAwake } from '../backends/process/while-awake.js';
 import { tracedAsync } from '../base/call-site.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
+import { holdProcessFor } from '../io/natives.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './attach-options.js';
@@ -34,7 +34,7 @@ async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: Atta
   const resolved = resolveAttachOptions(seeds, options);
   const { AttachedBackend } = await import('../backends/attached/attached-backend.js');
   const { firstContact } = await import('../backends/attached/first-contact.js');
-  return await whileAwake(async () => {
+  const open = async (): Promise<Cluster> => {
     const log = new EventLog();
     const backend = new AttachedBackend(
       resolved,
@@ -61,5 +61,6 @@ async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: Atta
       await backend.close();
       throw error;
     }
-  });
+  };
+  return await holdProcessFor(open());
 }

@@ -37,6 +37,16 @@ function ioredis(cluster: Cluster): IoRedis {
 }
 
 describe('a cluster of redis-server', { ...needs(program('redis-server')), timeout: 60_000 }, () => {
+  it("counts keys for the web UI without using the connection of a node's command()", async () => {
+    await using cluster = await startCluster(1, 0, { engine: 'redis-server' });
+    const node = cluster.nodeForSlot(0);
+    await node.command('SET', key, 'value');
+    await node.command('MULTI');
+    const picture = (await new ApiSession(cluster).call('picture', {})) as Picture;
+    expect(await node.command('EXEC')).toEqual([]);
+    expect([picture.keys.total, picture.nodes[0]?.keys]).toEqual([1, 1]);
+  });
+
   it('serves, fails over, moves slots and is reset, by the handle of any cluster', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);

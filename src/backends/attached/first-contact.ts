@@ -1,4 +1,4 @@
-/** What the seeds of a cluster that runs already tell of it. */
+/** Reads the release, nodes and commands of a running cluster from one of its seeds. */
 
 import type { ConnectionOptions } from 'node:tls';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -7,9 +7,9 @@ import type { AttachPermission } from '../../protocol/capabilities.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { toByteString } from '../../resp/byte-string.js';
 import { releaseOf } from '../process/engine.js';
+import { within } from '../process/real-time.js';
 import { infoField, ServerCommands, type ServerReply } from '../process/server-commands.js';
 import { memberLines } from '../process/server-view.js';
-import { within } from '../process/while-awake.js';
 import { type CommandCatalog, catalogOfReply, catalogOfTable } from './command-guard.js';
 import { type Address, type Announced, tlsForNames } from './node-place.js';
 
@@ -18,7 +18,7 @@ export interface AttachSettings {
   /** The arguments of AUTH; empty: no login. */
   readonly login: readonly string[];
   readonly tls: ConnectionOptions | null;
-  /** From what a node announces to where it is. */
+  /** Maps the address that a node announces to the one at which it can be reached. */
   translate(announced: Address): Address;
   readonly allowed: ReadonlySet<AttachPermission>;
   readonly host: string;
@@ -44,7 +44,7 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 /** Real time that a seed has to answer. */
 const PATIENCE_MS = 3000;
 
-/** Asks one seed after the other. @throws RedisTestClusterError START_FAILED with what each said. */
+/** Asks one seed after the other. @throws RedisTestClusterError START_FAILED with the error of each. */
 export async function firstContact(options: AttachSettings): Promise<Listing> {
   const problems: string[] = [];
   for (const seed of options.seeds) {
@@ -96,7 +96,7 @@ async function ask(commands: ServerCommands, seed: Address): Promise<Listing> {
   };
 }
 
-/** @throws Error with what to do, where the reply tells. */
+/** @throws Error with a remedy, if the reply suggests one. */
 function textOf(reply: ServerReply | undefined): string {
   if (typeof reply === 'string') return reply;
   const text = reply instanceof Error ? reply.message : 'the reply is not that of a Redis server';
@@ -109,7 +109,6 @@ function textOf(reply: ServerReply | undefined): string {
 interface Line {
   readonly id: string;
   readonly address: Announced;
-  readonly flags: readonly string[];
   readonly master: string;
   readonly firstSlot: number;
 }
@@ -142,19 +141,17 @@ function lineOf(line: string, seed: Address): Line {
       ...(flags.includes('myself') && ip === '' ? seed : { host, port: Number(port) }),
       hostname: name,
     },
-    flags: flags.split(','),
     master,
     firstSlot: Number.parseInt(slots.find((slot) => /^\d/.test(slot)) ?? '16384', 10),
   };
 }
 
-/** The list as another node has it: it is «myself» there. */
+/** Rewrites CLUSTER NODES as the view of another node. */
 function nodesConfFor(id: string, text: string): string {
-  const lines = memberLines(text);
-  const own = lines.map((line) => {
+  const own = memberLines(text).map((line) => {
     const [first = '', where = '', flags = '', ...rest] = line.split(' ');
     const plain = flags.replace('myself,', '');
-    // Slots on their way are those of who was asked.
+    // Migrating slots are those of the seed.
     const known = rest.filter((word) => !word.startsWith('['));
     return [first, where, first === id ? `myself,${plain}` : plain, ...known].join(' ');
   });

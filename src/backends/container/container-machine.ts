@@ -1,25 +1,22 @@
 /**
- * Servers in a container, by the package testcontainers: all of a cluster are in one, so that they reach each other at the
- * addresses that they announce, and so does everybody outside, as its ports are mapped one to one.
+ * Runs servers in a container, with the package testcontainers. All servers of a cluster share one container, and its ports
+ * are mapped one to one, so the addresses that they announce work both inside and outside.
  * https://node.testcontainers.org/features/containers/
  */
 import { RedisTestClusterError } from '../../base/error.js';
-import { choosePort, giveBackPort } from '../../io/port-range.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { releaseOfText } from '../process/engine.js';
-import type { InnerPorts, Machine } from '../process/machine.js';
-import { ServerGuard } from '../process/server-guard.js';
-import type { ServerPlan, ServerRunner } from '../process/server-runner.js';
-import { ContainerServer, MOUNT } from './container-server.js';
+import { type InnerPorts, Machine } from '../process/machine.js';
+import type { ServerDisk } from '../process/server-disk.js';
+import { ContainerServer, MOUNT, SERVER } from './container-server.js';
 
-/** What is used of a container that runs. */
+/** The parts of testcontainers' API that are used here. */
 export interface StartedContainer {
   exec(command: string[]): Promise<{ readonly output: string; readonly exitCode: number }>;
   /** `timeout` is in seconds in testcontainers 10, and in milliseconds from 11 on. */
   stop(options: { readonly timeout: number }): Promise<unknown>;
 }
 
-/** What is used of one that is about to. */
 interface Container {
   /** Docker's HostConfig, which the package exposes to subclasses. It has no method for the address of a binding. */
   readonly hostConfig?: { readonly PortBindings?: Record<string, Record<string, string>[]> };
@@ -32,63 +29,40 @@ interface Container {
   start(): Promise<StartedContainer>;
 }
 
-/** What is used of the package. */
-export interface Testcontainers {
+interface Testcontainers {
   readonly GenericContainer: new (image: string) => Container;
   readonly Wait: { forLogMessage(message: string): unknown };
 }
 
-/** Mappings cannot be added later: for nodes that join. */
+/** Ports are mapped in advance for this many nodes that join later. */
 const SPARE_SERVERS = 4;
-/** It stays until it is ended, and says so. */
+/** The container's main process, which prints a line and waits for SIGTERM. */
 const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $!; done';
-const LOOPBACK = '127.0.0.1';
-/** Images have one or both of them. */
-const SERVER = '$(command -v valkey-server || command -v redis-server)';
+export const LOOPBACK = '127.0.0.1';
 
-export class ContainerMachine implements Machine {
-  readonly reachesUs = false;
+export class ContainerMachine extends Machine {
   readonly #image: string;
   readonly #servers: number;
-  readonly #guard = new ServerGuard();
-  readonly #ports: InnerPorts[] = [];
-  #taken = 0;
+  readonly #freePorts: InnerPorts[] = [];
   #container: StartedContainer | null = null;
 
-  /** @param servers how many there are to be at the start. */
+  /** @param servers how many there are at the start. */
   constructor(image: string, servers: number) {
+    super();
     this.#image = image;
     this.#servers = servers;
   }
 
-  get directory(): string {
-    return this.#guard.directory;
-  }
-
-  /** What comes by a mapped port comes from elsewhere. */
-  bindOf(): string {
-    return '0.0.0.0';
-  }
-
-  /** A server is started in its folder, whose path differs inside the container. */
-  directoryOf(): string {
-    return '.';
-  }
-
-  hostOf(): string {
-    return LOOPBACK;
-  }
-
-  async begin(): Promise<void> {
+  async begin(): Promise<RedisVersion> {
     const { GenericContainer, Wait } = await testcontainers();
-    for (let index = 0; index < this.#servers + SPARE_SERVERS; index++)
-      this.#ports.push({ port: await choosePort(1), busPort: await choosePort(1) });
+    while (this.#freePorts.length < this.#servers + SPARE_SERVERS)
+      this.#freePorts.push(await super.takePorts());
     const user = process.getuid === undefined ? null : `${process.getuid()}:${process.getgid?.() ?? 0}`;
     const container = new GenericContainer(this.#image)
       .withEntrypoint(['sh', '-c'])
       .withCommand([IDLE])
-      .withExposedPorts(...this.#ports.map(({ port }) => ({ container: port, host: port })))
-      .withBindMounts([{ source: this.directory, target: MOUNT, mode: 'rw' }])
+      .withExposedPorts(...this.#freePorts.map(({ port }) => ({ container: port, host: port })))
+      .withBindMounts([{ source: this.guard.directory, target: MOUNT, mode: 'rw' }])
       .withWaitStrategy(Wait.forLogMessage('ready') as never);
     bindToLoopback(container);
     try {
@@ -96,28 +70,22 @@ export class ContainerMachine implements Machine {
     } catch (error) {
       throw failed(`the container of ${this.#image} did not start: ${(error as Error).message}`, error);
     }
+    return releaseOfText(this.#image, await this.#run(`${SERVER} --version`));
   }
 
-  async release(): Promise<RedisVersion> {
-    return releaseOfText(this.#image, await this.run(`${SERVER} --version`));
-  }
-
-  takePorts(): Promise<InnerPorts> {
-    const ports = this.#ports[this.#taken++];
+  override takePorts(): Promise<InnerPorts> {
+    const ports = this.#freePorts.shift();
     if (ports !== undefined) return Promise.resolve(ports);
-    return Promise.reject(
-      failed(
-        `at most ${SPARE_SERVERS} nodes can be added to a container, because its ports are fixed at the start`,
-      ),
-    );
+    const message = `at most ${SPARE_SERVERS} nodes can be added to a container, because its ports are fixed at the start`;
+    return Promise.reject(failed(message));
   }
 
-  runnerOf(plan: ServerPlan): ServerRunner {
-    return new ContainerServer(plan, SERVER, (script) => this.run(script));
+  runnerOf(disk: ServerDisk): ContainerServer {
+    return new ContainerServer(disk, (script) => this.#run(script));
   }
 
   /** @returns what it printed. @throws RedisTestClusterError when it failed. */
-  async run(script: string): Promise<string> {
+  async #run(script: string): Promise<string> {
     const container = this.#container;
     if (container === null) throw failed('the container is not running');
     const { output, exitCode } = await container.exec(['sh', '-c', script]);
@@ -125,17 +93,15 @@ export class ContainerMachine implements Machine {
     return output;
   }
 
-  async end(): Promise<void> {
+  override async end(): Promise<void> {
     const container = this.#container;
     this.#container = null;
     try {
       // The servers are gone, so there is nothing to wait for, and 0 means the same in either unit.
       await container?.stop({ timeout: 0 });
     } finally {
-      await this.#guard.end();
+      await super.end();
     }
-    const ports = this.#ports.splice(0).flatMap(({ port, busPort }) => [port, busPort]);
-    await Promise.all(ports.map((port) => giveBackPort(port)));
   }
 }
 
@@ -150,7 +116,7 @@ function bindToLoopback({ hostConfig }: Container): void {
 }
 
 async function testcontainers(): Promise<Testcontainers> {
-  // Not known to the compiler: who wants containers installs it.
+  // The package is an optional peer dependency, so the compiler must not resolve it.
   const name = 'testcontainers';
   try {
     const found = (await import(name)) as Testcontainers & { readonly default?: Testcontainers };

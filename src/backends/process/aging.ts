@@ -1,9 +1,9 @@
 /** Makes the data of real servers older without moving their clocks: TTLs decrease, and pending stream entries have been idle for longer. */
 import { realNowMs } from '../../io/natives.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import { pause, within } from './real-time.js';
 import type { ServerCommands } from './server-commands.js';
 import type { ServerProcess } from './server-process.js';
-import { pause, within } from './while-awake.js';
 
 /** What has no time left gets this TTL, so that the server expires it itself, with the usual events. */
 const LAST_TTL_MS = 2;

@@ -5,22 +5,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { realNowMs } from '../../io/natives.js';
 import type { Program } from './engine.js';
-import type { Place } from './place.js';
+import { pause, within } from './real-time.js';
+import type { ServerDisk } from './server-disk.js';
 import type { ServerGuard } from './server-guard.js';
-import {
-  CONFIG_FILE,
-  PID_FILE,
-  type RunnerEvents,
-  type ServerPlan,
-  type ServerRunner,
-} from './server-runner.js';
-import { prepareLoading } from './slow-loading.js';
-import { pause, within } from './while-awake.js';
-
-interface LocalServerOptions extends ServerPlan {
-  readonly engine: Program;
-  readonly guard: ServerGuard;
-}
+import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './server-runner.js';
 
 /** How long a server that has left its wrapper may take to write its pid file, or to exit. */
 const DAEMON_MS = 3000;
@@ -28,7 +16,9 @@ const DAEMON_MS = 3000;
 export class LocalServer implements ServerRunner {
   readonly patienceMs = 5000;
   readonly startLimitMs = 30_000;
-  readonly #options: LocalServerOptions;
+  readonly disk: ServerDisk;
+  readonly #engine: Program;
+  readonly #guard: ServerGuard;
   #child: ChildProcess | null = null;
   #exited: Promise<unknown> = Promise.resolve();
   #problem: string | null = null;
@@ -37,38 +27,28 @@ export class LocalServer implements ServerRunner {
   #isServing = false;
   #unguard: () => void = () => undefined;
 
-  constructor(options: LocalServerOptions) {
-    this.#options = options;
+  constructor(disk: ServerDisk, engine: Program, guard: ServerGuard) {
+    this.disk = disk;
+    this.#engine = engine;
+    this.#guard = guard;
   }
 
-  get place(): Place {
-    return this.#options.place;
-  }
-
-  get bus(): Place {
-    return this.#options.bus;
-  }
-
-  identity(): Uint8Array {
-    return this.#options.disk.load('nodes.conf');
-  }
-
-  start(events: RunnerEvents, loadingMs: number): Promise<void> {
-    const { engine, guard, disk, configuration } = this.#options;
-    const [program, ...args] = engine.command;
+  start(configuration: string, events: RunnerEvents): Promise<void> {
+    const { disk } = this;
+    const [program, ...args] = this.#engine.command;
     disk.erase(PID_FILE);
-    disk.save(CONFIG_FILE, prepareLoading(disk, `pidfile ${PID_FILE}\n${configuration()}`, loadingMs));
+    disk.save(CONFIG_FILE, `pidfile ${PID_FILE}\n${configuration}`);
     this.#problem = null;
     this.#isServing = false;
     this.#detachedAtMs = Number.POSITIVE_INFINITY;
     const child = spawn(program, [...args, join(disk.path, CONFIG_FILE)], {
       cwd: disk.path,
-      env: { ...process.env, ...engine.env },
+      env: { ...process.env, ...this.#engine.env },
       stdio: ['ignore', 'pipe', 'pipe'],
       // In a process group of its own, so that signals reach whatever a wrapper forks.
       detached: process.platform !== 'win32',
     });
-    guard.watch(child);
+    this.#guard.watch(child);
     child.unref();
     this.#child = child;
     child.once('error', (error) => {
@@ -85,7 +65,7 @@ export class LocalServer implements ServerRunner {
       this.#child = null;
       if (code !== 0) this.#problem ??= `the process exited with ${signal ?? `code ${code}`}`;
       else this.#detachedAtMs = realNowMs();
-      if (this.#isServing && this.#serverPid() === null) events.onEnd();
+      if (this.#isServing && this.#serverPid() === null) events.onExit();
     });
     return Promise.resolve();
   }
@@ -93,10 +73,10 @@ export class LocalServer implements ServerRunner {
   onServing(): void {
     this.#isServing = true;
     const pid = this.#serverPid();
-    if (pid !== null && pid !== this.#child?.pid) this.#unguard = this.#options.guard.watchPid(pid);
+    if (pid !== null && pid !== this.#child?.pid) this.#unguard = this.#guard.watchPid(pid);
   }
 
-  isAlive(): boolean {
+  get isAlive(): boolean {
     return this.#child !== null;
   }
 
@@ -105,16 +85,8 @@ export class LocalServer implements ServerRunner {
     return this.#problem ?? (isGone ? 'the process exited with code 0' : null);
   }
 
-  pause(): void {
-    this.#signal('SIGSTOP');
-  }
-
-  resume(): void {
-    this.#signal('SIGCONT');
-  }
-
   async end(): Promise<void> {
-    this.#signal('SIGKILL');
+    this.signal('SIGKILL');
     this.#child = null;
     await within(this.patienceMs, this.#exited);
     for (const endMs = realNowMs() + DAEMON_MS; this.#serverPid() !== null && realNowMs() < endMs; )
@@ -122,7 +94,7 @@ export class LocalServer implements ServerRunner {
     this.#unguard();
   }
 
-  #signal(signal: NodeJS.Signals): void {
+  signal(signal: NodeJS.Signals): void {
     const leader = this.#child?.pid;
     for (const pid of [leader && -leader, this.#serverPid()])
       try {
@@ -135,7 +107,7 @@ export class LocalServer implements ServerRunner {
 
   /** The pid file may be stale or from another pid namespace, so it counts only if that process works in our directory (Linux). */
   #serverPid(): number | null {
-    const { disk } = this.#options;
+    const { disk } = this;
     try {
       const pid = Number(disk.load(PID_FILE).toString());
       return readlinkSync(`/proc/${pid}/cwd`) === realpathSync(disk.path) ? pid : null;

@@ -6,10 +6,10 @@ import { migrationFamilyOf } from '../../cluster/slots/slot-migrations.js';
 import type { NodeView } from '../backend.js';
 import { Relay } from '../proxy/relay.js';
 import type { RelayHost } from '../proxy/relay-host.js';
+import { within } from './real-time.js';
 import { infoField, type ServerCommands } from './server-commands.js';
-import { lookAt, readOnlyHost, type ServerView } from './server-view.js';
+import { pollServer, readOnlyHost, type ServerView } from './server-view.js';
 import { changesOf } from './view-events.js';
-import { within } from './while-awake.js';
 
 interface Polling {
   readonly control: ServerCommands;
@@ -112,10 +112,10 @@ export class PolledNode implements NodeView {
   }
 
   async #poll({ control, onUnreachable }: Polling): Promise<void> {
-    const look = (): Promise<ServerView | Error> => lookAt(control, this.#clusterHost, this.view);
+    const poll = (): Promise<ServerView | Error> => pollServer(control, this.#clusterHost, this.view);
     // The second attempt is on a new connection.
-    const view = await look()
-      .catch(look)
+    const view = await poll()
+      .catch(poll)
       .catch((error: Error) => error);
     if (this.polling === null) return;
     if (view instanceof Error) {

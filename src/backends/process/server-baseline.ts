@@ -1,10 +1,10 @@
 /** reset() on real servers: undoes a test's changes with commands, and restarts the servers where that is not enough. */
 
+import { holdProcessFor } from '../../io/natives.js';
 import type { Baseline, BaselineHost, BaselineNode } from '../backend.js';
+import type { ManagedServer } from './managed-server.js';
 import { mapOf, stringsOf } from './server-commands.js';
-import type { ServerDisk } from './server-disk.js';
-import type { ServerProcess } from './server-process.js';
-import { whileAwake } from './while-awake.js';
+import { DATA_FILE } from './server-disk.js';
 
 interface Settings {
   readonly directives: ReadonlyMap<string, string>;
@@ -14,7 +14,7 @@ interface Settings {
 
 interface InitialState extends Settings {
   readonly node: BaselineNode;
-  readonly server: ServerProcess;
+  readonly server: ManagedServer;
   readonly topology: string;
   /** nodes.conf and the ACL file. */
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -49,8 +49,8 @@ export async function captureServers(host: BaselineHost): Promise<Baseline> {
 }
 
 async function capture(node: BaselineNode): Promise<InitialState> {
-  const server = node.instance as ServerProcess;
-  const disk = server.disk as ServerDisk;
+  const server = node.instance as ManagedServer;
+  const { disk } = server;
   const settings = await settingsOf(server);
   const names = disk.files.filter(
     (name) => name === 'nodes.conf' || name === settings.directives.get('aclfile'),
@@ -77,15 +77,15 @@ async function clearAll(states: readonly InitialState[]): Promise<boolean> {
 }
 
 async function wipe({ node, server, files }: InitialState): Promise<void> {
-  server.forgetData();
+  server.discardData();
   await node.kill();
-  const disk = server.disk as ServerDisk;
+  const { disk } = server;
   for (const file of disk.files) if (DATA_FILES.test(file)) disk.erase(file);
   for (const [name, content] of files) disk.save(name, content);
 }
 
 /** Roles, slots, migrations, epochs and addresses, as the server sees them. */
-function topologyOf({ node }: ServerProcess): string {
+function topologyOf({ node }: ManagedServer): string {
   const { state, keys, migrations } = node.view;
   const members = (state?.nodes.list ?? []).map(
     ({ id, port, isReplica, replicaOf, configEpoch, slots }) =>
@@ -94,8 +94,8 @@ function topologyOf({ node }: ServerProcess): string {
   return JSON.stringify([members.sort(), keys.size, migrations.length, node.replication.masterAddress()]);
 }
 
-async function settingsOf({ control }: ServerProcess): Promise<Settings> {
-  const [directives, users] = await whileAwake(() =>
+async function settingsOf({ control }: ManagedServer): Promise<Settings> {
+  const [directives, users] = await holdProcessFor(
     Promise.all([control.run('CONFIG', 'GET', '*'), control.run('ACL', 'LIST')]),
   );
   return { directives: mapOf(directives), users: stringsOf(users) };
@@ -103,7 +103,7 @@ async function settingsOf({ control }: ServerProcess): Promise<Settings> {
 
 async function clear(initial: InitialState): Promise<void> {
   const { server, files } = initial;
-  const { control, node } = server;
+  const { control, node, disk } = server;
   const current = await settingsOf(server);
   const changed = [...initial.directives].filter(([name, value]) => current.directives.get(name) !== value);
   await control.runAll([
@@ -115,8 +115,7 @@ async function clear(initial: InitialState): Promise<void> {
   ]);
   await control.runAll(CLEAR_STATISTICS.map((line) => line.split(' '))).catch(() => undefined);
   node.relay.observers.reset();
-  const disk = server.disk as ServerDisk;
-  disk.erase('dump.rdb');
+  disk.erase(DATA_FILE);
   for (const [name, content] of files) if (name !== 'nodes.conf') disk.save(name, content);
 }
 

@@ -1,46 +1,34 @@
 /** The configuration file of a server that the test kit starts. */
 
-import type { ConfigValue } from '../../config/config.js';
 import { linesOf } from '../../config/config-file.js';
-import type { Identity } from '../../io/certificate.js';
-import type { TopologyKind } from '../../protocol/capabilities.js';
-import type { NodeAddress } from '../backend.js';
+import type { BackendOptions, NodeAddress } from '../backend.js';
 import type { InnerPorts } from './machine.js';
 
-export interface ConfigurationOptions {
-  readonly topology: TopologyKind;
+interface ConfigurationOptions extends BackendOptions {
   /** The line that declares the handle's user. */
   readonly users: string;
   /** The master of a replica without cluster mode. */
   readonly master: NodeAddress | null;
-  /** What others are told. */
   readonly announced: NodeAddress;
-  /** Else it learns its address from the first who meets it. */
-  readonly tellsIp: boolean;
-  /** Where it listens. */
   readonly bind: string;
   readonly inner: InnerPorts;
   readonly directory: string;
-  /** Other servers connect from there, by which they are told from clients; null: they cannot be. */
+  /** The source address of its connections to other servers, which distinguishes them from clients. */
   readonly peerSource: string | null;
-  /** Null without TLS. */
-  readonly identity: Identity | null;
-  /** What the test asks for. */
-  readonly config: Readonly<Record<string, ConfigValue>>;
 }
 
-/** Files of a certificate made for the cluster, beside those of the server. */
+/** The generated certificate, in the server's directory. */
 export const TLS_FILES = { cert: 'test-cluster.crt', key: 'test-cluster.key' } as const;
 
 export function configurationOf(options: ConfigurationOptions): string {
-  const { announced, inner, bind, directory, peerSource, identity } = options;
+  const { announced, inner, bind, directory, peerSource, tls } = options;
   const lines = linesOf({
     save: '',
     'repl-diskless-sync-delay': 0,
-    // Nodes list a replica in CLUSTER SLOTS when its offset is not 0 any more.
+    // Nodes list a replica in CLUSTER SLOTS once its offset is not 0.
     'repl-ping-replica-period': 1,
     'enable-debug-command': 'yes',
-    ...(identity === null
+    ...(!tls
       ? {}
       : {
           'tls-cert-file': `${directory}/${TLS_FILES.cert}`,
@@ -49,7 +37,7 @@ export function configurationOf(options: ConfigurationOptions): string {
           'tls-auth-clients': 'no',
         }),
     ...options.config,
-    ...(identity === null
+    ...(!tls
       ? { port: inner.port, 'cluster-announce-port': announced.port }
       : {
           port: 0,
@@ -66,7 +54,8 @@ export function configurationOf(options: ConfigurationOptions): string {
     'replica-announce-port': announced.port,
     'cluster-enabled': options.topology === 'cluster' ? 'yes' : 'no',
     'cluster-port': inner.busPort,
-    ...(options.tellsIp ? { 'cluster-announce-ip': announced.ip } : {}),
+    // Otherwise it learns its address from the first MEET.
+    ...(options.formed ? { 'cluster-announce-ip': announced.ip } : {}),
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
   });

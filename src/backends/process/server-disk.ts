@@ -1,8 +1,10 @@
-/** The folder of a real server, for those who delete what is in it. */
+/** The working directory of a real server. */
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Disk } from '../backend.js';
+
+export const DATA_FILE = 'dump.rdb';
 
 export class ServerDisk implements Disk {
   readonly path: string;
@@ -15,12 +17,10 @@ export class ServerDisk implements Disk {
     return readdirSync(this.path);
   }
 
-  erase(file?: string): void {
-    for (const name of file === undefined ? this.files : [file])
-      rmSync(join(this.path, name), { recursive: true, force: true });
+  erase(file: string): void {
+    rmSync(join(this.path, file), { recursive: true, force: true });
   }
 
-  /** The file as the server has it. */
   load(file: string): Buffer {
     return readFileSync(join(this.path, file));
   }

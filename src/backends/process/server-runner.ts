@@ -1,56 +1,31 @@
-/** What differs between a server that is a process of this machine, one in a container, and one that somebody else runs. */
-
-import type { Place } from './place.js';
-import type { ServerCommands } from './server-commands.js';
+/** What differs between running a server as a process of this machine and running it in a container. */
 import type { ServerDisk } from './server-disk.js';
 
 export const CONFIG_FILE = 'server.conf';
 export const PID_FILE = 'server.pid';
 
-/** What one server is started with. */
-export interface ServerPlan {
-  readonly disk: ServerDisk;
-  readonly place: Place;
-  readonly bus: Place;
-  /** The text of its configuration file for the next start. */
-  configuration(): string;
-}
-
 export interface RunnerEvents {
-  /** It logged that. */
+  /** A line of its log. */
   onLine(line: string): void;
-  /** It ended, and nobody here had asked for that. */
-  onEnd(): void;
+  /** It exited without a call of end(). */
+  onExit(): void;
 }
 
 export interface ServerRunner {
-  /** Where the test kit reaches it. */
-  readonly place: Place;
-  /** Where its bus port is, for the proxy before it; null: servers reach each other by themselves. */
-  readonly bus: Place | null;
+  readonly disk: ServerDisk;
   /** Real time after which a server that does not reply counts as frozen. */
   readonly patienceMs: number;
   /** Real time in which it has to reply for the first time. */
   readonly startLimitMs: number;
-  /** What it knows of its cluster before it is asked, as nodes.conf has it. */
-  identity(): Uint8Array;
-  /**
-   * Begins to start it; it serves some time later.
-   * @param loadingMs how long it is to load its data, at least.
-   * @throws Error when it cannot be started.
-   */
-  start(events: RunnerEvents, loadingMs: number): Promise<void>;
+  /** Whether its process exists, if that is known. */
+  readonly isAlive?: boolean;
+  /** Starts the process, which accepts commands some time later. Rejects if it cannot. */
+  start(configuration: string, events: RunnerEvents): Promise<void>;
   /** Called when it has replied for the first time. */
   onServing?(): void;
-  /** Whether its process is known to exist. Otherwise a server that cannot be reached counts as stopped. */
-  isAlive?(): boolean;
-  /** In words, why it will never serve; null: it may. */
-  problem(): string | null;
-  /** As SIGSTOP and SIGCONT. */
-  pause(): void | Promise<void>;
-  resume(): void | Promise<void>;
-  /** Asks a server to end that is no process of ours; absent: end() does that. */
-  shutDown?(commands: ServerCommands): Promise<void>;
-  /** Resolves when it is gone. */
+  /** Why it will never reply; null if it still may. */
+  problem?(): string | null;
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void | Promise<void>;
+  /** Kills it, and resolves when it is gone. */
   end(): Promise<void>;
 }

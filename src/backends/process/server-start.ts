@@ -1,8 +1,8 @@
 /** Waits until a server that was started accepts commands. */
 import { realNowMs } from '../../io/natives.js';
+import { pause, within } from './real-time.js';
 import type { ServerCommands, ServerReply } from './server-commands.js';
 import type { ServerRunner } from './server-runner.js';
-import { pause, within } from './while-awake.js';
 
 const RETRY_MS = 10;
 
@@ -11,7 +11,7 @@ const RETRY_MS = 10;
  * @returns why it did not start; null if it did.
  */
 export async function untilServing(
-  runner: ServerRunner,
+  runner: Pick<ServerRunner, 'startLimitMs' | 'problem'>,
   control: ServerCommands,
   acceptsLoading: boolean,
 ): Promise<string | null> {
@@ -21,7 +21,7 @@ export async function untilServing(
       silence = error.message;
       return undefined;
     });
-    const problem = runner.problem();
+    const problem = runner.problem?.() ?? null;
     if (problem !== null) return problem;
     if (isLoading(reply) && !acceptsLoading) endMs = realNowMs() + runner.startLimitMs;
     else if (reply !== undefined) return accessProblem(reply, control);

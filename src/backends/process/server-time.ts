@@ -1,39 +1,41 @@
 /** Time on real servers. Their clocks cannot be moved, so advance() ages their data, waits, or refuses. */
 
-import { nextLoopTurn, type RealTimer, realNowMs, startRealTimer } from '../../io/natives.js';
+import { holdProcessFor, nextLoopTurn, type RealTimer, realNowMs, startRealTimer } from '../../io/natives.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
+import type { Abilities } from '../../protocol/capabilities.js';
+import { assertAble, unsupported } from '../../protocol/refusals.js';
 import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
 import { ageData, agingObstacle } from './aging.js';
-import { unsupported } from './refusals.js';
+import { pause } from './real-time.js';
 import type { ServerProcess } from './server-process.js';
-import { pause, whileAwake } from './while-awake.js';
 
-/** Real time between two looks at the servers of somebody who waits: less often the longer he does. */
-const FIRST_LOOK_MS = 10;
-const LAST_LOOK_MS = 40;
+interface TimeOwner extends Abilities {
+  readonly pump: RealTimePump;
+  readonly servers: ReadonlySet<ServerProcess>;
+  /** Called after each poll of all servers. */
+  discoverNodes?(): Promise<void>;
+}
+
+/** Real time between polls during a wait. It grows as the wait goes on. */
+const FIRST_POLL_MS = 10;
+const LAST_POLL_MS = 40;
 const LONGEST_REST_MS = 500;
 const GROWTH = 1.1;
 /** The longest that advance() waits in real time. */
 const LONGEST_WAIT_MS = 10_000;
 
 export class ServerTime implements BackendTime {
-  /** Clients that go on when a failover is over wait for as long as that takes. */
-  readonly patienceMs: number = 20_000;
-  readonly #processes: ReadonlySet<ServerProcess>;
-  /** What takes its real time now; null: nothing but keys gets older. Set when the cluster is made. */
+  /** Long enough for clients that wait for a failover. */
+  readonly patienceMs = 20_000;
+  /** What is in progress and depends on time, other than TTLs. */
   underWay: () => UnderWay | null = () => null;
-  /** @throws RedisTestClusterError when nobody allowed that keys get older. */
-  beforeAging: () => void = () => undefined;
-  /** After each look at all servers: who is there may have changed. */
-  afterLook: () => Promise<void> = () => Promise.resolve();
-
   /** The time that advance() has skipped. The cluster's clock is that far ahead of the servers'. */
   aheadMs = 0;
-  readonly #pump: RealTimePump;
+  readonly #owner: TimeOwner;
+  #pollTimer: RealTimer | null = null;
 
-  constructor(pump: RealTimePump, processes: ReadonlySet<ServerProcess>) {
-    this.#pump = pump;
-    this.#processes = processes;
+  constructor(owner: TimeOwner) {
+    this.#owner = owner;
   }
 
   get nowMs(): number {
@@ -45,14 +47,14 @@ export class ServerTime implements BackendTime {
     if (durationMs <= 0) return;
     const isShort = durationMs <= LONGEST_WAIT_MS;
     const waits =
-      isShort && (this.#obstacle() !== null || [...this.#processes].some(({ isRunning }) => !isRunning));
-    if (!waits) this.beforeAging();
+      isShort && (this.#obstacle() !== null || [...this.#owner.servers].some(({ isRunning }) => !isRunning));
+    if (!waits) assertAble('advance()', this.#owner, { allow: ['expire'] });
     let waitedMs = isShort ? 0 : await this.#untilSkippable();
     for (let leftMs = durationMs; leftMs > 0; ) {
       const stepMs = Math.min(leftMs, Math.max(1, timers?.msToNext() ?? leftMs));
       const restMs = stepMs - waitedMs;
       waitedMs = Math.max(0, -restMs);
-      if (restMs > 0) await whileAwake(() => (waits ? pause(restMs) : this.#skip(restMs)));
+      if (restMs > 0) await holdProcessFor(waits ? pause(restMs) : this.#skip(restMs));
       await timers?.advance(stepMs);
       leftMs -= stepMs;
       await this.settle();
@@ -78,31 +80,27 @@ export class ServerTime implements BackendTime {
   }
 
   get #running(): ServerProcess[] {
-    return [...this.#processes].filter(({ state }) => state === 'running');
+    return [...this.#owner.servers].filter(({ state }) => state === 'running');
   }
 
   async #skip(durationMs: number): Promise<void> {
     await ageData(this.#running, durationMs);
     this.aheadMs += durationMs;
-    this.#pump.jumpTo(Math.max(this.nowMs, this.#pump.clock.nowMs()));
+    const { pump } = this.#owner;
+    pump.jumpTo(Math.max(this.nowMs, pump.clock.nowMs()));
   }
 
-  /** Looks at the servers now and then, for whoever asks without waiting. @returns what ends that. */
-  lookEvery(intervalMs: number): () => void {
-    let timer: RealTimer | null = null;
-    const next = (): void => {
-      timer = startRealTimer(intervalMs, () => {
-        const again = (): void => {
-          if (timer !== null) next();
-        };
-        this.#lookAtAll().then(again, again);
-      });
+  /** Polls in the background, which keeps synchronous properties such as `role` current. */
+  pollEvery(intervalMs: number): void {
+    const again = (): void => {
+      if (this.#pollTimer !== null) this.pollEvery(intervalMs);
     };
-    next();
-    return () => {
-      timer?.cancel();
-      timer = null;
-    };
+    this.#pollTimer = startRealTimer(intervalMs, () => void this.#poll().then(again, again));
+  }
+
+  stopPolling(): void {
+    this.#pollTimer?.cancel();
+    this.#pollTimer = null;
   }
 
   async advanceUntil(
@@ -111,27 +109,27 @@ export class ServerTime implements BackendTime {
     timers: SteppedTimers | null = null,
   ): Promise<boolean> {
     const endMs = realNowMs() + limitMs;
-    for (let lookMs = FIRST_LOOK_MS; ; lookMs = Math.min(lookMs * GROWTH, LAST_LOOK_MS)) {
+    for (let pollMs = FIRST_POLL_MS; ; pollMs = Math.min(pollMs * GROWTH, LAST_POLL_MS)) {
       const startMs = realNowMs();
       await this.settle();
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
       // On a busy machine, polling must leave this process time to relay the heartbeats.
       const restMs = Math.min(3 * (realNowMs() - startMs), LONGEST_REST_MS);
-      await whileAwake(() => pause(Math.max(lookMs, restMs)));
+      await holdProcessFor(pause(Math.max(pollMs, restMs)));
       await timers?.advance(Math.round(realNowMs() - startMs));
     }
   }
 
-  /** Until every server serves or has ended, and is known as it is now. */
+  /** Waits for pending starts and stops, then polls every server. */
   async settle(): Promise<void> {
     await nextLoopTurn();
-    await Promise.all([...this.#processes].map((process) => process.settled()));
-    await whileAwake(() => this.#lookAtAll());
+    await Promise.all([...this.#owner.servers].map((server) => server.settled()));
+    await holdProcessFor(this.#poll());
   }
 
-  async #lookAtAll(): Promise<void> {
-    await Promise.all([...this.#processes].map((process) => process.refresh()));
-    await this.afterLook();
+  async #poll(): Promise<void> {
+    await Promise.all([...this.#owner.servers].map((server) => server.refresh()));
+    await this.#owner.discoverNodes?.();
   }
 }

@@ -25,7 +25,7 @@ export interface ServerView {
 const MOST_KEYS = '1000000';
 
 /** @param host null without cluster mode. @returns the server's error if it refuses. Rejects if the connection fails. */
-export async function lookAt(
+export async function pollServer(
   server: ServerCommands,
   host: ClusterHost | null,
   last: ServerView,
@@ -52,15 +52,19 @@ export async function lookAt(
   return { state, source, info, migrations, keys: new Map(keys) };
 }
 
-/** The databases that have keys, according to INFO. */
-export function databasesOf(info: string): number[] {
-  return [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
+/** The number of keys in each database that has any, according to INFO. */
+export function keyCountsOf(info: string): Map<number, number> {
+  return new Map(
+    [...info.matchAll(/^db(\d+):keys=(\d+)/gm)].map(([, index, keys]) => [Number(index), Number(keys)]),
+  );
 }
 
 async function keysOf(server: ServerCommands, slot: number, info: string): Promise<ByteString[]> {
   const command = ['CLUSTER', 'GETKEYSINSLOT', String(slot), MOST_KEYS];
   return stringsOf(
-    await Promise.all(databasesOf(info).map((index) => server.runAll([command], index).catch(() => null))),
+    await Promise.all(
+      [...keyCountsOf(info).keys()].map((index) => server.runAll([command], index).catch(() => null)),
+    ),
   );
 }
 

@@ -1,4 +1,4 @@
-/** The cluster bus of real servers: every link goes through here, so that faults between nodes strike its messages. */
+/** The cluster bus of real servers: every link goes through here, so that faults between nodes apply to its messages. */
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
@@ -20,46 +20,38 @@ interface Listening {
   readonly sockets: Set<Socket>;
 }
 
-/** Takes the place of the connector that lets our own nodes speak on their bus ports. */
-export class BusProxy implements BusPorts {
+interface ProxyOwner {
   readonly pump: RealTimePump;
-  readonly #listening = new Map<string, Listening>();
-  readonly #owners = new Map<string, Instance>();
-  readonly #tls: TlsSettings | null;
-  readonly #busOf: (process: Instance) => Place | null;
+  readonly tls: TlsSettings | null;
+  /** `bus` is where the server's own bus port listens. */
+  readonly servers: ReadonlySet<Instance & { readonly bus: Place }>;
+}
 
-  /** @param busOf where the bus port of a server really is; null: it does not run. */
-  constructor(pump: RealTimePump, tls: TlsSettings | null, busOf: (process: Instance) => Place | null) {
-    this.pump = pump;
-    this.#tls = tls;
-    this.#busOf = busOf;
+export class BusProxy implements BusPorts {
+  readonly #owner: ProxyOwner;
+  readonly #listening = new Map<number, Listening>();
+
+  constructor(owner: ProxyOwner) {
+    this.#owner = owner;
   }
 
   async listen(host: string, port: number): Promise<number> {
     const sockets = new Set<Socket>();
-    const key = `${host}:${port}`;
-    const accept = (socket: Socket): void => this.#accept(key, socket, sockets);
+    const { tls } = this.#owner;
+    const accept = (socket: Socket): void => this.#accept(port, socket, sockets);
     const server =
-      this.#tls === null
+      tls === null
         ? createServer({ noDelay: true }, accept)
-        : createTlsServer({ ...this.#tls.server, noDelay: true }, accept).on(
-            'tlsClientError',
-            () => undefined,
-          );
+        : createTlsServer({ ...tls.server, noDelay: true }, accept).on('tlsClientError', () => undefined);
     server.unref();
     await onListening(server, { host, port });
-    this.#listening.set(key, { server, sockets });
+    this.#listening.set(port, { server, sockets });
     return port;
   }
 
-  attach(host: string, busPort: number, process: Instance): void {
-    this.#owners.set(`${host}:${busPort}`, process);
-  }
-
-  async closeBus(host: string, busPort: number): Promise<void> {
-    const key = `${host}:${busPort}`;
-    const listening = this.#listening.get(key);
-    this.#listening.delete(key);
+  async closeBus(_host: string, port: number): Promise<void> {
+    const listening = this.#listening.get(port);
+    this.#listening.delete(port);
     if (listening === undefined) return;
     for (const socket of listening.sockets) socket.destroy();
     await new Promise<void>((resolve) => {
@@ -67,18 +59,17 @@ export class BusProxy implements BusPorts {
     });
   }
 
-  #accept(key: string, socket: Socket, sockets: Set<Socket>): void {
-    const owner = this.#owners.get(key);
-    const place = owner === undefined ? null : this.#busOf(owner);
+  #accept(port: number, socket: Socket, sockets: Set<Socket>): void {
+    const receiver = [...this.#owner.servers].find(({ ports }) => ports.busPort === port);
     socket.on('error', () => undefined);
-    if (owner === undefined || place === null) {
+    if (receiver?.isRunning !== true) {
       socket.destroy();
       return;
     }
     socket.unref();
-    const inner = dial(place);
+    const inner = dial(receiver.bus);
     for (const each of [socket, inner]) sockets.add(each);
-    new BusLinkProxy(socket, inner, owner, this);
+    new BusLinkProxy(socket, inner, receiver, this.#owner);
     socket.on('close', () => {
       sockets.delete(socket);
       inner.destroy();
@@ -88,34 +79,23 @@ export class BusProxy implements BusPorts {
       socket.destroy();
     });
   }
-
-  processOf(name: string): Instance | undefined {
-    for (const process of this.#owners.values()) if (process.name === name) return process;
-    return undefined;
-  }
-
-  /** A server goes by its name; who is not known yet, by its id. */
-  nameOf(id: string): string {
-    for (const process of this.#owners.values()) {
-      if (process.isRunning && process.node.cluster?.state.myself.id === id) return process.name;
-    }
-    return id;
-  }
 }
 
-/** One link. Its first message shows who opened it, so the TCP handshake is put to the rules only then. */
+/** One link. Its first message shows which server opened it, so the rules apply to the TCP handshake only then. */
 class BusLinkProxy {
   readonly #receiver: Instance;
-  readonly #proxy: BusProxy;
+  readonly #owner: ProxyOwner;
   readonly #inbound: RuledPipe;
   readonly #outbound: RuledPipe;
+  /** The name of the server that opened the link, or its id while that server is unknown. */
   #peer = '';
+  #opener: Instance | undefined;
   /** Messages that wait for the handshake; null once it is complete. */
   #early: (() => void)[] | null = [];
 
-  constructor(outer: Socket, inner: Socket, receiver: Instance, proxy: BusProxy) {
+  constructor(outer: Socket, inner: Socket, receiver: Instance, owner: ProxyOwner) {
     this.#receiver = receiver;
-    this.#proxy = proxy;
+    this.#owner = owner;
     this.#inbound = this.#pipe(outer, inner, true);
     this.#outbound = this.#pipe(inner, outer, false);
   }
@@ -124,7 +104,7 @@ class BusLinkProxy {
     const reader = new PacketReader();
     const pipe = new RuledPipe(this.#receiver.network);
     from.on('data', (chunk) =>
-      this.#proxy.pump.input(() => {
+      this.#owner.pump.input(() => {
         reader.push(chunk);
         // The reader reuses the memory of a packet.
         for (let packet = reader.next(); packet !== null; packet = reader.next())
@@ -139,14 +119,19 @@ class BusLinkProxy {
   #forward(packet: Buffer, to: Socket, isInbound: boolean): void {
     const message = decodeMessage(packet);
     if ('dropped' in message) {
-      // No rule is about a kind of message that only the server knows.
+      // No rule can match a message type that only the server knows.
       to.write(packet);
       return;
     }
     const isFirst = this.#peer === '';
-    if (isInbound) this.#peer = this.#proxy.nameOf(message.sender);
+    if (isInbound) {
+      this.#opener = [...this.#owner.servers].find(
+        (server) => server.isRunning && server.node.cluster?.state.myself.id === message.sender,
+      );
+      this.#peer = this.#opener?.name ?? message.sender;
+    }
     if (isFirst) this.#shakeHands();
-    const filter = (isInbound ? this.#receiver : this.#proxy.processOf(this.#peer))?.busFilter ?? null;
+    const filter = (isInbound ? this.#receiver : this.#opener)?.busFilter ?? null;
     const heard = filter === null ? message : filter(message);
     if (heard === null) return;
     const bytes = heard === message ? packet : encodeMessage(heard, this.#receiver.version);

@@ -6,7 +6,7 @@ import type { RelayHost } from './relay-host.js';
 export function withoutOwnTraces(
   command: string,
   frame: ReplyFrame,
-  { ownUser, ownAddress }: RelayHost,
+  { backend: { ownUser }, ownAddress }: RelayHost,
 ): ReplyFrame {
   if (command === 'client list') {
     const reply = decodeItem(frame);

@@ -1,42 +1,50 @@
-/** What a relay needs from the process of its server. */
+/** What a relay needs from its server and from the backend. */
 import type { ToldAddress } from '../../cluster/describe/endpoint.js';
 import type { Config } from '../../config/config.js';
-
 import type { NodeEvent } from '../../node/ports.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import type { Instance, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
-export interface RelayHost
-  extends Pick<Instance, 'name' | 'version' | 'state' | 'network' | 'node' | 'gate' | 'login'> {
-  readonly config: Config;
-  readonly commands: NodeView['commands'];
-  /** How far advance() has moved the cluster's clock ahead of the server's. */
-  readonly aheadMs: number;
-  /** The ACL user that the handle has added to the server. */
-  readonly ownUser: string | undefined;
-  /** The address of the connection on which the handle polls the server. */
-  readonly ownAddress: string | undefined;
-  emit(event: NodeEvent): void;
+/** What is the same for all servers of a backend. */
+export interface RelayBackend {
+  /** `aheadMs` is how far advance() has moved the cluster's clock ahead of the servers'. */
+  readonly time: { readonly nowMs: number; readonly aheadMs: number };
+  /** The ACL user that the handle has added to the servers. */
+  readonly ownUser?: string | undefined;
+  /** The source address of connections between servers; null if they have none of their own. */
+  readonly peerSource: string | null;
   /** Whether the servers announce their own addresses, so that a client which learned one would bypass the relay. */
   readonly hidesAddresses: boolean;
+  /** The address of the relay of the node with this id. */
+  relayOf(id: string): ToldAddress | undefined;
+  /** The name of the server that announces this port. */
+  nameOfPeer?(port: number): string | undefined;
+  /** Opens relays for nodes that have joined the cluster. */
+  discoverNodes?(): Promise<void>;
+  /** Why a command must not reach a server; null if it may. */
+  refusalOf?(argv: readonly ByteString[]): ErrorReply | null;
+}
+
+export interface RelayHost
+  extends Pick<
+    Instance,
+    'name' | 'version' | 'state' | 'network' | 'node' | 'gate' | 'login' | 'toldAddresses'
+  > {
+  readonly backend: RelayBackend;
+  readonly config: Config;
+  readonly commands: NodeView['commands'];
+  /** The address of the connection on which the handle polls the server. */
+  readonly ownAddress: string | undefined;
+  /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by the port it announces. */
+  readonly replicaAddresses: Set<string>;
   /** Whether a connection comes from another server of the cluster. */
   isPeer(address: string): boolean;
-  /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by the port it announces. */
-  notePeer(address: string, listeningPort: number): void;
-  forgetPeer(address: string): void;
+  emit(event: NodeEvent): void;
   connect(handlers: ServerLinkHandlers): ServerLink;
   /** Runs something that produces output for clients. */
   input(run: () => void): void;
-  /** Updates what is known about the server. */
+  /** Polls the server. */
   refresh(): Promise<void>;
-  /** Opens relays for nodes that have joined the cluster. */
-  discoverNodes(): Promise<void>;
-  /** The name of the server that announces this port. */
-  nameOfPeer(port: number): string;
-  /** The address that clients are given for a node; null for the one that the server reports. */
-  addressOf(id: string): ToldAddress | null;
-  /** Why a command must not reach the server; null if it may. */
-  refusalOf(argv: readonly ByteString[]): ErrorReply | null;
 }

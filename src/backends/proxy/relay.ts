@@ -124,7 +124,8 @@ export class Relay {
     const connection = this.#connectionOf(session);
     if (argv[0]?.toLowerCase() === 'replconf' && argv[1]?.toLowerCase() === 'listening-port') {
       connection.listeningPort = Number(argv[2]);
-      this.#host.notePeer(session.address, connection.listeningPort);
+      if (this.#host.backend.nameOfPeer?.(connection.listeningPort) !== undefined)
+        this.#host.replicaAddresses.add(session.address);
     }
     try {
       const fate = session.isGated ? this.#host.gate?.onCommand(session, argv) : null;
@@ -143,7 +144,7 @@ export class Relay {
     this.#connections.delete(session);
     this.sessions.delete(session.id);
     this.observers.forget(session);
-    this.#host.forgetPeer(session.address);
+    this.#host.replicaAddresses.delete(session.address);
   }
 
   #isBlocking({ current }: RelayedConnection): boolean {

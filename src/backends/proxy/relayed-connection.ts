@@ -100,7 +100,7 @@ export class RelayedConnection {
 
   /** @returns false if the command was refused. */
   forward(argv: readonly ByteString[], options: { fate?: ReplyFate; needsRefresh?: boolean } = {}): boolean {
-    const refusal = this.#context.host.refusalOf(argv);
+    const refusal = this.#context.host.backend.refusalOf?.(argv) ?? null;
     const name = (argv[0] ?? '').toLowerCase();
     if (refusal !== null) this.#answer(argv, refusal);
     else if (this.#isStream) this.#send(argv);
@@ -163,7 +163,7 @@ export class RelayedConnection {
     const { host } = this.#context;
     this.#fromServer = (bytes) => host.input(() => this.#session.sendRaw(bytes));
     if (name !== 'cluster') {
-      const replica = host.nameOfPeer(this.listeningPort);
+      const replica = host.backend.nameOfPeer?.(this.listeningPort) ?? 'outside';
       this.#fromServer = replicationPipe(host.network, host.name, replica, this.#fromServer);
       this.#toServer = replicationPipe(host.network, replica, host.name, this.#toServer);
     }

@@ -52,7 +52,9 @@ export class RelayedOutput {
   /** The handle's own work, such as snapshot(), uses the server's clock, because DUMP payloads contain its timestamps. */
   get aheadMs(): number {
     const { host } = this.#context;
-    return this.#session.usesOriginalNames || host.isPeer(this.#session.address) ? 0 : host.aheadMs;
+    return this.#session.usesOriginalNames || host.isPeer(this.#session.address)
+      ? 0
+      : host.backend.time.aheadMs;
   }
 
   get isEmpty(): boolean {
@@ -82,7 +84,7 @@ export class RelayedOutput {
     await Promise.resolve();
     const covered = held.length;
     await host.refresh();
-    if (needsDiscovery) await host.discoverNodes();
+    if (needsDiscovery) await host.backend.discoverNodes?.().catch(() => undefined);
     this.#held = null;
     host.input(() => {
       for (const [index, item] of held.entries()) this.add(item, index < covered);
@@ -110,12 +112,12 @@ export class RelayedOutput {
 
   #nodeAddresses(): NodeAddresses {
     const { host } = this.#context;
-    const replacesNames = host.hidesAddresses;
+    const replacesNames = host.backend.hidesAddresses;
     return {
       replacesNames,
       nodes: host.node.cluster?.state.nodes.list ?? [],
       told: (id) => {
-        const address = host.addressOf(id);
+        const address = host.toldAddresses?.(id) ?? (replacesNames ? host.backend.relayOf(id) : null) ?? null;
         if (address === null && replacesNames) this.#sawUnknownNode = true;
         return address;
       },

@@ -1,7 +1,5 @@
-/** Sockets and servers of a cluster keep no process alive; who waits for them does. */
-import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../io/natives.js';
-
-export const whileAwake = <Result>(work: () => Promise<Result>): Promise<Result> => holdProcessFor(work());
+/** Waits in real time. They do not keep the process alive; holdProcessFor() does. */
+import { nextLoopTurn, startRealTimer } from '../../io/natives.js';
 
 export function pause(durationMs: number): Promise<void> {
   return new Promise((resolve) => {

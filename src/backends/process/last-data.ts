@@ -1,0 +1,37 @@
+/** A backup of the data that a real server had when it was killed, for `restart({ data: 'kept' })`. */
+import { pause } from './real-time.js';
+import type { ServerCommands } from './server-commands.js';
+import { DATA_FILE, type ServerDisk } from './server-disk.js';
+
+const BACKUP_FILE = 'at-its-end.rdb';
+const PATIENCE_MS = 2000;
+/** SAVE fails while a child process saves for a replica. */
+const RETRY_MS = 10;
+
+/** Call it when clients no longer reach the server. What the server had saved itself stays as it is. */
+export async function saveLastData(disk: ServerDisk, control: ServerCommands): Promise<void> {
+  const saved = disk.find(DATA_FILE);
+  disk.erase(BACKUP_FILE);
+  const isDone = await Promise.race([save(control), pause(PATIENCE_MS).then(() => false)]);
+  const data = isDone ? disk.find(DATA_FILE) : null;
+  if (data !== null) disk.save(BACKUP_FILE, data);
+  if (saved !== null) disk.save(DATA_FILE, saved);
+  else if (data !== null) disk.erase(DATA_FILE);
+}
+
+/** Makes the next start load the backup. */
+export function restoreLastData(disk: ServerDisk): void {
+  const data = disk.find(BACKUP_FILE);
+  if (data !== null) disk.save(DATA_FILE, data);
+}
+
+async function save(control: ServerCommands): Promise<boolean> {
+  for (;;) {
+    const reply = await control
+      .run('SAVE')
+      .catch(() => control.run('SAVE'))
+      .catch(() => null);
+    if (!(reply instanceof Error)) return reply === 'OK';
+    await pause(RETRY_MS);
+  }
+}
