@@ -90,6 +90,18 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     expect(await primary.command('ACL', 'LIST')).toEqual(users);
   });
 
+  it('migrates keys without a password when the command of the engine names an ACL file', async () => {
+    // The configuration file is passed last, and the server wants it first.
+    const script = `[ "$3" = --version ] && exec ${engine} --version\nexec ${engine} "$3" "$1" "$2"`;
+    const command = [wrapper(script), '--aclfile', 'users.acl'];
+    const files = { 'users.acl': 'user default on nopass ~* &* +@all' };
+    const cluster = await startFor({ engine: { command }, files, masters: 2, replicas: 0 });
+    const to = cluster.nodeForSlot(16_383);
+    await cluster.nodeForSlot(0).command('SET', keyForSlot(0), 'value');
+    await cluster.migrateSlot({ slot: 0, to });
+    expect(await to.command('GET', keyForSlot(0))).toBe('value');
+  });
+
   it('resets a slot that is being migrated', async () => {
     const cluster = await startFor({ engine, masters: 2, replicas: 0 });
     await cluster

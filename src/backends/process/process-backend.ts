@@ -84,7 +84,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     // Windows has no SIGSTOP.
     const canPause = inContainer || process.platform !== 'win32';
     this.capabilities = new Set(CAPABILITIES[this.kind].filter((name) => canPause || name !== 'pause-nodes'));
-    this.login = user?.login ?? [toByteString(directive(options.config, 'requirepass'))];
+    this.login = user?.login ?? [toByteString(directive(options.config, 'requirepass'))].filter(Boolean);
     this.ownUser = user?.name;
     // Only Linux has more than one loopback address.
     const hasPeerSource = !inContainer && process.platform === 'linux' && options.host === LOOPBACK;
