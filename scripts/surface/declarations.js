@@ -144,7 +144,9 @@ class TypeWriter {
       const type = checker.getTypeOfSymbol(parameter);
       const { valueDeclaration: node } = parameter;
       const isSpread = node !== undefined && ts.isParameter(node) && node.dotDotDotToken !== undefined;
-      return isSpread && checker.isTupleType(type) && !this.recorded.has(`type ${path}(${index}): tuple`)
+      // The matchers' trailing `...expected` is recorded as a tuple. At index 0 such a line is about the first argument.
+      const staysTuple = index > 0 && this.recorded.has(`type ${path}(${index}): tuple`);
+      return isSpread && checker.isTupleType(type) && !staysTuple
         ? checker.getTypeArguments(/** @type {ts.TypeReference} */ (type))
         : [type];
     });

@@ -1,4 +1,4 @@
-/** A connection to the process that has a cluster: calls by name, answers as promises. */
+/** The client side of the control protocol. */
 import { show } from '../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../base/error.js';
 import { connectJsonLines, type JsonLines } from '../io/json-lines.js';
@@ -11,7 +11,7 @@ import {
   type Welcome,
 } from '../protocol/protocol.js';
 
-/** Real time for which whoever listens at an address may take to say something. */
+/** Real time in which the server must reply to `hello`. */
 const GREETING_LIMIT_MS = 5000;
 
 interface Waiting {
@@ -22,17 +22,17 @@ interface Waiting {
 export class ControlConnection {
   readonly #lines: JsonLines;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #onState: (state: ClusterStateMessage) => void;
+  #state: ClusterStateMessage = { nodes: [] };
+  #onState: ((state: ClusterStateMessage) => void) | undefined;
   #lastId = 0;
   #isOpen = true;
   /** Closed from this side. */
   #isEnded = false;
-  readonly closed: Promise<void>;
+  readonly #closed: Promise<void>;
 
-  private constructor(lines: JsonLines, onState: (state: ClusterStateMessage) => void) {
+  private constructor(lines: JsonLines) {
     this.#lines = lines;
-    this.#onState = onState;
-    this.closed = new Promise((resolve) => {
+    this.#closed = new Promise((resolve) => {
       lines.listen(
         (message) => this.#onMessage(message as Answer & { ping?: number }),
         () => {
@@ -44,25 +44,17 @@ export class ControlConnection {
     lines.keepAlive(false);
   }
 
-  /**
-   * @param name of who connects, for others who wait for it.
-   * @param onState is told of the nodes before the answer that the news came with.
-   * @throws RedisTestClusterError INVALID_ARGUMENT, CONNECTION_LOST, PROTOCOL_ERROR
-   */
+  /** @param name identifies this client to others. @throws RedisTestClusterError INVALID_ARGUMENT, CONNECTION_LOST, PROTOCOL_ERROR */
   static async open(
     address: string,
     name: string,
-    onState: (state: ClusterStateMessage) => void,
   ): Promise<{ connection: ControlConnection; welcome: Welcome }> {
     const { host, port, secret } = parseAddress(address);
     const place = `${host}:${port}`;
-    let lines: JsonLines;
-    try {
-      lines = await connectJsonLines(host, port);
-    } catch (error) {
-      throw nobodyThere(`${place}: ${(error as Error).message}`, error);
-    }
-    const connection = new ControlConnection(lines, onState);
+    const lines = await connectJsonLines(host, port).catch((error: Error) => {
+      throw noClusterAt(`${place}: ${error.message}`, error);
+    });
+    const connection = new ControlConnection(lines);
     let isSilent = false;
     const limit = startRealTimer(GREETING_LIMIT_MS, () => {
       isSilent = true;
@@ -73,10 +65,10 @@ export class ControlConnection {
       const welcome = (await connection.call('hello', greeting)) as Welcome;
       return { connection, welcome };
     } catch (error) {
-      connection.close();
-      if (isSilent) throw nobodyThere(`${place}: the server there does not reply`, error);
+      void connection.close();
+      if (isSilent) throw noClusterAt(`${place}: the server there does not reply`, error);
       if ((error as RedisTestClusterError).code !== 'CONNECTION_LOST') throw error;
-      throw nobodyThere(
+      throw noClusterAt(
         `${place}: the connection was closed, which happens when the secret is missing or wrong; pass on the whole address`,
         error,
       );
@@ -85,7 +77,13 @@ export class ControlConnection {
     }
   }
 
-  /** @param params as they go over the wire. @returns the result as it came. */
+  /** Reports the state of the nodes now, and each change before the reply that carries it. */
+  watch(onState: (state: ClusterStateMessage) => void): void {
+    this.#onState = onState;
+    onState(this.#state);
+  }
+
+  /** Parameters and result are in their JSON form. */
   call(method: string, params: object): Promise<unknown> {
     if (!this.#isOpen) return Promise.reject(this.#lost());
     const id = ++this.#lastId;
@@ -96,21 +94,25 @@ export class ControlConnection {
     });
   }
 
-  close(): void {
+  close(): Promise<void> {
     this.#isEnded = true;
-    // Somebody may wait for its end.
+    // The caller may await the result.
     if (this.#isOpen) this.#lines.keepAlive(true);
     this.#lines.close();
+    return this.#closed;
   }
 
   #onMessage(message: Answer & { readonly ping?: number }): void {
     if (message.ping !== undefined) {
-      // What came for other sockets until now is read in this turn, and answered by clients that do so at once.
+      // Redis clients in this process first get to read their sockets and react.
       void nextLoopTurn().then(() => this.#lines.send({ pong: message.ping }));
       return;
     }
     const { id, result, error, state } = message;
-    if (state !== undefined) this.#onState(state);
+    if (state !== undefined) {
+      this.#state = state;
+      this.#onState?.(state);
+    }
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#waiting.delete(id);
@@ -146,7 +148,7 @@ function parseAddress(address: unknown): { host: string; port: number; secret: s
   return { host, port: Number(port), secret };
 }
 
-function nobodyThere(what: string, cause: unknown): RedisTestClusterError {
+function noClusterAt(what: string, cause: unknown): RedisTestClusterError {
   const message = `there is no cluster at ${what}`;
   return new RedisTestClusterError('CONNECTION_LOST', message, { cause });
 }

@@ -1,61 +1,19 @@
 import { tracedAsync } from '../base/call-site.js';
 import { acrossBuilds } from '../base/realms.js';
 import { checkCalls } from '../protocol/check-calls.js';
-import type { HitOptions, MessageOf } from '../protocol/types/faults.js';
 import type { AddressMap, ClientAddressesOf } from '../protocol/types/nodes.js';
-import type {
-  AtomicMigrateOptionsOf,
-  MigrateSlotOptionsOf,
-  ReplacementOf,
-  SlotMovePoint,
-  SlotMoveState,
-} from '../protocol/types/topology.js';
+import type { ReplacementOf } from '../protocol/types/topology.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { forward } from './forward.js';
-import { RemoteDeployment, type RemoteMessageFilter } from './remote-deployment.js';
-import type { Forwarded, RemoteFault, RemoteHandle, RemoteNode } from './remote-node.js';
-import { type ConnectOptions, RemoteNodes } from './remote-nodes.js';
+import { RemoteDeployment } from './remote-deployment.js';
+import type { Forwarded, RemoteNode } from './remote-node.js';
+import { type ConnectOptions, connectNodes } from './remote-nodes.js';
 
-/** An atomic slot migration in another process. Its fields are as of its last call. */
-export interface RemoteAtomicMove extends RemoteHandle {
-  readonly slot: number;
-  readonly source: RemoteNode;
-  readonly target: RemoteNode;
-  readonly state: string;
-  /** True once it is done or aborted. */
-  readonly isFinished: boolean;
-  /** Runs it to the end. */
-  continue(): Promise<void>;
-  /** Rolls it back. */
-  abort(): Promise<void>;
-}
+export type { RemoteAtomicMove, RemoteSlotMove } from './remote-node.js';
 
-/** A key-by-key slot migration in another process. Its fields are as of its last call. */
-export interface RemoteSlotMove extends RemoteAtomicMove {
-  readonly state: SlotMoveState;
-  /** The number of keys that have moved. */
-  readonly moved: number;
-  /** Those keys, in order. */
-  readonly movedKeys: readonly string[];
-  /** The number of keys still on the source. */
-  readonly left: number;
-  /** Runs the next step. */
-  step(): Promise<SlotMoveState>;
-  /** Runs up to this step, or to the end if it has passed. */
-  continueTo(point: SlotMovePoint): Promise<void>;
-}
-
-/** Properties, overloads, and methods whose arguments differ here. */
+/** Methods that treat functions differently here. */
 interface WrittenOut {
-  /** Maps the addresses of mapAddresses() to the real ones. */
-  readonly natMap: Promise<AddressMap>;
-  /** Drops cluster bus messages. */
-  dropMessages(filter?: RemoteMessageFilter & HitOptions): Promise<RemoteFault<MessageOf<RemoteNode>>>;
-  /** Migrates a hash slot atomically. */
-  migrateSlot(options: AtomicMigrateOptionsOf<RemoteNode>): Promise<RemoteAtomicMove>;
-  /** Migrates a hash slot key by key, like redis-cli. */
-  migrateSlot(options: MigrateSlotOptionsOf<RemoteNode>): Promise<RemoteSlotMove>;
   /** Replaces every node with a new one. `onStep` is not available. */
   rollingReplace(options?: Readonly<Record<string, never>>): Promise<readonly ReplacementOf<RemoteNode>[]>;
   /** Reports other addresses to clients. A function is called only for the current nodes. */
@@ -64,7 +22,7 @@ interface WrittenOut {
 
 type NotDerived = keyof Deployment | keyof WrittenOut | 'nodeForSlot' | 'nodeForKey';
 
-export interface RemoteCluster extends WrittenOut, Forwarded<Cluster, NotDerived> {}
+export interface RemoteCluster extends WrittenOut, Forwarded<Cluster, NotDerived, 'natMap'> {}
 
 /**
  * A cluster that another process or thread shares, with the methods of Cluster. The nodes' addresses, roles and slots are as
@@ -127,6 +85,6 @@ export function connectCluster(address?: string, options: ConnectOptions = {}): 
   return tracedAsync(
     call,
     connectCluster,
-    async () => new RemoteCluster(await new RemoteNodes().connect(call, 'cluster', address, options)),
+    async () => new RemoteCluster(await connectNodes(call, 'cluster', address, options)),
   );
 }

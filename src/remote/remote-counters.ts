@@ -1,4 +1,4 @@
-/** What clients did to the nodes of a cluster in another process, counted. */
+/** Counts of clients' commands, connections and redirects on a shared cluster. */
 import type { ConnectionCounts, RedirectCounts } from '../protocol/types/clients.js';
 import type { Call } from './forward.js';
 
@@ -7,7 +7,7 @@ export class RemoteCounters {
   readonly #call: Call;
   readonly #node: object | undefined;
 
-  /** @hidden @param node left out: all nodes together. */
+  /** @hidden @param node Default: all nodes. */
   constructor(call: Call, node?: object) {
     this.#call = call;
     this.#node = node;

@@ -5,33 +5,14 @@ import { asked } from '../protocol/asked.js';
 import { checkCalls } from '../protocol/check-calls.js';
 import type { LeaseKind, Welcome } from '../protocol/protocol.js';
 import { ShownCluster } from '../protocol/shown.js';
-import type { BlockedClientOf, ConnectionFilter } from '../protocol/types/clients.js';
 import type { ClusterLogEntry, EventFilter } from '../protocol/types/events.js';
-import type {
-  Delay,
-  HitOptions,
-  MessageFilterOf,
-  MessageOf,
-  PartitionOptions,
-} from '../protocol/types/faults.js';
-import type { PushMessageOf } from '../protocol/types/pushes.js';
+import type { MessageFilterOf } from '../protocol/types/faults.js';
 import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../protocol/types/time.js';
 import type { FailoverResultOf } from '../protocol/types/topology.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { Call } from './forward.js';
 import { RemoteCounters } from './remote-counters.js';
-import type {
-  Forwarded,
-  RemoteCallFilter,
-  RemoteClientFault,
-  RemoteClientFaultSpec,
-  RemoteFault,
-  RemoteHandle,
-  RemoteHold,
-  RemoteInFlightMessage,
-  RemoteNode,
-  RemotePartition,
-} from './remote-node.js';
+import type { Forwarded, RemoteNode, RemotePartition } from './remote-node.js';
 import type { RemoteNodes } from './remote-nodes.js';
 import { RemoteTime } from './remote-time.js';
 
@@ -50,52 +31,15 @@ export interface ClusterLease extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** Properties, overloads, and methods whose filters have types of their own here. */
-interface WrittenOut {
-  /** The active faults of all connections. */
-  readonly faults: Promise<readonly { readonly description: string; readonly hits: number }[]>;
-  /** The clients that are blocked on keys. */
-  readonly blockedClients: Promise<readonly BlockedClientOf<RemoteNode>[]>;
-  /** Partitions a group of nodes from others. */
-  partition(
-    group: readonly RemoteNode[],
-    others?: readonly RemoteNode[],
-    options?: PartitionOptions,
-  ): Promise<RemotePartition>;
-  /** Partitions a group of nodes from all others. */
-  partition(group: readonly RemoteNode[], options: PartitionOptions): Promise<RemotePartition>;
-  /** Delays messages between nodes, in virtual time. */
-  delayMessages(
-    by: Delay,
-    filter?: RemoteMessageFilter & HitOptions,
-  ): Promise<RemoteFault<MessageOf<RemoteNode>>>;
-  /** Holds messages between nodes until release(). */
-  holdMessages(filter?: RemoteMessageFilter & HitOptions): Promise<RemoteHold>;
-  /** Messages between nodes that have been sent but not delivered. */
-  inFlight(filter?: RemoteMessageFilter): Promise<readonly RemoteInFlightMessage[]>;
-  /** Injects a fault into clients' commands. */
-  inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
-  /** Sends a push message to RESP3 clients. */
-  push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
-  /** The events that match a filter, oldest first. */
-  eventsWith(filter: RemoteEventFilter): Promise<readonly ClusterLogEntry[]>;
-  /** The events as text, one line each. */
-  timeline(options?: RemoteEventFilter): Promise<string>;
-  /** Adds commands or messages to the event log until the handle is disposed. */
-  record(options: {
-    /** Clients' commands: all, or those that match a filter. */
-    readonly commands?: true | RemoteCallFilter;
-    /** Messages between nodes: all, or those that match a filter. */
-    readonly messages?: true | RemoteMessageFilter;
-  }): Promise<RemoteHandle>;
-}
-
 /** Methods that the class implements, or that exist only in process. */
 type NotDerived =
   | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')
   | ('Connector' | 'connect' | 'openControl' | 'stop');
 
-export interface RemoteDeployment extends WrittenOut, Forwarded<Deployment, NotDerived | keyof WrittenOut> {}
+export interface RemoteDeployment extends Forwarded<Deployment, NotDerived, 'blockedClients'> {
+  /** The active faults of all connections. */
+  readonly faults: Promise<readonly { readonly description: string; readonly hits: number }[]>;
+}
 
 /** The methods that RemoteCluster and RemoteServer share. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
@@ -136,17 +80,17 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
 
   /** The seed of all randomness in the nodes. */
   get seed(): number {
-    return this.parts.nodes.seed;
+    return this.parts.nodes.welcome.seed;
   }
 
   /** Certificates for clients, or null without TLS. */
   get tls(): Welcome['tls'] {
-    return this.parts.nodes.tls;
+    return this.parts.nodes.welcome.tls;
   }
 
   /** False if the nodes are real servers. */
   get hasVirtualTime(): boolean {
-    return this.parts.nodes.hasVirtualTime;
+    return this.parts.nodes.welcome.hasVirtualTime;
   }
 
   /** Moves virtual time forward. Clients in this process get to run whenever a node replies to them. */

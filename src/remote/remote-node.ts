@@ -2,17 +2,18 @@ import type { LimitOptions } from '../base/limit.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
 import { ShownNode } from '../protocol/shown.js';
 import type { HeldCallOf, RedirectSpec, WireFaultSpec } from '../protocol/types/client-faults.js';
-import type { CallFilterOf, CommandCallOf, ConnectionFilter } from '../protocol/types/clients.js';
-import type { HitOptions, InFlightMessageOf, MessageOf } from '../protocol/types/faults.js';
-import type { PushMessageOf } from '../protocol/types/pushes.js';
+import type { CallFilterOf, CommandCallOf } from '../protocol/types/clients.js';
+import type { InFlightMessageOf, MessageOf } from '../protocol/types/faults.js';
+import type { PushItem } from '../protocol/types/pushes.js';
 import type { FakeTimers } from '../protocol/types/time.js';
-import type { RedisVersion } from '../releases/releases.js';
 import type { ClientFault } from '../testkit/faults/client-faults.js';
 import type { Fault } from '../testkit/faults/fault.js';
 import type { HealableFault } from '../testkit/faults/fault-handles.js';
 import type { Hold } from '../testkit/faults/link-faults.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { Message } from '../testkit/types.js';
+import type { InFlightMessage, Message } from '../testkit/types.js';
+import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
+import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
 import { type Call, forward } from './forward.js';
 import { RemoteCounters } from './remote-counters.js';
 
@@ -80,6 +81,20 @@ export interface RemoteClientFault extends RemoteFault<CommandCallOf<RemoteNode>
   release(): Promise<void>;
 }
 
+type MoveFields = 'slot' | 'source' | 'target' | 'state' | 'isFinished';
+
+/** An atomic slot migration in another process. Its fields are as of its last call. */
+export interface RemoteAtomicMove
+  extends RemoteHandle,
+    Fields<Pick<AtomicMove, MoveFields>>,
+    Forwarded<AtomicMove, 'begin' | keyof AsyncDisposable> {}
+
+/** A key-by-key slot migration in another process. Its fields are as of its last call. */
+export interface RemoteSlotMove
+  extends RemoteHandle,
+    Fields<Pick<SlotMove, MoveFields | 'moved' | 'movedKeys' | 'left'>>,
+    Forwarded<SlotMove, 'begin' | keyof AsyncDisposable> {}
+
 /** What a node needs of its cluster. */
 export interface RemoteNodeOwner {
   readonly call: Call;
@@ -92,71 +107,109 @@ type Callable = (...args: never[]) => unknown;
 /** An argument for another process: with RemoteNodes in place of nodes, and without the options that take functions. */
 type Sent<T> = T extends TestNode
   ? RemoteNode
-  : T extends string | RegExp | Date | Uint8Array
+  : T extends string | RegExp | Date | Uint8Array | readonly PushItem[]
     ? T
-    : T extends ReadonlyMap<TestNode, infer Value>
-      ? ReadonlyMap<RemoteNode, Value>
-      : T extends readonly unknown[]
-        ? { [Index in keyof T]: Sent<T[Index]> }
-        : {
-            [Name in keyof T as NonNullable<T[Name]> extends Callable | FakeTimers ? never : Name]: Sent<
-              T[Name]
-            >;
-          };
+    : T extends { readonly handler: Callable }
+      ? never
+      : T extends ReadonlyMap<TestNode, infer Value>
+        ? ReadonlyMap<RemoteNode, Value>
+        : T extends readonly unknown[]
+          ? { [Index in keyof T]: Sent<T[Index]> }
+          : {
+              [Name in keyof T as NonNullable<T[Name]> extends Callable | FakeTimers ? never : Name]: Named<
+                T[Name],
+                Sent<T[Name]>
+              >;
+            };
 
-/** A result from another process: with remote handles in place of nodes and faults. */
-type Received<T> = T extends TestNode
-  ? RemoteNode
-  : T extends HealableFault<Message>
-    ? RemotePartition
-    : T extends Hold
-      ? RemoteHold
-      : T extends ClientFault
-        ? RemoteClientFault
-        : T extends Fault<infer Hit>
-          ? RemoteFault<Hit>
-          : T extends Disposable
-            ? RemoteHandle
-            : { [Name in keyof T]: Received<T[Name]> };
+/** Each kind of object that stays in the cluster's process, and what other processes get. The first match applies. */
+type Counterparts = [
+  [TestNode, RemoteNode],
+  [HealableFault<Message>, RemotePartition],
+  [Hold, RemoteHold],
+  [ClientFault, RemoteClientFault],
+  [InFlightMessage, RemoteInFlightMessage],
+  [SlotMove, RemoteSlotMove],
+  [AtomicMove, RemoteAtomicMove],
+];
+
+/** A result from another process. */
+type Received<T, Pairs = Counterparts> = Pairs extends [[infer Local, infer Counterpart], ...infer Rest]
+  ? T extends Local
+    ? Counterpart
+    : Received<T, Rest>
+  : T extends Fault<infer Hit>
+    ? RemoteFault<Hit>
+    : T extends Disposable
+      ? RemoteHandle
+      : Fields<T>;
+
+type Fields<T> = { [Name in keyof T]: Received<T[Name]> };
 
 /** A type that the conversion does not change keeps its name in editors and in the reference. */
 type Named<T, Converted> = [Required<Converted>] extends [Required<T>] ? T : Converted;
 
-/** The methods of a handle as another process calls them: each returns a promise. */
-export type Forwarded<Handle, Except> = {
+type Promised<T> = Promise<Named<Awaited<T>, Received<Awaited<T>>>>;
+
+/** A method with at most two overloads, or a property, as another process uses it. */
+type ForwardedMember<Member> = Member extends {
+  (...args: infer First): infer FirstResult;
+  (...args: infer Last): infer LastResult;
+}
+  ? [First, FirstResult] extends [Last, LastResult]
+    ? (...args: Arguments<Last>) => Promised<LastResult>
+    : { (...args: Arguments<First>): Promised<FirstResult>; (...args: Arguments<Last>): Promised<LastResult> }
+  : Member extends (...args: infer Args) => infer Result
+    ? (...args: Arguments<Args>) => Promised<Result>
+    : Promised<Member>;
+
+type Arguments<Args> = Extract<{ [Index in keyof Args]: Named<Args[Index], Sent<Args[Index]>> }, unknown[]>;
+
+/** The methods of a handle, and the named properties, as another process uses them: each returns a promise. */
+export type Forwarded<Handle, Except, Properties = never> = {
   [Name in keyof Handle as Handle[Name] extends Callable
     ? Exclude<Name, Except>
-    : never]: Handle[Name] extends (...args: infer Args) => infer Result
-    ? (
-        ...args: { [Index in keyof Args]: Named<Args[Index], Sent<Args[Index]>> }
-      ) => Promise<Named<Awaited<Result>, Received<Awaited<Result>>>>
-    : never;
+    : Extract<Name, Properties>]: ForwardedMember<Handle[Name]>;
 };
 
-/** Methods that are written out below, or exist only in process. */
+/** Methods that exist only in process, or have the same type there. */
 type NotDerived =
   | keyof ShownNode
   | 'createConnection'
   | 'forgetConnection'
   | 'moveTo'
   | 'command'
-  | 'commandBuffer'
-  | 'inject'
-  | 'push';
+  | 'commandBuffer';
+
+/** The properties that are read from the last reply. */
+const MIRRORED = [
+  'id',
+  'name',
+  'uri',
+  'busPort',
+  'version',
+  'zone',
+  'state',
+  'role',
+  'slots',
+  'connectionCount',
+] as const;
 
 export interface RemoteNode
   extends Forwarded<TestNode, NotDerived>,
-    Pick<TestNode, 'command' | 'commandBuffer'> {
-  /** Injects a fault into the commands that clients send to this node. */
-  inject(fault: RemoteClientFaultSpec, filter?: RemoteCallFilter & HitOptions): Promise<RemoteClientFault>;
-  /** Sends a push message to this node's RESP3 clients. */
-  push(message: PushMessageOf<RemoteNode>, filter?: ConnectionFilter): Promise<number>;
-}
+    Pick<TestNode, 'command' | 'commandBuffer' | (typeof MIRRORED)[number]> {}
 
 /** A TestNode in another process. Its address, role and slots are as of the last reply; its methods must be awaited. */
 export class RemoteNode extends ShownNode {
   static {
     forward(RemoteNode, 'node.', (node, name, params) => node.#owner.call(name, { node, ...params }));
+    for (const name of MIRRORED)
+      Object.defineProperty(RemoteNode.prototype, name, {
+        configurable: true,
+        get(this: RemoteNode) {
+          return this.#state[name] ?? null;
+        },
+      });
   }
 
   readonly #owner: RemoteNodeOwner;
@@ -187,59 +240,14 @@ export class RemoteNode extends ShownNode {
     return this.#state.assigned;
   }
 
-  /** The release it behaves as. */
-  get version(): RedisVersion {
-    return this.#state.version;
-  }
-
-  /** Its availability zone (Valkey), or null. */
-  get zone(): string | null {
-    return this.#state.zone ?? null;
-  }
-
-  /** Port of the cluster bus. */
-  get busPort(): number {
-    return this.#state.busPort;
-  }
-
-  /** The node id. */
-  get id(): string {
-    return this.#state.id;
-  }
-
-  /** `host:port` */
-  get name(): string {
-    return this.#state.name;
-  }
-
-  /** `redis://host:port`, with TLS `rediss://host:port`. */
-  get uri(): string {
-    return this.#state.uri;
-  }
-
   /** Its address in the form that ioredis and valkey-glide take. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
 
-  /** `running`, `paused` (open sockets, no answers) or `stopped`. */
-  get state(): 'running' | 'paused' | 'stopped' {
-    return this.#state.state;
-  }
-
   /** False once it was killed; true while it is paused. */
   get isRunning(): boolean {
     return this.state !== 'stopped';
-  }
-
-  /** Its role in its own view. */
-  get role(): 'master' | 'replica' {
-    return this.#state.role;
-  }
-
-  /** The hash slots it serves as a master. */
-  get slots(): readonly (readonly [first: number, last: number])[] {
-    return this.#state.slots;
   }
 
   /** Its master. */
@@ -251,11 +259,6 @@ export class RemoteNode extends ShownNode {
   /** Its replicas, as it sees them, running or not. */
   get replicas(): RemoteNode[] {
     return this.#owner.nodes.filter((node) => node !== this && node.master === this);
-  }
-
-  /** The number of open client sockets. */
-  get connectionCount(): number {
-    return this.#state.connectionCount;
   }
 
   /** @hidden */

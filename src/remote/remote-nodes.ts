@@ -1,15 +1,18 @@
-/** The nodes of a cluster in another process, as of its last answer. */
+/** The nodes of a cluster in another process, as of its last reply. */
 
-import { checkOptions, invalid } from '../base/arguments.js';
+import * as v from 'valibot';
+import { invalid } from '../base/arguments.js';
 import { tracedAsync } from '../base/call-site.js';
 import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { assertSocketsCanWork } from '../io/fake-timers.js';
 import { ADDRESS_VARIABLE } from '../protocol/address.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
+import { checkFields } from '../protocol/check-value.js';
 import { shortName } from '../protocol/method.js';
 import { NodeDirectory } from '../protocol/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../protocol/protocol.js';
+import { optional, type Schema } from '../protocol/schema.js';
 import { ShownNode } from '../protocol/shown.js';
 import { fromJson, toJson } from '../protocol/value-codec.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
@@ -24,69 +27,57 @@ export interface ConnectOptions {
   readonly name?: string;
 }
 
-/** The mirror of the other side's nodes, and the calls to it, whose parameters and answers name nodes of here. */
-export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
-  readonly #members: RemoteNode[];
-  /** Also those that left. */
-  readonly #byKey = new Map<string, RemoteNode>();
-  #connection: ControlConnection | null = null;
-  #welcome: Welcome | null = null;
-  server: ClusterStateMessage['server'];
+/** Released programs may pass a name that is not a string, such as a worker number. */
+const connectOptions = (): Record<keyof ConnectOptions, Schema> => ({ name: optional(v.unknown()) });
 
-  constructor() {
+export async function connectNodes(
+  call: string,
+  topology: TopologyKind,
+  given: string | undefined,
+  options: ConnectOptions,
+): Promise<RemoteNodes> {
+  assertSocketsCanWork(call);
+  checkFields(call, connectOptions(), options);
+  const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
+  if (address === undefined || address === '')
+    throw new RedisTestClusterError(
+      'NOT_STARTED',
+      `no cluster is shared here: ${ADDRESS_VARIABLE} is not set; share one in the global setup of the tests`,
+    );
+  const { connection, welcome } = await ControlConnection.open(
+    address,
+    options.name ?? `process ${process.pid}`,
+  );
+  const nodes = new RemoteNodes(connection, welcome);
+  if ((nodes.server === undefined) === (topology === 'cluster')) return nodes;
+  await nodes.close();
+  return invalid(
+    call,
+    `this is the address of ${topology === 'cluster' ? 'a standalone server; use connectServer()' : 'a cluster; use connectCluster()'}`,
+  );
+}
+
+/** Mirrors the nodes of the other process, and translates the nodes and handles in calls and their results. */
+export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
+  readonly welcome: Required<Welcome>;
+  server: ClusterStateMessage['server'];
+  /** Removed nodes too. */
+  readonly #byKey = new Map<string, RemoteNode>();
+  readonly #connection: ControlConnection;
+
+  constructor(connection: ControlConnection, welcome: Welcome) {
     const members: RemoteNode[] = [];
     super(members, {
       epochOfClaim: ({ isRunning, slots, configEpoch }, slot) =>
         isRunning && has(slots, slot) ? configEpoch : null,
       ownerByHearsay: (slot) => members.find(({ assigned }) => has(assigned, slot)),
     });
-    this.#members = members;
-  }
-
-  async connect(
-    call: string,
-    topology: TopologyKind,
-    given: string | undefined,
-    options: ConnectOptions,
-  ): Promise<RemoteNodes> {
-    assertSocketsCanWork(call);
-    // Released programs may pass a name that is not a string, such as a worker number.
-    checkOptions(call, options, ['name']);
-    const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
-    if (address === undefined || address === '')
-      throw new RedisTestClusterError(
-        'NOT_STARTED',
-        `no cluster is shared here: ${ADDRESS_VARIABLE} is not set; share one in the global setup of the tests`,
-      );
-    const name = options.name ?? `process ${process.pid}`;
-    const { connection, welcome } = await ControlConnection.open(address, name, (state) =>
-      this.#update(state),
-    );
+    this.welcome = { hasVirtualTime: true, ...welcome };
     this.#connection = connection;
-    this.#welcome = welcome;
-    if ((this.server === undefined) === (topology === 'cluster')) return this;
-    await this.close();
-    return invalid(
-      call,
-      `this is the address of ${topology === 'cluster' ? 'a standalone server; use connectServer()' : 'a cluster; use connectCluster()'}`,
-    );
-  }
-
-  #update({ nodes, server }: ClusterStateMessage): void {
-    this.server = server;
-    this.#members.splice(0, this.#members.length, ...nodes.map((state) => this.#updated(state)));
-  }
-
-  get seed(): number {
-    return this.#welcome?.seed ?? 0;
-  }
-
-  get hasVirtualTime(): boolean {
-    return this.#welcome?.hasVirtualTime ?? true;
-  }
-
-  get tls(): Welcome['tls'] {
-    return this.#welcome?.tls ?? null;
+    connection.watch(({ nodes, server }) => {
+      this.server = server;
+      members.splice(0, members.length, ...nodes.map((state) => this.#updated(state)));
+    });
   }
 
   readonly call: Call = (method, params = {}) => this.send(`${shortName(method)}()`, method, params);
@@ -94,7 +85,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   /** @param call as the user wrote it. */
   send<T>(call: string, method: string, params: object): Promise<T> {
     return tracedAsync(call, this.send, async () => {
-      const reply = await this.#connected.call(
+      const reply = await this.#connection.call(
         method,
         toJson(call, params, (value) => this.#encode(value)) as object,
       );
@@ -104,19 +95,12 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     });
   }
 
-  /** Ends the connection, and resolves when it has ended. */
-  async close(): Promise<void> {
-    this.#connected.close();
-    await this.#connected.closed;
+  close(): Promise<void> {
+    return this.#connection.close();
   }
 
   nodeOfKey(key: string): RemoteNode {
     return this.#byKey.get(key) ?? this.#updated(unknownNode(key));
-  }
-
-  get #connected(): ControlConnection {
-    if (this.#connection === null) throw new RedisTestClusterError('NOT_STARTED', 'not connected yet');
-    return this.#connection;
   }
 
   #updated(state: NodeStateMessage): RemoteNode {
@@ -150,7 +134,7 @@ function has(ranges: RemoteNode['slots'], slot: number): boolean {
   return ranges.some(([first, last]) => first <= slot && slot <= last);
 }
 
-/** One that was gone before this side heard of it. */
+/** A node that was removed before this process connected. */
 function unknownNode(key: string): NodeStateMessage {
   return {
     key,

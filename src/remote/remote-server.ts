@@ -5,7 +5,7 @@ import type { Server } from '../topologies/standalone/server.js';
 import { forward } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
-import { type ConnectOptions, RemoteNodes } from './remote-nodes.js';
+import { type ConnectOptions, connectNodes } from './remote-nodes.js';
 
 export interface RemoteServer extends Forwarded<Server, keyof Deployment> {}
 
@@ -54,6 +54,6 @@ export function connectServer(address?: string, options: ConnectOptions = {}): P
   return tracedAsync(
     call,
     connectServer,
-    async () => new RemoteServer(await new RemoteNodes().connect(call, 'standalone', address, options)),
+    async () => new RemoteServer(await connectNodes(call, 'standalone', address, options)),
   );
 }

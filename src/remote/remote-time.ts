@@ -4,24 +4,23 @@ import { RedisTestClusterError } from '../base/error.js';
 import { limitOf } from '../base/limit.js';
 import { assertSocketsCanWork, TimersInStep } from '../io/fake-timers.js';
 import { realNowMs } from '../io/natives.js';
+import type { Welcome } from '../protocol/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../protocol/types/time.js';
 import type { Call } from './forward.js';
 
 const DEFAULT_LIMIT_MS = 120_000;
 const DEFAULT_TIMEOUT_MS = 5000;
-/** A condition may be about this process, of which the other one hears nothing. */
+/** A condition may depend on this process, whose changes the other one does not see. */
 const RECHECK_MS = 20;
-/** Events that an error shows. */
+/** The number of events in an error. */
 const SHOWN_EVENTS = 25;
 
-/** What time needs of its cluster. */
-export interface RemoteTimeOwner {
-  readonly seed: number;
-  readonly hasVirtualTime: boolean;
+interface RemoteTimeOwner {
+  readonly welcome: Required<Welcome>;
   readonly call: Call;
 }
 
-/** A condition of which the function is about no cluster in particular. */
+/** A condition whose function is already bound to its cluster. */
 type Condition = string | Readonly<Record<string, unknown>> | (() => boolean | Promise<boolean>);
 
 export class RemoteTime {
@@ -44,7 +43,7 @@ export class RemoteTime {
     const limitMs = limitOf('waitFor()', options) ?? DEFAULT_LIMIT_MS;
     const tookMs = await this.#stepUntil(condition, limitMs);
     if (tookMs !== null) return tookMs;
-    const kind = this.#owner.hasVirtualTime ? 'virtual' : 'real';
+    const kind = this.#owner.welcome.hasVirtualTime ? 'virtual' : 'real';
     throw await this.#timeout(`waited ${limitMs} ms of ${kind} time for ${options.what ?? 'a condition'}`);
   }
 
@@ -70,7 +69,6 @@ export class RemoteTime {
     }
   }
 
-  /** Asks what the nodes are now. Every other call does so as well. */
   async refresh(): Promise<void> {
     await this.#owner.call('state');
   }
@@ -82,7 +80,7 @@ export class RemoteTime {
       const held = condition();
       if (await held) return tookMs;
       if (tookMs >= limitMs) return null;
-      // Whoever asks the cluster for more than what is told anyway wants to do so at every instant.
+      // An asynchronous condition may query more than the mirrored state, so it is checked at every instant.
       const until = typeof held === 'boolean' ? 'news' : 'instant';
       tookMs += await this.#owner.call<number>('step', { until, limit: limitMs - tookMs });
     }
@@ -103,7 +101,7 @@ export class RemoteTime {
 
   async #timeout(message: string): Promise<RedisTestClusterError> {
     const events = await this.#owner.call<string>('timeline', { last: SHOWN_EVENTS });
-    const failure = `${message}\nlast events (seed ${this.#owner.seed}):\n${events === '' ? '(none)' : events}`;
+    const failure = `${message}\nlast events (seed ${this.#owner.welcome.seed}):\n${events === '' ? '(none)' : events}`;
     const file = await this.#owner.call<string | null>('writeReport', { failure }).catch(() => null);
     return new RedisTestClusterError('TIMEOUT', file === null ? failure : `${failure}\nreport: ${file}`);
   }

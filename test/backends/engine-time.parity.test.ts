@@ -1,7 +1,7 @@
 /** advance() on real servers. They run without cluster mode where that makes no difference, because they start at once. */
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { connectServer, shareCluster, startServer } from '../../src/index.js';
 import { needs, redisServer, server } from '../support/needs.js';
 import { failure, startFor } from '../testkit/testkit.js';
 
@@ -13,6 +13,17 @@ function connect({ port }: { port: number }) {
   onTestFinished(() => redis.disconnect());
   return redis;
 }
+
+it('a wait that times out on a shared engine reports real time', needs(redisServer()), async () => {
+  await using handle = await startServer({ engine: redisServer().path });
+  await using remote = await connectServer((await shareCluster(handle)).address);
+  expect(remote.hasVirtualTime).toBe(false);
+  // A function is checked in the caller's process, and data in the server's.
+  for (const condition of [() => false, { event: 'promoted' } as const])
+    await expect(remote.waitFor(condition, { timeout: 50 })).rejects.toMatchObject(
+      failure('TIMEOUT', 'waited 50 ms of real time'),
+    );
+});
 
 it("passes README's first test", needs(redisServer()), async () => {
   const cluster = await startFor({ engine: redisServer().path });

@@ -116,6 +116,18 @@ export type Checked = [
   None<Exclude<Returned<kit.RemoteCluster['delayMessages']>, kit.RemoteFault<kit.Message>>>,
   None<Exclude<Returned<kit.RemoteCluster['whenCommand']>, readonly kit.Remote<kit.CommandCall>[]>>,
   None<Exclude<kit.RemoteFault<kit.Message>, Returned<kit.RemoteCluster['delayMessages']>>>,
+  // Remote signatures keep their overloads and properties, and take no functions.
+  None<Exclude<Returned<kit.RemoteCluster['migrateSlot']>, kit.RemoteAtomicMove>>,
+  None<
+    Exclude<
+      kit.RemoteCluster['migrateSlot'],
+      (options: { slot: 1; to: kit.RemoteNode }) => Promise<kit.RemoteSlotMove>
+    >
+  >,
+  None<Exclude<kit.RemoteCluster['natMap'], Promise<kit.Cluster['natMap']>>>,
+  None<Exclude<kit.RemoteClientFaultSpec, Parameters<kit.RemoteNode['inject']>[0]>>,
+  None<Extract<{ handler: () => null }, Parameters<kit.RemoteNode['inject']>[0]>>,
+  None<Extract<'match', Paths<Parameters<kit.RemoteCluster['record']>[0]['commands']>>>,
   // @ts-expect-error: an option without a declaration is noticed.
   None<Mismatch<'restart', RestartWithExtra, All['node.restart']>>,
   // @ts-expect-error: so is a method without one.
