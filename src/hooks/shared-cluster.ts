@@ -19,22 +19,16 @@ import {
 import { checkFields } from '../protocol/check-value.js';
 import { oneOf, optional, type Schema, text } from '../protocol/schema.js';
 import { type Connect, type Remote, takeTurn } from './shared-turn.js';
-import { standingFor } from './standing-for.js';
-import {
-  areHooks,
-  type BetweenTests,
-  checkBetweenTests,
-  hooksOf,
-  prepareTest,
-  type TestHooks,
-} from './test-hooks.js';
+import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
+import { useDeployment } from './use-deployment.js';
 
 /** The name by which vitest's `provide` and `inject` know the address. */
 export const PROVIDED = 'redis-test-cluster';
-/** Real time for which a file waits for its turn. */
-const TURN_TIMEOUT_MS = 600_000;
+/** Real time for which a file waits for its lease. */
+const LEASE_TIMEOUT_MS = 600_000;
 
 const sharedOptions = (): Record<keyof UseSharedClusterOptions, Schema> => ({
+  // useDeployment() checks it.
   betweenTests: optional(v.unknown()),
   turn: optional(oneOf('exclusive', 'shared')),
   address: optional(text()),
@@ -173,24 +167,18 @@ function useShared<Handle extends Remote>(
   const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
   checkFields(call, sharedOptions(), options);
   const { turn = 'exclusive', address } = options;
-  const limitMs = options.timeout ?? options.timeoutMs ?? TURN_TIMEOUT_MS;
   const { betweenTests = turn === 'exclusive' ? 'reset' : 'nothing' } = options;
-  checkBetweenTests(call, betweenTests);
-  const { before, after, beforeEach } = hooksOf(call, call.replace('()', '(hooks)'), hooks, betweenTests);
-  let current: Handle | null = null;
-  let end: (() => Promise<void>) | null = null;
-  before(async () => {
-    const own = await takeTurn(connect, address, turn);
-    current = own.cluster;
-    end = own.end;
-  }, limitMs);
-  beforeEach?.(async () => {
-    if (current !== null) await prepareTest(current, betweenTests);
+  let release: (() => Promise<void>) | undefined;
+  return useDeployment(call, prototype, {
+    hooks,
+    betweenTests,
+    example: call.replace('()', '(hooks)'),
+    timeoutMs: options.timeout ?? options.timeoutMs ?? LEASE_TIMEOUT_MS,
+    begin: async () => {
+      const lease = await takeTurn(connect, address, turn);
+      release = lease.end;
+      return lease.cluster;
+    },
+    end: () => release?.(),
   });
-  after(async () => {
-    current = null;
-    await end?.();
-    end = null;
-  });
-  return standingFor(call, prototype, () => current);
 }

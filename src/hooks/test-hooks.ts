@@ -1,6 +1,7 @@
-/** The hooks of test runners, by the names that each has for them. */
+/** Finds the hooks of a test runner, whose names differ between runners. */
 import { createRequire } from 'node:module';
-import { type Cluster, type ClusterSnapshot, RedisTestClusterError } from '../index.js';
+import { invalid } from '../base/arguments.js';
+import type { ClusterSnapshot } from '../index.js';
 
 type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
 
@@ -24,25 +25,7 @@ export interface TestHooks {
 /** What is done before each test. */
 export type BetweenTests = 'reset' | 'flush' | 'nothing' | ClusterSnapshot;
 
-const CHOICES: readonly unknown[] = ['reset', 'flush', 'nothing'];
-
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function checkBetweenTests(call: string, given: unknown): void {
-  if (CHOICES.includes(given) || typeof (given as ClusterSnapshot | null)?.format === 'string') return;
-  refuse(call, `betweenTests must be 'reset', 'flush', 'nothing' or a snapshot, got '${String(given)}'`);
-}
-
-/** Does it, unless it is nothing. */
-export async function prepareTest(
-  cluster: Pick<Cluster, 'reset' | 'flush' | 'restore'>,
-  betweenTests: BetweenTests,
-): Promise<void> {
-  if (betweenTests === 'flush') await cluster.flush();
-  else if (betweenTests !== 'nothing') await cluster.reset();
-  if (typeof betweenTests === 'object') await cluster.restore(betweenTests);
-}
-
-/** True for what has the hooks of a runner in it; the function `test` of node:test is such a thing too. */
+/** Whether it has the hooks of a runner, as the function `test` of node:test does too. */
 export function areHooks(given: unknown): given is TestHooks {
   const hooks = Object(given) as TestHooks;
   return ['beforeAll', 'before', 'afterAll', 'after', 'beforeEach'].some(
@@ -50,7 +33,7 @@ export function areHooks(given: unknown): given is TestHooks {
   );
 }
 
-/** The global ones; Bun has its own in a module that only it knows. */
+/** The global hooks, or those of Bun's own module. */
 function hooksOfRunner(): TestHooks {
   const hooks = globalThis as TestHooks;
   if (process.versions['bun'] === undefined || typeof hooks.beforeAll === 'function') return hooks;
@@ -58,7 +41,7 @@ function hooksOfRunner(): TestHooks {
 }
 
 export interface FoundHooks {
-  /** @param timeoutMs real time that it may take, where the runner would give up earlier. */
+  /** @param timeoutMs replaces the runner's timeout for the hook. */
   before(run: () => Promise<void>, timeoutMs?: number): void;
   after(run: () => Promise<void>): void;
   /** Null when nothing is to be done between tests. */
@@ -66,7 +49,7 @@ export interface FoundHooks {
 }
 
 /**
- * @param example how they are handed in.
+ * @param example shows in an error how to pass the hooks.
  * @param hooks default: the global ones.
  * @throws RedisTestClusterError INVALID_ARGUMENT when some are missing.
  */
@@ -81,16 +64,16 @@ export function hooksOf(
   const before = found.beforeAll ?? found.before;
   const after = found.afterAll ?? found.after;
   if (typeof before !== 'function' || typeof after !== 'function')
-    refuse(
+    invalid(
       call,
       `no test hooks: call it at the top of a test file, or pass your runner's hooks, as in ${example} with { beforeAll, afterAll, beforeEach }`,
     );
   if (betweenTests !== 'nothing' && typeof beforeEach !== 'function')
-    refuse(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
+    invalid(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
   return {
     before: (run, timeoutMs) => {
       if (timeoutMs === undefined) before(run);
-      // vitest and Jest take a number; mocha has a method of the context; node:test waits for ever by itself.
+      // vitest and Jest take a number; Mocha has a method on the context; node:test has no default timeout.
       else if (found.beforeAll !== undefined) (before as (...args: unknown[]) => unknown)(run, timeoutMs);
       else
         before(function (this: { timeout?(ms: number): unknown } | undefined) {
@@ -101,8 +84,4 @@ export function hooksOf(
     after: (run) => void after(run),
     beforeEach: betweenTests === 'nothing' ? null : (run) => void beforeEach?.(run),
   };
-}
-
-export function refuse(call: string, message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', `${call}: ${message}`);
 }

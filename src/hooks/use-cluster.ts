@@ -1,4 +1,4 @@
-/** A cluster for a test file (or a suite), started and stopped by the hooks of whatever test runner is there. */
+/** A cluster for a test file (or a suite), started and stopped by the hooks of any test runner. */
 
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
@@ -48,13 +48,14 @@ export function useCluster(
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
   const { betweenTests = 'reset', ...options } = ((isOptions ? first : third) ?? {}) as UseClusterOptions;
-  return useDeployment(
-    'useCluster()',
-    { hooks, betweenTests, example: 'useCluster(3, 1, hooks)' },
-    Cluster.prototype,
-    () =>
+  return useDeployment('useCluster()', Cluster.prototype, {
+    hooks,
+    betweenTests,
+    example: 'useCluster(3, 1, hooks)',
+    begin: () =>
       isOptions
         ? startCluster(options)
         : startCluster(first as number | undefined, second as number | undefined, options),
-  );
+    end: (cluster) => cluster.stop(),
+  });
 }

@@ -1,32 +1,40 @@
-/** Registers the hooks behind useCluster() and useServer(). */
-import type { Cluster, Server } from '../index.js';
+/** Registers the hooks behind useCluster(), useServer() and their shared forms. */
+import * as v from 'valibot';
+import type { Cluster } from '../index.js';
+import { checkValue } from '../protocol/check-value.js';
+import { noted, oneOf, text } from '../protocol/schema.js';
 import { standingFor } from './standing-for.js';
-import { type BetweenTests, checkBetweenTests, hooksOf, prepareTest, type TestHooks } from './test-hooks.js';
+import { type BetweenTests, hooksOf, type TestHooks } from './test-hooks.js';
 
-interface Usage {
+interface Usage<Handle> {
   readonly hooks: TestHooks | undefined;
   readonly betweenTests: BetweenTests;
   /** Shows in an error how to pass the hooks. */
   readonly example: string;
+  /** The timeout of `begin`, in real time. Default: the runner's. */
+  readonly timeoutMs?: number;
+  begin(): Promise<Handle>;
+  end(handle: Handle): Promise<void> | undefined;
 }
 
-export function useDeployment<Handle extends Cluster | Server>(
+export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'>>(
   call: string,
-  { hooks, betweenTests, example }: Usage,
   prototype: Handle,
-  start: () => Promise<Handle>,
+  { hooks, betweenTests, example, timeoutMs, begin, end }: Usage<Handle>,
 ): Handle {
-  checkBetweenTests(call, betweenTests);
+  const snapshot = noted(v.looseObject({ format: text() }), { expects: 'a snapshot' });
+  checkValue(call, v.union([oneOf('reset', 'flush', 'nothing'), snapshot]), betweenTests, 'betweenTests');
   const { before, after, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   before(async () => {
-    current = await start();
-  });
+    current = await begin();
+  }, timeoutMs);
   beforeEach?.(async () => {
-    if (current !== null) await prepareTest(current, betweenTests);
+    await (betweenTests === 'flush' ? current?.flush() : current?.reset());
+    if (typeof betweenTests === 'object') await current?.restore(betweenTests);
   });
   after(async () => {
-    await current?.stop();
+    if (current !== null) await end(current);
     current = null;
   });
   return standingFor(call, prototype, () => current);

@@ -26,10 +26,11 @@ export function useServer(...given: readonly (UseServerOptions | TestHooks | und
   const hooks = given.find(areHooks);
   const { betweenTests = 'reset', ...options } = (given.find((one) => one !== hooks) ??
     {}) as UseServerOptions;
-  return useDeployment(
-    'useServer()',
-    { hooks, betweenTests, example: 'useServer(hooks)' },
-    Server.prototype,
-    () => startServer(options),
-  );
+  return useDeployment('useServer()', Server.prototype, {
+    hooks,
+    betweenTests,
+    example: 'useServer(hooks)',
+    begin: () => startServer(options),
+    end: (server) => server.stop(),
+  });
 }

@@ -1,28 +1,41 @@
 /** Filters and prints cluster hazards, for the matcher and the command line. */
 
-import { checkOptions, escaped, invalid, show } from '../base/arguments.js';
-import type { AcceptedHazard, ClusterHazard } from './types/hazards.js';
-import { HAZARD_KINDS } from './types/hazards.js';
+import * as v from 'valibot';
+import { escaped } from '../base/arguments.js';
+import { checkValue } from './check-value.js';
+import { list, noted, nullish, oneOf, optional, text } from './schema.js';
+import { type AcceptedHazard, type ClusterHazard, HAZARD_KINDS } from './types/hazards.js';
+
+function acceptedHazard() {
+  const kind = oneOf(...HAZARD_KINDS);
+  // An entry of clusterHazards() can be passed as it is.
+  const ignored = optional(v.unknown());
+  const rule = v.pipe(
+    v.strictObject({
+      kind: optional(kind),
+      command: nullish(text()),
+      count: ignored,
+      keys: ignored,
+      remedy: ignored,
+    }),
+    v.check((given) => (given.command ?? given.kind) !== undefined),
+  );
+  return v.union([kind, noted(rule, { expects: 'an object with a kind or a command' })]);
+}
 
 /** @returns a filter that keeps the hazards which are not accepted. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function unaccepted(
   call: string,
   accept: readonly AcceptedHazard[],
 ): (hazard: ClusterHazard) => boolean {
-  if (!Array.isArray(accept)) invalid(call, `accept must be an array, got ${show(accept)}`);
-  const rules = accept.map((given: AcceptedHazard) => {
-    const rule: Exclude<AcceptedHazard, string> = typeof given === 'string' ? { kind: given } : given;
-    // An entry of clusterHazards() can be passed as it is.
-    checkOptions(call, rule, ['kind', 'command', 'count', 'keys', 'remedy']);
-    const { kind, command } = rule;
-    if (kind !== undefined && !HAZARD_KINDS.includes(kind))
-      invalid(call, `unknown kind ${show(kind)}. Valid kinds: ${HAZARD_KINDS.join(', ')}.`);
-    if (typeof (command ?? kind) !== 'string')
-      invalid(call, `an accepted hazard needs a kind or a command, got ${show(given)}`);
-    return { kind, command: command?.toUpperCase() };
-  });
+  checkValue(call, list(acceptedHazard()), accept, 'accept');
+  const rules = accept.map(
+    (given): Exclude<AcceptedHazard, string> => (typeof given === 'string' ? { kind: given } : given),
+  );
   return ({ kind, command }) =>
-    !rules.some((rule) => (rule.kind ?? kind) === kind && (rule.command ?? command) === command);
+    !rules.some(
+      (rule) => (rule.kind ?? kind) === kind && (rule.command?.toUpperCase() ?? command) === command,
+    );
 }
 
 /** One row per hazard, with its remedy on the line below. */

@@ -9,6 +9,7 @@ import {
   flag,
   integer,
   list,
+  nonEmpty,
   noted,
   nullish,
   oneOf,
@@ -26,6 +27,25 @@ const dictionary = (example: string) =>
   noted(
     v.custom((value) => typeof value === 'object' && value !== null && !Array.isArray(value)),
     { expects: `an object such as ${example}`, isSecret: true },
+  );
+
+const engine = () =>
+  noted(
+    v.union([
+      text(),
+      v.pipe(
+        v.strictObject({
+          command: optional(nonEmpty(text())),
+          env: nullish(dictionary("{ TZ: 'UTC' }")),
+          image: nullish(text()),
+        }),
+        v.check(({ command, image }) => command !== undefined || Boolean(image)),
+      ),
+    ]),
+    {
+      expects:
+        "the name or the path of a server, such as 'valkey-server', { command: ['nice', 'redis-server'] } or { image: 'valkey/valkey:9.1' }",
+    },
   );
 
 export const startOptions = () => ({
@@ -48,8 +68,7 @@ export const startOptions = () => ({
   tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
   version: nullish(version(), `The release to emulate. Default ${DEFAULT_VERSION}.`),
   zones: optional(list(name("a name such as 'eu-1a'")), 'Availability zones (Valkey), separated by commas.'),
-  // The backend checks it, because it can also come from the environment.
-  engine: optional(v.unknown(), 'Run real servers: a program such as redis-server, or JSON.'),
+  engine: nullish(engine(), 'Run real servers: a program such as redis-server, or JSON.'),
   config: optional(
     dictionary("{ appendonly: 'yes' }"),
     'A redis.conf directive for all nodes, as name=value. Repeatable.',

@@ -1,8 +1,9 @@
-/** Which servers the nodes of a cluster are: ours, or processes of a real one. */
+/** Resolves the option `engine`, and finds out which release a real server is. */
 
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
+import { promisify } from 'node:util';
 import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nearestVersion } from '../../releases/read-version.js';
@@ -30,41 +31,22 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Runs the clusters of a whole suite on that server, without a change of its tests. */
-export const ENGINE_VARIABLE = 'REDIS_TEST_CLUSTER_ENGINE';
-
-/** Nodes of our own, also where the variable says something else. */
-const OURS = 'built-in';
-/** Before an image, where there is only room for a text. */
+/** Runs a whole suite on a real server, without changing its tests. */
+const ENGINE_VARIABLE = 'REDIS_TEST_CLUSTER_ENGINE';
+/** The prefix of an image where only a string can be given. */
 const IN_CONTAINER = 'docker:';
 
-/** @returns null for nodes in this process. @throws RedisTestClusterError INVALID_ARGUMENT */
-export function engineOf(option: unknown): Engine | null {
-  const given = option ?? variable(ENGINE_VARIABLE) ?? OURS;
-  if (typeof given === 'string' && /^(?:built-?in)?$/i.test(given)) return null;
-  if (typeof given === 'string')
+/** @param option checked by the schema of the start options. @returns null for built-in nodes. */
+export function engineOf(option: EngineOption | undefined): Engine | null {
+  const given = option ?? variable(ENGINE_VARIABLE) ?? '';
+  if (typeof given === 'string') {
+    if (/^(?:built-?in)?$/i.test(given)) return null;
     return given.startsWith(IN_CONTAINER)
       ? { image: given.slice(IN_CONTAINER.length) }
       : { command: [absolute(given)], env: {} };
-  if (typeof given === 'object') {
-    const {
-      command,
-      env = {},
-      image,
-      ...others
-    } = given as { command?: unknown; env?: unknown; image?: unknown };
-    const [unknown] = Object.keys(others);
-    if (unknown !== undefined) fail(`engine has no option ${unknown}; it takes command and env, or image`);
-    if (typeof image === 'string' && image !== '' && command === undefined) return { image };
-    if (isTexts(command) && command.length > 0 && typeof env === 'object' && env !== null)
-      return {
-        command: command.map(absolute) as [string, ...string[]],
-        env: env as Readonly<Record<string, string>>,
-      };
   }
-  return fail(
-    "engine must be the name or the path of a server, such as 'valkey-server', { command: ['nice', 'redis-server'] } or { image: 'valkey/valkey:9.1' }",
-  );
+  const { command, env = {}, image = '' } = given as Partial<Program & { image: string }>;
+  return command === undefined ? { image } : { command: command.map(absolute) as [string, ...string[]], env };
 }
 
 /** Servers run in directories of their own, where a relative path would lead nowhere. */
@@ -73,40 +55,24 @@ function absolute(word: string, position = 0): string {
   return canBePath && existsSync(word) ? resolvePath(word) : word;
 }
 
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((item) => typeof item === 'string');
-}
-
-function fail(message: string): never {
-  throw new RedisTestClusterError('INVALID_ARGUMENT', message);
-}
-
-/** What was asked already: a server takes as long to tell it as to start. */
+/** A cache, because `--version` takes as long as a start. */
 const releases = new Map<string, RedisVersion>();
 
 /** The release whose files it reads and whose commands it knows. @throws RedisTestClusterError START_FAILED */
 export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
   const known = releases.get(JSON.stringify(engine));
   if (known !== undefined) return known;
-  const release = await askRelease(engine);
+  const [program, ...args] = engine.command;
+  const options = { env: { ...process.env, ...engine.env }, timeout: 30_000 };
+  const { stdout } = await promisify(execFile)(program, [...args, '--version'], options).catch(
+    (cause: Error) => {
+      const message = `cannot run the engine ${program}: ${cause.message.trim()}. Install it, or pass its path.`;
+      throw new RedisTestClusterError('START_FAILED', message, { cause });
+    },
+  );
+  const release = releaseOfText(program, stdout);
   releases.set(JSON.stringify(engine), release);
   return release;
-}
-
-async function askRelease({ command, env }: Program): Promise<RedisVersion> {
-  const [program, ...args] = command;
-  const text = await new Promise<string>((resolve, reject) => {
-    execFile(
-      program,
-      [...args, '--version'],
-      { env: { ...process.env, ...env }, timeout: 30_000 },
-      (error, stdout) => {
-        if (error === null) resolve(stdout);
-        else reject(missing(program, error));
-      },
-    );
-  });
-  return releaseOfText(program, text);
 }
 
 /** @param text what the server prints for --version. @throws RedisTestClusterError START_FAILED */
@@ -132,9 +98,4 @@ export function releaseOf(family: string, version: string): RedisVersion {
     );
   // Valkey 7.2 has the commands and file formats of Redis 7.2.
   return nearestVersion(family.toLowerCase() === 'valkey' && major > 7 ? 'valkey' : 'redis', major, minor);
-}
-
-function missing(program: string, cause: Error): RedisTestClusterError {
-  const message = `cannot run the engine ${program}: ${cause.message.trim()}. Install it, or pass its path.`;
-  return new RedisTestClusterError('START_FAILED', message, { cause });
 }

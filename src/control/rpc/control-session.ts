@@ -4,8 +4,15 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { parseJson } from '../../base/json.js';
 import type { JsonLines } from '../../io/json-lines.js';
 import { nextLoopTurn, startRealTimer } from '../../io/natives.js';
-import type { LeaseKind } from '../../protocol/protocol.js';
-import { PROTOCOL_VERSION, type Request, type Welcome, type WireError } from '../../protocol/protocol.js';
+import { checkValue } from '../../protocol/check-value.js';
+import {
+  type LeaseKind,
+  PROTOCOL_VERSION,
+  type Request,
+  type Welcome,
+  type WireError,
+} from '../../protocol/protocol.js';
+import { oneOf } from '../../protocol/schema.js';
 import { fromJson, toJson } from '../../protocol/value-codec.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
@@ -154,11 +161,7 @@ export class ControlSession {
   }
 
   async #acquire({ kind = 'exclusive' }: Readonly<Record<string, unknown>>): Promise<void> {
-    if (kind !== 'exclusive' && kind !== 'shared')
-      throw new RedisTestClusterError(
-        'INVALID_ARGUMENT',
-        `kind must be 'exclusive' or 'shared', got ${String(kind)}`,
-      );
+    checkValue('acquire', oneOf('exclusive', 'shared'), kind, 'kind');
     if (this.#owner.leases.holds(this))
       throw new RedisTestClusterError('INVALID_ARGUMENT', 'this connection already holds a lease');
     await this.#owner.leases.acquire(this, this.#name, kind as LeaseKind);

@@ -271,7 +271,7 @@ describe('the protocol', () => {
     ],
     [`${hello}\n{"id":1,"method":"dispose","params":{"handle":9}}`, 'INVALID_ARGUMENT', 'no such handle: 9'],
     [`${hello}\n{"id":1,"method":"message.drop","params":{"number":9}}`, 'INVALID_ARGUMENT', 'no message 9'],
-    [`${hello}\n{"id":1,"method":"acquire","params":{"kind":"mine"}}`, 'INVALID_ARGUMENT', 'got mine'],
+    [`${hello}\n{"id":1,"method":"acquire","params":{"kind":"mine"}}`, 'INVALID_ARGUMENT', "got 'mine'"],
     [
       `${hello}\n{"id":1,"method":"counters","params":{"count":"sheep"}}`,
       'INVALID_ARGUMENT',

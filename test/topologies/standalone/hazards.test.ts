@@ -101,7 +101,7 @@ it('toBeClusterSafe() prints the hazards that are not accepted, with control cha
   expect(server).toBeClusterSafe({ accept: ['cross-slot', { command: 'flushdb' }] });
   expect(server).toBeClusterSafe({ accept: server.clusterHazards() });
   for (const rule of ['crossslot', {}, { comand: 'MGET' }])
-    expect(() => expect(server).toBeClusterSafe({ accept: [rule as never] })).toThrow('toBeClusterSafe():');
+    expect(() => expect(server).toBeClusterSafe({ accept: [rule as never] })).toThrow('toBeClusterSafe()');
 });
 
 describe('on random traffic', () => {
