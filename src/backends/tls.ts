@@ -1,4 +1,4 @@
-/** The certificate of a cluster that speaks TLS, and what its nodes are told of it. */
+/** The certificate of a cluster with TLS, and the directives for its nodes. */
 
 import { didYouMean } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -14,7 +14,7 @@ export function identityFor({ tls, host }: Pick<BackendOptions, 'tls' | 'host'>)
   return tls ? createCertificate([host, 'localhost'], realNowMs()) : null;
 }
 
-/** A client needs no certificate of its own, unless the test says so. */
+/** A client needs no certificate of its own, unless the test configures that. */
 export function tlsDirectives(config: BackendOptions['config'], port: number): Record<string, ConfigValue> {
   return {
     'tls-auth-clients': 'no',
@@ -26,7 +26,7 @@ export function tlsDirectives(config: BackendOptions['config'], port: number): R
   };
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT when `config` names files that are not to be had. */
+/** @throws RedisTestClusterError INVALID_ARGUMENT when `config` names files that cannot be read. */
 export function tlsFor(
   { config, version }: Pick<BackendOptions, 'config' | 'version'>,
   identity: Identity | null,

@@ -1,8 +1,8 @@
-/** When a program that only waits has to end: at a signal, or when nobody is left who started it. */
+/** Detects when a waiting program should exit: on a signal, or when the process that started it is gone. */
 import { isRunning, starterPids } from './starters.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
 export interface Ending {
   /** The signal, or `parent` when that is gone. */
@@ -17,10 +17,10 @@ export class Endings {
 
   /** @param exitsWithStarter false: only a signal stops the program. */
   constructor(exitsWithStarter: boolean) {
-    // Whoever was started by the first process of all has nobody to lose.
+    // Process 1 never exits.
     this.#starters = exitsWithStarter ? starterPids().filter((pid) => pid > 1) : [];
     // It also keeps the process alive: the sockets of the nodes do not.
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+    this.#timer = setInterval(() => this.#poll(), POLL_MS);
   }
 
   /** Until the first call, a signal kills the process as usual, so none is lost during the start. */
@@ -29,20 +29,20 @@ export class Endings {
     this.#listeners.add(listener);
   }
 
-  /** From now on signals do what they do by themselves: a second Ctrl-C ends what takes too long. */
+  /** Restores the default handling of signals, so that a second Ctrl-C interrupts a slow shutdown. */
   forget(): void {
     clearInterval(this.#timer);
     for (const signal of SIGNALS) process.off(signal, this.#onSignal);
   }
 
-  readonly #onSignal = (signal: NodeJS.Signals): void => this.#tell({ reason: signal });
+  readonly #onSignal = (signal: NodeJS.Signals): void => this.#notify({ reason: signal });
 
-  #look(): void {
+  #poll(): void {
     if (this.#starters.length === 0) return;
-    if (process.ppid !== this.#parent || !this.#starters.every(isRunning)) this.#tell({ reason: 'parent' });
+    if (process.ppid !== this.#parent || !this.#starters.every(isRunning)) this.#notify({ reason: 'parent' });
   }
 
-  #tell(ending: Ending): void {
+  #notify(ending: Ending): void {
     for (const listener of this.#listeners) listener(ending);
   }
 }

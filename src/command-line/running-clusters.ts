@@ -1,4 +1,4 @@
-/** The control addresses of the clusters that this account runs from the command line, in files that nobody else can read. */
+/** The control addresses of the clusters that this account runs from the command line, in files that only it can read. */
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ export function runningClusters(): readonly RunningCluster[] {
   });
 }
 
-/** Null when it cannot be made, or is somebody else's: the folder for temporary files is open to all. */
+/** Null if it cannot be created or belongs to another account, since all accounts can write to the temporary folder. */
 function folderOfOwn(): string | null {
   const uid = process.geteuid?.() ?? -1;
   const folder = join(tmpdir(), `redis-test-cluster-${uid < 0 ? 'running' : uid}`);

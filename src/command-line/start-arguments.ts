@@ -19,7 +19,7 @@ export interface StartArguments {
   readonly standalone: boolean;
   readonly isUnaccepted: ReturnType<typeof unaccepted>;
   readonly json: boolean;
-  /** Port of the control address, 0 = any; null = none is wanted. */
+  /** The port of the HTTP API: 0 for a free one, null for no API. */
   readonly control: number | null;
   /** For the shell. */
   readonly exec: string | null;
@@ -30,7 +30,7 @@ type Config = NonNullable<ClusterOptions['config']>;
 
 /** Each value of these is a line of its own, as in redis.conf. */
 const LINES = ['user', 'rename-command'];
-/** Several values of these add up; an empty one takes away what was before. */
+/** Several values of these add up; an empty one clears the earlier ones. */
 const ADDED_UP = ['save', 'client-output-buffer-limit'];
 
 export function startFlags(): Entries {
@@ -130,7 +130,7 @@ function fileOf(given: string): [name: string, content: Buffer] {
   return [name, readInput(path)];
 }
 
-/** A directive may come several times, and means then what as many lines of redis.conf mean. */
+/** A repeated directive means the same as repeated lines in redis.conf. */
 function directivesOf(settings: readonly string[]): Config {
   const directives = new Map<string, string[]>();
   for (const setting of settings) {

@@ -1,4 +1,4 @@
-/** `redis-test-cluster start`: a cluster that runs until it is no longer wanted. */
+/** `redis-test-cluster start`: runs a cluster until it is stopped. */
 
 import { spawn } from 'node:child_process';
 import { seedsOf } from '../control/control-methods.js';
@@ -61,7 +61,7 @@ async function serve(
   }
   // The caller of --background was interrupted, so it would never learn of this cluster.
   if (given.background && process.connected === false) return 1;
-  tell(await describe(cluster, given, { control, caFile }));
+  print(await describe(cluster, given, { control, caFile }));
   await stopped;
   reportHazards(cluster, given);
   return 0;
@@ -100,8 +100,8 @@ async function describe(
   return `${lines.filter(Boolean).join('\n')}\n`;
 }
 
-/** In the background nobody holds the other end of its output for long. */
-function tell(text: string): void {
+/** In the background it goes to the parent, which then closes this process's output. */
+function print(text: string): void {
   if (process.send === undefined) {
     process.stdout.write(text);
     return;
@@ -110,7 +110,7 @@ function tell(text: string): void {
   process.send(text);
 }
 
-/** Another process has the cluster; this one ends when that is ready, and says what it tells. */
+/** Runs the cluster in a child process, prints its description, and exits once it is ready. */
 function startInBackground(args: readonly string[]): Promise<number> {
   return new Promise((resolve, reject) => {
     const [script = ''] = process.argv.slice(1);

@@ -17,7 +17,7 @@ export interface CallContext {
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal | undefined;
   /** Whether the nodes have changed since the caller's last reply. */
-  hasNews(): boolean;
+  hasUpdates(): boolean;
 }
 
 type Decoded<Params> = {
@@ -88,8 +88,8 @@ export function seedsOf(cluster: Deployment): NodeLike[] {
   return (cluster instanceof Server ? [cluster] : cluster.nodes).map(({ host, port }) => ({ host, port }));
 }
 
-/** The returned function tells whether the nodes have changed, or a client's connection has carried data. */
-function changeDetector({ cluster, hasNews }: CallContext): () => boolean {
+/** The returned function reports whether the nodes have changed, or a client's connection has carried data. */
+function changeDetector({ cluster, hasUpdates }: CallContext): () => boolean {
   const { traffic } = cluster.parts.pump;
-  return () => hasNews() || cluster.parts.pump.traffic !== traffic;
+  return () => hasUpdates() || cluster.parts.pump.traffic !== traffic;
 }

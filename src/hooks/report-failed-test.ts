@@ -1,9 +1,9 @@
-/** A failed test leaves a page of its cluster, where pages are wanted. */
+/** Writes an HTML report for a failed test, if reports are on. */
 
 import { type Deployment, writeReport } from '../index.js';
-import type { Remote } from './shared-turn.js';
+import type { Remote } from './shared-lease.js';
 
-/** What is looked at of a test of vitest that has ended. */
+/** The fields of a finished vitest test that are used here. */
 interface EndedTest {
   readonly name: string;
   /** It is meant to fail. */
@@ -13,7 +13,7 @@ interface EndedTest {
     | undefined;
 }
 
-/** Its error says where the page is. A wait in vain has left one already. */
+/** Adds the report's path to the test's error. A wait that timed out has written one already. */
 export async function reportFailedTest(
   cluster: Deployment | Remote,
   { name, fails, result }: EndedTest,

@@ -18,11 +18,11 @@ import {
 } from '../index.js';
 import { checkFields } from '../protocol/check-value.js';
 import { oneOf, optional, type Schema, text } from '../protocol/schema.js';
-import { type Connect, type Remote, takeTurn } from './shared-turn.js';
+import { type Connect, type Remote, takeLease } from './shared-lease.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
 import { useDeployment } from './use-deployment.js';
 
-/** The name by which vitest's `provide` and `inject` know the address. */
+/** The key of the address in vitest's `provide` and `inject`. */
 export const PROVIDED = 'redis-test-cluster';
 /** Real time for which a file waits for its lease. */
 const LEASE_TIMEOUT_MS = 600_000;
@@ -175,7 +175,7 @@ function useShared<Handle extends Remote>(
     example: call.replace('()', '(hooks)'),
     timeoutMs: options.timeout ?? options.timeoutMs ?? LEASE_TIMEOUT_MS,
     begin: async () => {
-      const lease = await takeTurn(connect, address, turn);
+      const lease = await takeLease(connect, address, turn);
       release = lease.end;
       return lease.cluster;
     },

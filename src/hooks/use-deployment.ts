@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Cluster } from '../index.js';
 import { checkValue } from '../protocol/check-value.js';
 import { noted, oneOf, text } from '../protocol/schema.js';
-import { standingFor } from './standing-for.js';
+import { handleProxy } from './handle-proxy.js';
 import { type BetweenTests, hooksOf, type TestHooks } from './test-hooks.js';
 
 interface Usage<Handle> {
@@ -37,5 +37,5 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     if (current !== null) await end(current);
     current = null;
   });
-  return standingFor(call, prototype, () => current);
+  return handleProxy(call, prototype, () => current);
 }

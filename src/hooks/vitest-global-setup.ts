@@ -1,6 +1,6 @@
 /**
- * `redis-test-cluster/vitest/global-setup`: a global setup for vitest as it is, with 3 masters and a replica of each. For
- * another cluster write a file with `export const { setup, teardown } = sharedCluster(...)`.
+ * `redis-test-cluster/vitest/global-setup`: a ready-made global setup for vitest, with 3 masters and one replica each. For
+ * another cluster, write a file with `export const { setup, teardown } = sharedCluster(...)`.
  * https://vitest.dev/config/globalsetup
  */
 import { sharedCluster } from './shared-cluster.js';

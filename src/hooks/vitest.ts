@@ -35,7 +35,7 @@ import {
   useSharedCluster as useShared,
   useSharedServer as useSharedServerWith,
 } from './shared-cluster.js';
-import type { Remote } from './shared-turn.js';
+import type { Remote } from './shared-lease.js';
 import type { TestHooks } from './test-hooks.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
 import { type UseServerOptions, useServer as useServerWith } from './use-server.js';
@@ -99,7 +99,7 @@ function stoppedAfterwards<Handle extends Deployment>(cluster: Handle): Handle {
   return cluster;
 }
 
-/** Of a cluster that lives longer than a test. */
+/** For a cluster that outlives a test. */
 function reportAfterEach(cluster: Deployment | Remote): void {
   beforeEach(({ onTestFinished: whenFinished }) => {
     whenFinished(({ task }) => reportFailedTest(cluster, task));

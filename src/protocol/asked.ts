@@ -1,4 +1,4 @@
-/** Conditions of the handles: one that is a function is asked about the cluster; any other is left as it is. */
+/** Binds a condition that is a function to its cluster. Any other condition is returned as it is. */
 export function asked<Handle, Answer>(condition: (cluster: Handle) => Answer, cluster: Handle): () => Answer;
 export function asked<Handle, Answer, Word extends string | object>(
   condition: ((cluster: Handle) => Answer) | Word,

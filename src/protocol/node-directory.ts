@@ -1,28 +1,22 @@
-/** How to find the node that is meant, among those of this process and those of another one. */
+/** Looks up nodes, both in this process and on a shared cluster. */
 
 import { slotForKey } from '../../fixtures/keys.js';
 import { escaped, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { redactText } from '../base/secrets.js';
-import { findNode } from './node-names.js';
+import { findNode, type NamedNode } from './node-names.js';
 
-/** What a directory tells nodes apart by. */
-export interface ListedNode {
-  readonly id: string;
-  /** `host:port` */
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
+export interface ListedNode extends NamedNode {
   readonly uri: string;
   readonly isRunning: boolean;
   readonly role: 'master' | 'replica';
 }
 
-/** Who says that a slot is his. */
+/** Which nodes claim a slot. */
 export interface SlotClaims<Node> {
-  /** The config epoch with which the node, which runs, serves the slot; null when it does not. */
+  /** The config epoch with which a running node serves the slot; null if it does not. */
   epochOfClaim(node: Node, slot: number): number | null;
-  /** When no running node claims it: the one that the others still hold for its owner. */
+  /** For a slot that no running node claims, the node that the others still list as its owner. */
   ownerByHearsay(slot: number): Node | undefined;
 }
 

@@ -1,6 +1,5 @@
-/** Finds the node that is meant by what people write for it. */
+/** Finds a node by its id, address or port. */
 
-/** What nodes are told apart by. */
 export interface NamedNode {
   readonly id: string;
   /** `host:port` */
@@ -12,8 +11,8 @@ export interface NamedNode {
 const LOOPBACK = /^(?:127(?:\.\d+){3}|::1)$/;
 
 /**
- * By its id, in capitals too; its `host:port`, where `localhost` is any address of this machine, with or without
- * `redis://` before it; or its port, also as text, as it comes from the environment.
+ * Accepts an id in any case; `host:port`, optionally after `redis://`, where `localhost` matches any loopback address; or a
+ * port as a number or a string.
  */
 export function findNode<Node extends NamedNode>(nodes: readonly Node[], which: unknown): Node | undefined {
   if (typeof which === 'number') return nodes.find(({ port }) => port === which);

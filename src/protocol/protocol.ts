@@ -1,13 +1,12 @@
 /**
- * The control protocol: how another process holds a cluster. Lines of JSON over a TCP connection of this machine.
+ * The control protocol: how another process controls a cluster, with lines of JSON over a local TCP connection.
  *
  * - A request: `{ "id": 1, "method": "advance", "params": { "duration": "15s" } }`. The first one is `hello`, with the
- *   `version` that the client speaks and the `secret` of the address; who begins otherwise is hung up on.
- * - Its answer: `{ "id": 1, "result": ... }` or `{ "id": 1, "error": { "code": "TIMEOUT", "message": "..." } }`; answers come
- *   as the calls end, not in the order of the requests. Both have `"state"` when the nodes are not what this client was
- *   last told.
- * - From the server: `{ "ping": 7 }`, which wants `{ "pong": 7 }` after the client has read what its other sockets have: so
- *   a fast-forward lets the clients of Redis in that process go along.
+ *   `version` that the client speaks and the `secret` of the address; any other start closes the connection.
+ * - Its reply: `{ "id": 1, "result": ... }` or `{ "id": 1, "error": { "code": "TIMEOUT", "message": "..." } }`. Replies come
+ *   in the order in which the calls finish. They include `"state"` if the nodes have changed since this client's last reply.
+ * - From the server: `{ "ping": 7 }`, which the client answers with `{ "pong": 7 }` after reading its other sockets. This
+ *   lets the Redis clients in that process keep up with a fast-forward.
  *
  * Values that JSON lacks are objects with one name that begins with `$`: see value-codec. A node is
  * `{ "$node": "127.0.0.1:7000" }`, by name, id, or the key that the state gives it.
@@ -41,7 +40,7 @@ export interface WireError {
 /** `exclusive`: no other holder at the same time. `shared`: together with other shared holders. */
 export type LeaseKind = 'exclusive' | 'shared';
 
-/** Tells which methods a `$handle` has. */
+/** Determines which methods a `$handle` has. */
 export type HandleType = 'fault' | 'partition' | 'hold' | 'client-fault' | 'move' | 'disposable';
 
 /** The state of a slot migration. An atomic one has no key counts. */

@@ -1,4 +1,4 @@
-/** Refuses what a backend cannot do or may not do, and says what to do instead. */
+/** Refuses what a backend cannot do or may not do, and suggests what to do instead. */
 
 import { RedisTestClusterError } from '../base/error.js';
 import type { Abilities, AttachPermission, BackendKind, Capability } from './capabilities.js';

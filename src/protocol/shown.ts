@@ -1,4 +1,4 @@
-/** What a cluster and its nodes are to those who print and compare them: failed assertions, console.log, snapshots. */
+/** How clusters and nodes are printed and compared: in failed assertions, console.log and snapshots. */
 import type { SlotRanges } from './types/nodes.js';
 
 /** The symbol that Node.js and assertion libraries use to format an object. */
@@ -29,9 +29,9 @@ export abstract class ShownNode {
   abstract get slots(): SlotRanges;
   abstract get master(): { readonly name: string } | null;
 
-  /** @param address where it is now. */
+  /** @param address returns its current address. */
   constructor(address: () => { readonly host: string; readonly port: number }) {
-    // Properties of its own: without any, every node would be deeply equal to every other.
+    // Own properties: without any, every node would be deeply equal to every other.
     Object.defineProperties(this, {
       host: { enumerable: true, get: () => address().host },
       port: { enumerable: true, get: () => address().port },
@@ -80,6 +80,6 @@ export abstract class ShownCluster {
 }
 
 function describeNode({ name, role, state, slots, master }: NodeSummary): string {
-  const whose = role === 'replica' ? (master ?? 'nobody') : slots === '' ? 'no slots' : slots;
+  const whose = role === 'replica' ? (master ?? 'an unknown node') : slots === '' ? 'no slots' : slots;
   return `  ${name}  ${role} of ${whose}${state === 'running' ? '' : `, ${state}`}`;
 }

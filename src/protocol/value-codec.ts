@@ -3,12 +3,12 @@ import { types } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
 import { asBuffer } from '../resp/byte-string.js';
 
-/** Turns objects that only one side has into what stands for them; undefined = this is none of these. */
+/** Replaces an object that exists in only one process with a reference to it. Returns undefined for any other object. */
 export type Encode = (value: object) => unknown;
 export type Decode = (tag: string, value: unknown) => unknown;
 
 /**
- * @param call who says it, for the error.
+ * @param call appears in the error.
  * @throws RedisTestClusterError NOT_SERIALIZABLE for a function.
  */
 export function toJson(call: string, value: unknown, special: Encode, path = ''): unknown {
@@ -37,7 +37,7 @@ function objectToJson(call: string, value: object, special: Encode, path: string
   const inner = (item: unknown, name: string | number): unknown =>
     toJson(call, item, special, path === '' ? String(name) : `${path}.${name}`);
   if (Array.isArray(value)) return value.map((item, index) => inner(item, index) ?? null);
-  // By what they are and not by their class: they may be of another realm, as in Jest.
+  // Not instanceof, because they may come from another realm, as in Jest.
   if (ArrayBuffer.isView(value)) return { $bytes: asBuffer(value).toString('base64') };
   if (types.isRegExp(value)) return { $regexp: [value.source, value.flags] };
   if (types.isDate(value)) return { $date: value.getTime() };
@@ -51,7 +51,7 @@ function objectToJson(call: string, value: object, special: Encode, path: string
   return Object.fromEntries(entries);
 }
 
-/** The way back. @throws RedisTestClusterError INVALID_ARGUMENT for a `$` name that nobody knows. */
+/** The inverse of toJson(). @throws RedisTestClusterError INVALID_ARGUMENT for an unknown `$` name. */
 export function fromJson(value: unknown, special: Decode): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => fromJson(item, special));

@@ -1,4 +1,4 @@
-/** Events of the timeline for callers that have nothing but JSON, with their words. */
+/** Events as JSON, each with its line of the timeline. */
 
 import type { ClusterLogEntry } from '../protocol/types/events.js';
 import { describeEvent } from '../testkit/events/timeline.js';

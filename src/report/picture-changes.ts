@@ -1,10 +1,10 @@
-/** What is new in the picture of a cluster since somebody looked last: of 200 nodes mostly a few. */
+/** The changes in the web UI's state since a client's last request. In a large cluster, few nodes change. */
 import type { Deployment } from '../topologies/deployment.js';
 import type { NodePicture, Picture } from './picture.js';
 
-/** What is not in it is as it was. */
+/** Omitted parts are unchanged. */
 export interface PictureChanges extends Partial<Omit<Picture, 'nodes'>> {
-  /** Counts the pictures: what is asked for next time is what changed after this one. */
+  /** Pass it as `since` in the next request. */
   readonly number: number;
   /** All nodes by name, in their order; left out while these are the same. */
   readonly names?: readonly string[];
@@ -12,7 +12,7 @@ export interface PictureChanges extends Partial<Omit<Picture, 'nodes'>> {
   readonly nodes: readonly NodePicture[];
 }
 
-/** Before the names of nodes, among the parts. */
+/** The prefix of a node's key among the parts. */
 const NODE = 'node ';
 
 interface Part {
@@ -21,8 +21,8 @@ interface Part {
   readonly number: number;
 }
 
-/** However many look at a cluster: each part is kept once, with the number of its last change. */
-class ChangeBook {
+/** Keeps each part once for all clients, with the number of its last change. */
+class ChangeTracker {
   readonly #parts = new Map<string, Part>();
   #number = 0;
 
@@ -37,7 +37,7 @@ class ChangeBook {
     };
     const names = nodes.map(({ name }) => name);
     const hasNames = isNew('names', names);
-    // One that comes back is news, whatever it was.
+    // A node that comes back must be sent again, even if it is unchanged.
     for (const part of hasNames ? this.#parts.keys() : [])
       if (part.startsWith(NODE) && !names.includes(part.slice(NODE.length))) this.#parts.delete(part);
     return {
@@ -49,16 +49,16 @@ class ChangeBook {
   }
 }
 
-const books = new WeakMap<Deployment, ChangeBook>();
+const trackers = new WeakMap<Deployment, ChangeTracker>();
 
-/** @param since the number of the picture that is known; 0: none is. */
+/** @param since the number of the last result, or 0. */
 export function changesOf(cluster: Deployment, picture: Picture, since: number): PictureChanges {
-  const book = books.get(cluster) ?? new ChangeBook();
-  books.set(cluster, book);
-  return book.changesIn(picture, since);
+  const tracker = trackers.get(cluster) ?? new ChangeTracker();
+  trackers.set(cluster, tracker);
+  return tracker.changesIn(picture, since);
 }
 
-/** The whole picture again. */
+/** Applies the changes to the previous state. */
 export function withChanges(
   known: Picture | null,
   { number: _, names, nodes, ...others }: PictureChanges,

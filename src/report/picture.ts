@@ -1,4 +1,4 @@
-/** All that can be seen of a cluster at one moment, as plain values: what the page draws, and what a report keeps. Looking changes nothing. */
+/** The state of a cluster as plain values, for the web UI and HTML reports. Reading it changes nothing. */
 
 import { escaped } from '../base/arguments.js';
 import type { ClusterState } from '../cluster/cluster-state.js';
@@ -8,6 +8,7 @@ import type { SlotRanges } from '../cluster/slots/slot-bitmap.js';
 import type { Session } from '../commands/session.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { TopologyKind } from '../protocol/capabilities.js';
+import type { NodeSummary } from '../protocol/shown.js';
 import { commandName, shownArguments } from '../testkit/faults/command-call.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
@@ -26,12 +27,12 @@ export interface Picture {
   /** Zero of the timeline. */
   readonly startMs: number;
   readonly isFlowing: boolean;
-  /** What keeps the cluster from being ok; null: it is. */
+  /** Why the cluster is not ok; null if it is. */
   readonly problem: string | null;
   readonly nodes: readonly NodePicture[];
   readonly clients: readonly ClientPicture[];
   readonly clientCount: number;
-  /** What clients sent last, the newest first. */
+  /** The latest commands of clients, newest first. */
   readonly commands: readonly CommandPicture[];
   readonly faults: readonly FaultPicture[];
   readonly messages: readonly MessagePicture[];
@@ -39,14 +40,7 @@ export interface Picture {
   readonly keys: KeysPicture;
 }
 
-export interface NodePicture {
-  /** `host:port` */
-  readonly name: string;
-  readonly id: string;
-  readonly state: 'running' | 'paused' | 'stopped';
-  readonly role: 'master' | 'replica';
-  /** Name of its master. */
-  readonly master: string | null;
+export interface NodePicture extends Omit<NodeSummary, 'slots'> {
   readonly slots: SlotRanges;
   readonly configEpoch: number;
   readonly currentEpoch: number;
@@ -59,7 +53,7 @@ export interface NodePicture {
   readonly isLinked: boolean;
   readonly keys: number;
   readonly clients: number;
-  /** Slots on their way: `42 to 127.0.0.1:7001`. */
+  /** Migrating slots: `42 to 127.0.0.1:7001`. */
   readonly moving: readonly string[];
   /**
    * How it sees each node, a letter each in the order of nodes: `.` as most do, `p` possibly failing, `F` failing, `d`
@@ -85,7 +79,7 @@ export interface CommandPicture {
   readonly node: string;
   /** Name of the client; without one its address. */
   readonly client: string;
-  /** Its words, long ones cut, without passwords. */
+  /** The command and its arguments, truncated and without passwords. */
   readonly text: string;
   /** A summary; null if the node has not replied. */
   readonly reply: string | null;
@@ -118,7 +112,7 @@ interface Numbering {
 
 const MOST_CLIENTS = 200;
 const MOST_COMMANDS = 50;
-/** Letters of a command, and of each of its words. */
+/** Characters of a command, and of each argument. */
 const LONGEST_COMMAND = 300;
 const LONGEST_WORD = 100;
 const MOST_MESSAGES = 200;
@@ -162,7 +156,7 @@ export async function pictureOf(
   };
 }
 
-/** How one node sees all others, in words: for a closer look. */
+/** An entry in one node's view of the cluster. */
 export interface SeenNode {
   readonly name: string;
   readonly id: string;
@@ -201,11 +195,7 @@ function nodePicture(node: TestNode, sees: string, keys: number): NodePicture {
   const master = node.master?.isRunning === true ? node.master.instance.node : null;
   const offset = running?.replication.offset() ?? 0;
   return {
-    name: node.name,
-    id: node.id,
-    state: node.state,
-    role: node.role,
-    master: node.master?.name ?? null,
+    ...node.toJSON(),
     slots: node.slots,
     configEpoch: state?.myself.configEpoch ?? 0,
     currentEpoch: state?.currentEpoch ?? 0,
@@ -231,7 +221,7 @@ function movingOf({ slots }: ClusterState): string[] {
 /** See NodePicture.sees. */
 function viewsOf(nodes: readonly TestNode[]): readonly string[] {
   const places = new Map(nodes.map(({ id }, place) => [id, place]));
-  // A row for each node that looks, in it the nodes that it sees at their places.
+  // One row per node, with its views in the order of `nodes`.
   const rows = nodes.map((node) => {
     const state = stateOf(node);
     if (state === null) return null;
@@ -254,14 +244,14 @@ function letterOf(view: ClusterNode | null, usual: string | number | undefined):
   return claimOf(view) === usual ? '.' : 'd';
 }
 
-/** What nodes have to agree on: of a replica its master, of a master how many slots it has in which epoch. */
+/** What nodes must agree on: a replica's master, or a master's epoch and slot count. */
 function claimOf(view: ClusterNode): string | number {
-  // A replica tells others the epoch of its master, and keeps its own.
+  // A replica announces its master's epoch but keeps its own.
   if (view.isReplica) return view.replicaOf?.id ?? '';
   return view.configEpoch * (SLOT_COUNT + 1) + view.slots.count;
 }
 
-/** What most say of a node. Mostly all say the same, and nothing needs to be counted. */
+/** The majority's view of a node. Usually all agree, and nothing needs counting. */
 function usualClaim(views: readonly (ClusterNode | null)[]): string | number | undefined {
   const claims = views.filter((view) => view !== null).map(claimOf);
   const [first] = claims;

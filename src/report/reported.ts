@@ -1,4 +1,4 @@
-/** Failures leave a page of the cluster where somebody wants it: by the option `report`, or by the environment. */
+/** Writes an HTML report for a failure if the option `report` or the environment names a folder. */
 
 import { variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
@@ -10,7 +10,7 @@ import type { ReportDetails } from './write-page.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_REPORT';
 
-/** The same promise; when it fails, its error says where the report is. */
+/** If the wait times out, its error gets the path of a report. */
 export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promise<T> {
   try {
     return await wait;
@@ -20,7 +20,7 @@ export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promis
   }
 }
 
-/** Adds to the message where the report is. */
+/** Writes a report and adds its path to the message. */
 export async function report(cluster: Deployment, error: Error, details?: ReportDetails): Promise<void> {
   try {
     const file = await reportOf(cluster, error.message, details);

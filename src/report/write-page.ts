@@ -1,4 +1,4 @@
-/** One HTML file for a failure: the cluster at that moment, as the page shows it, with the line that repeats it. */
+/** The HTML report of a failure: the cluster's current state, and the line that repeats the run. */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -9,13 +9,12 @@ import { type ApiEvent, apiEvent } from './api-event.js';
 import { writePageFile } from './page-file.js';
 import { type Picture, pictureOf } from './picture.js';
 
-/** What the page finds in the file. */
+/** The data embedded in a report. */
 export interface Recorded {
-  /** What failed, in words. */
   readonly failure: string;
-  /** How to have it again. */
+  /** The line that repeats the run. */
   readonly repeat: string;
-  /** Of a run of simulate(): the playground that lies beside the file, with the address of the run. */
+  /** For a run of simulate(), a relative link that replays it in the playground. */
   readonly playground?: string;
   /** Why there is none. */
   readonly whyNoPlayground?: string;
@@ -23,13 +22,13 @@ export interface Recorded {
   readonly events: readonly ApiEvent[];
 }
 
-/** Commands that a report keeps. */
+/** The number of commands in a report. */
 const MOST_COMMANDS = 500;
 const PLAYGROUND = 'playground.html';
 /** Folders in which this process has put the playground. */
 const withPlayground = new Set<string>();
 
-/** @returns the file; null where this package came without its page. */
+/** @returns the path; null if the package was built without its web UI. */
 export async function writePage(
   folder: string,
   cluster: Deployment,
@@ -50,7 +49,7 @@ export async function writePage(
   return writePageFile(target, 'failure', cluster.seed, recorded);
 }
 
-/** One for all reports of a folder: they stay together, wherever a CI keeps them. */
+/** All reports in a folder share one copy, so the links survive when CI archives the folder. */
 function playgroundFor(
   folder: string,
   run: object | string,
@@ -65,7 +64,7 @@ function playgroundFor(
   return { playground: `${PLAYGROUND}#${new URLSearchParams({ run: JSON.stringify(run) })}` };
 }
 
-/** What a page has beside the cluster. */
+/** What a report contains besides the cluster. */
 export interface ReportDetails {
   /** The line that repeats the failure. */
   readonly repeat?: string;

@@ -17,7 +17,7 @@ export interface Announced extends Address {
 interface Route {
   readonly tls: ConnectionOptions | null;
   translate(announced: Address): Address;
-  /** The seed that answered. */
+  /** The seed that replied. */
   readonly seed: Address;
   /** Whether the cluster sends its clients to host names. */
   readonly prefersHostnames: boolean;

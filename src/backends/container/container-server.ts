@@ -52,6 +52,6 @@ export class ContainerServer implements ServerRunner {
       for look in 1 2 3 4 5 6 7 8 9 10; do kill -0 $pid || exit 0; sleep 0.05; done`;
     // It may have exited already. Its port has to be free when it is started again.
     await this.#run(script).catch(() => undefined);
-    this.#log.leave();
+    this.#log.stop();
   }
 }

@@ -1,40 +1,40 @@
-/** The log of a server that is no child of this process: read as it grows. */
+/** Follows the log file of a server that is not a child of this process. */
 import { closeSync, existsSync, openSync, readSync, unwatchFile, watchFile } from 'node:fs';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const PIECE_BYTES = 65_536;
 
 export class LogFile {
-  readonly path: string;
+  readonly #path: string;
   readonly #buffer = Buffer.alloc(PIECE_BYTES);
   #read = 0;
   #rest = '';
-  #look: () => void = () => undefined;
+  #poll: () => void = () => undefined;
 
   constructor(path: string) {
-    this.path = path;
+    this.#path = path;
   }
 
-  /** Tells every line from now on. */
+  /** Reports every line from now on. */
   follow(onLine: (line: string) => void): void {
-    this.#look = () => {
+    this.#poll = () => {
       const lines = `${this.#rest}${this.#next()}`.split('\n');
       this.#rest = lines.pop() ?? '';
       for (const line of lines) if (line !== '') onLine(line);
     };
-    watchFile(this.path, { interval: LOOK_MS, persistent: false }, this.#look);
+    watchFile(this.#path, { interval: POLL_MS, persistent: false }, this.#poll);
   }
 
-  /** Tells what is left, and nothing more. */
-  leave(): void {
-    unwatchFile(this.path, this.#look);
-    this.#look();
-    this.#look = () => undefined;
+  /** Reports the remaining lines and stops. */
+  stop(): void {
+    unwatchFile(this.#path, this.#poll);
+    this.#poll();
+    this.#poll = () => undefined;
   }
 
   #next(): string {
-    if (!existsSync(this.path)) return '';
-    const file = openSync(this.path, 'r');
+    if (!existsSync(this.#path)) return '';
+    const file = openSync(this.#path, 'r');
     try {
       let text = '';
       for (;;) {

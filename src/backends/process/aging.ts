@@ -1,4 +1,4 @@
-/** Makes the data of real servers older without moving their clocks: TTLs decrease, and pending stream entries have been idle for longer. */
+/** Ages the data of real servers without moving their clocks: TTLs decrease, and pending stream entries have been idle for longer. */
 import { realNowMs } from '../../io/natives.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { pause, within } from './real-time.js';
@@ -120,7 +120,7 @@ async function untilReplicated({ control, node }: ServerProcess): Promise<void> 
   if (replicas > 0) await control.run('WAIT', String(replicas), String(CATCH_UP_MS));
 }
 
-/** Why a test would notice that this server's data was aged while its clock stood; null if it would not. */
+/** Why a test would notice that this server's data was aged without its clock moving; null if it would not. */
 export function agingObstacle({ node, config }: ServerProcess): string | null {
   const { relay, view } = node;
   const { blockingCommand, observers } = relay;

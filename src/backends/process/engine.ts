@@ -49,7 +49,7 @@ export function engineOf(option: EngineOption | undefined): Engine | null {
   return command === undefined ? { image } : { command: command.map(absolute) as [string, ...string[]], env };
 }
 
-/** Servers run in directories of their own, where a relative path would lead nowhere. */
+/** Servers run in directories of their own, where a relative path would not resolve. */
 function absolute(word: string, position = 0): string {
   const canBePath = /[\\/]/.test(word) || (position > 0 && word.includes('.'));
   return canBePath && existsSync(word) ? resolvePath(word) : word;
@@ -58,7 +58,7 @@ function absolute(word: string, position = 0): string {
 /** A cache, because `--version` takes as long as a start. */
 const releases = new Map<string, RedisVersion>();
 
-/** The release whose files it reads and whose commands it knows. @throws RedisTestClusterError START_FAILED */
+/** The built-in release that is nearest to the engine's. @throws RedisTestClusterError START_FAILED */
 export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
   const known = releases.get(JSON.stringify(engine));
   if (known !== undefined) return known;

@@ -1,11 +1,9 @@
-/** What real servers tell of their cluster in their logs alone. */
+/** Cluster events that real servers report only in their logs. */
 import type { ClusterEvent } from '../../cluster/events.js';
 
-type Words = readonly string[];
-
 const ID = '([0-9a-f]{40})(?: \\([^)]*\\))?';
-/** In the words of Redis 7 and of Valkey. */
-const LINES: readonly (readonly [RegExp, (words: Words) => ClusterEvent])[] = [
+/** The patterns match both Redis 7 and Valkey. */
+const LINES: readonly (readonly [RegExp, (groups: readonly string[]) => ClusterEvent])[] = [
   [
     new RegExp(`^Marking node ${ID} as failing \\(quorum reached\\)`),
     ([node = '']) => ({ kind: 'fail', node, by: 'quorum', from: '' }),
@@ -29,7 +27,7 @@ const LINES: readonly (readonly [RegExp, (words: Words) => ClusterEvent])[] = [
   ],
 ];
 
-/** @param text of a line, without its time. @returns null when it is about nothing of that kind. */
+/** @param text a log line without its timestamp. @returns null if it is not such an event. */
 export function eventOfLog(text: string): ClusterEvent | null {
   for (const [pattern, eventOf] of LINES) {
     const match = pattern.exec(text);

@@ -1,4 +1,4 @@
-/** Where a real server is, and how it is reached there. */
+/** The address and TLS settings of a real server. */
 import { connect, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 
@@ -9,7 +9,7 @@ export interface Place {
   readonly tls: ConnectionOptions | null;
 }
 
-/** A connection that keeps no process alive; who asks for it looks after its end. */
+/** The socket does not keep the process alive. The caller closes it. */
 export function dial({ host, port, tls }: Place): Socket {
   const socket = tls === null ? connect({ host, port }) : connectTls({ ...tls, host, port });
   socket.setNoDelay(true);

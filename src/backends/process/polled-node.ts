@@ -22,6 +22,8 @@ export class PolledNode implements NodeView {
   readonly relay: Relay;
   readonly config: NodeView['config'];
   readonly commands: NodeView['commands'];
+  readonly sessions: NodeView['sessions'];
+  readonly blockedOnKeys: NodeView['blockedOnKeys'];
   readonly slotMigrations: NodeView['slotMigrations'];
   readonly replication: NodeView['replication'] = {
     offset: () => Number(this.#field('slave_repl_offset') || this.#field('master_repl_offset')),
@@ -48,6 +50,8 @@ export class PolledNode implements NodeView {
   constructor(host: RelayHost, nodesConf: string | null) {
     this.#host = host;
     this.relay = new Relay(host);
+    this.sessions = this.relay.sessions;
+    this.blockedOnKeys = this.relay;
     this.config = host.config;
     this.commands = host.commands;
     const clusterHost = readOnlyHost(host.version, host.config.values);
@@ -68,14 +72,6 @@ export class PolledNode implements NodeView {
   get cluster(): NodeView['cluster'] {
     const { state } = this.view;
     return state && { state };
-  }
-
-  get sessions(): NodeView['sessions'] {
-    return this.relay.sessions;
-  }
-
-  get blockedOnKeys(): NodeView['blockedOnKeys'] {
-    return this.relay;
   }
 
   /** Resolves when the view is no older than this call, or when the server does not answer. */

@@ -1,12 +1,12 @@
-/** Ends the servers of a cluster and deletes their directory, whatever becomes of this process. */
+/** Kills the servers of a cluster and deletes their directory, even if this process is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * Reads `+pid` and `-pid` until its input closes, which the end of the process that has it does in every case, SIGKILL
- * included; then kills who is left. In a session of its own, so that Ctrl-C does not end it before its work.
+ * Reads `+pid` and `-pid` until its input closes, which happens however the parent exits, and then kills the remaining
+ * processes. It runs in its own session, so that Ctrl-C does not stop it first.
  */
 const GUARD = `
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
@@ -58,7 +58,7 @@ export class ServerGuard {
     return () => void this.#guard.stdin?.write(`-${pid}\n`);
   }
 
-  /** Nothing is left when it resolves. */
+  /** Resolves when the servers and the directory are gone. */
   async end(): Promise<void> {
     this.#guard.ref();
     this.#guard.stdin?.end();

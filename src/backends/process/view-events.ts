@@ -1,4 +1,4 @@
-/** What happened to a node between two looks at its server, as one of our own would have reported it. */
+/** The changes between two polls of a real server, as the events that a built-in node would report. */
 import type { ClusterState } from '../../cluster/cluster-state.js';
 import type { ClusterEvent } from '../../cluster/events.js';
 

@@ -1,6 +1,7 @@
 /** Works out which command each reply on a pipelined connection belongs to. Pub/sub, MONITOR and transactions make that more than counting. */
 import type { ByteString } from '../../resp/byte-string.js';
 import { decodeItem, ReplyDecoder, type ReplyFrame, startOf } from '../../resp/reply-decoder.js';
+import { Deque } from '../../structures/deque.js';
 
 export interface SentCommand {
   /** In lower case. */
@@ -29,9 +30,7 @@ const START_BYTES = 32;
 
 export class ReplyMatcher<Command extends SentCommand> {
   readonly #emit: (part: ReplyPart<Command>) => void;
-  /** Unanswered commands as two stacks, so that taking the oldest costs the same for any length. */
-  #newer: Command[] = [];
-  #older: Command[] = [];
+  readonly #unanswered = new Deque<Command>();
   /** The commands of the open transaction. */
   #queued: Command[] | null = null;
   /** The commands of a running EXEC that have not replied yet, last first. */
@@ -49,11 +48,7 @@ export class ReplyMatcher<Command extends SentCommand> {
 
   /** The oldest unanswered command. */
   get oldest(): Command | null {
-    if (this.#older.length === 0 && this.#newer.length > 0) {
-      this.#older = this.#newer.reverse();
-      this.#newer = [];
-    }
-    return this.#older.at(-1) ?? null;
+    return this.#unanswered.length > 0 ? this.#unanswered.at(0) : null;
   }
 
   get isInTransaction(): boolean {
@@ -61,7 +56,7 @@ export class ReplyMatcher<Command extends SentCommand> {
   }
 
   expect(command: Command): void {
-    this.#newer.push(command);
+    this.#unanswered.pushTail(command);
     this.#skipSilent();
   }
 
@@ -159,7 +154,7 @@ export class ReplyMatcher<Command extends SentCommand> {
     this.#confirmations = 0;
     if (this.#executing.pop() === undefined && frame.length > 0) this.#mayGetLateMessages = false;
     const isLast = this.#executing.length === 0;
-    if (isLast) this.#older.pop();
+    if (isLast) this.#unanswered.popHead();
     this.#emit({ frame, command, source, isPush, isLast });
   }
 

@@ -1,4 +1,4 @@
-/** One direction of a connection between real servers: the rules of the network hold, delay or lose what goes over it, in order. */
+/** One direction of a connection between real servers: the network's rules hold, delay or drop its data, in order. */
 import { Lane } from '../../network/lane.js';
 import type { FrameInfo, Network } from '../../network/network.js';
 
@@ -31,7 +31,7 @@ export class RuledPipe {
     else this.#lane.push(frame, nowMs, judgement);
   }
 
-  /** The connection is gone, and with it what waited. */
+  /** Drops the held data of a closed connection. */
   clear(): void {
     this.#lane.clear();
   }

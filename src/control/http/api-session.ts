@@ -38,18 +38,18 @@ export class ApiSession {
       const name = ('node' in given ? endpoint?.nodeVariant : undefined) ?? endpoint?.name ?? short;
       const method = declarationOf(cluster, name, 'http');
       const params = fromPlain(cluster, wireEntries(name, method), given);
-      const context = { cluster, handles: this.#handles, signal, hasNews: () => false };
+      const context = { cluster, handles: this.#handles, signal, hasUpdates: () => false };
       const run = (): unknown =>
         method.isVariadic && signal?.aborted ? null : dispatch(context, name, method, params);
       return toPlain(
         this.#handles,
-        await (method.isVariadic ? this.#inTurn(Object(params['node']), run) : run()),
+        await (method.isVariadic ? this.#enqueue(Object(params['node']), run) : run()),
       );
     });
   }
 
   /** Commands queue here rather than on the node's connection, which is closed when a command is abandoned. */
-  #inTurn(node: object, run: () => unknown): Promise<unknown> {
+  #enqueue(node: object, run: () => unknown): Promise<unknown> {
     const result = Promise.resolve(this.#commands.get(node)).then(run);
     this.#commands.set(
       node,
@@ -61,10 +61,7 @@ export class ApiSession {
     return result;
   }
 
-  /**
-   * Tells of every event from now on, and first of those after the one with that number, as far as they are still kept.
-   * @returns a function that ends it.
-   */
+  /** Reports the retained events with numbers above `after`, then every new one. @returns a function that stops it. */
   listen(after: number, listener: (event: ApiEvent) => void): () => void {
     const { events } = this.#cluster;
     const missed = Math.max(0, Math.min(events.length, this.#lastNumber - after));
@@ -77,7 +74,7 @@ export class ApiSession {
     };
   }
 
-  /** All that its callers hold ends. */
+  /** Disposes of the handles of all its callers. */
   async close(): Promise<void> {
     this.#stopListening();
     this.#listeners.clear();

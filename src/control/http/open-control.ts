@@ -1,4 +1,4 @@
-/** The control address of a cluster: its HTTP API, and the page that shows it. */
+/** Serves the HTTP API and the web UI of a cluster. */
 
 import type { ServerResponse } from 'node:http';
 import { didYouMean, invalid, isPlainObject } from '../../base/arguments.js';
@@ -12,9 +12,9 @@ import type { Control, ControlOptions } from '../../protocol/types/control.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { ApiSession } from './api-session.js';
 
-/** What is wrong with the call, not with the cluster. */
+/** Errors of the caller, which get status 400. */
 const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLOT', 'NO_SUCH_NODE']);
-/** A client that does not read what happens is let go. */
+/** A client that does not read its event stream is disconnected. */
 const MOST_UNREAD_BYTES = 32 * 1024 * 1024;
 
 /** See Cluster.openControl(). */
@@ -22,26 +22,19 @@ export async function openControl(cluster: Deployment, options: ControlOptions =
   cluster.parts.assertRunning();
   const { port = 0 } = options;
   const session = new ApiSession(cluster);
-  let server: LocalHttpServer;
-  try {
-    server = await LocalHttpServer.listen(port, (request, response) =>
-      answer(cluster, session, request, response),
-    );
-  } catch (error) {
+  const server = await LocalHttpServer.listen(port, (request, response) =>
+    answer(cluster, session, request, response),
+  ).catch(async (cause: Error) => {
     await session.close();
-    throw portError(port, error);
-  }
+    const message = `openControl(): cannot listen on 127.0.0.1:${port}: ${cause.message}`;
+    throw new RedisTestClusterError('PORT_IN_USE', message, { cause });
+  });
   const close = async (): Promise<void> => {
     await server.close();
     await session.close();
   };
   cluster.parts.life.onStop(close);
   return { address: server.address, close, [Symbol.asyncDispose]: close };
-}
-
-function portError(port: number, cause: unknown): RedisTestClusterError {
-  const message = `openControl(): cannot listen on 127.0.0.1:${port}: ${(cause as Error).message}`;
-  return new RedisTestClusterError('PORT_IN_USE', message, { cause });
 }
 
 async function answer(

@@ -1,4 +1,4 @@
-/** What clients of the control server are told of the nodes, each time something of it is new. */
+/** The state of the nodes that control clients receive whenever it changes. */
 
 import type { SlotRanges } from '../../cluster/slots/slot-bitmap.js';
 import { noSuchNode } from '../../protocol/node-directory.js';
@@ -7,7 +7,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { Server } from '../../topologies/standalone/server.js';
 
-/** Names nodes by keys that stay, whatever becomes of their addresses and ids. */
+/** Gives each node a key that survives changes of its address and id. */
 export class NodeKeys {
   readonly #keys = new Map<TestNode, string>();
 
@@ -57,7 +57,7 @@ function nodeState(cluster: Deployment, node: TestNode, keys: NodeKeys): NodeSta
   };
 }
 
-/** The slots that others still hold for its own. */
+/** The slots that other nodes still assign to a stopped node. */
 function assignedTo({ id }: TestNode, cluster: Deployment): SlotRanges {
   for (const { isRunning, instance } of cluster.nodes) {
     const seen = isRunning ? instance.node.cluster?.state.nodes.get(id) : undefined;

@@ -1,10 +1,9 @@
-/** Lets other processes and threads of this machine hold a cluster: see protocol.ts for how they talk. */
+/** Serves a cluster to other processes and threads on this machine. protocol.ts describes the messages. */
 
 import { randomBytes } from 'node:crypto';
 import { invalid, show } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { JsonLinesServer } from '../../io/json-lines.js';
 import { ADDRESS_FORM } from '../../protocol/address.js';
 import { checkFields } from '../../protocol/check-value.js';
 import { portOption } from '../../protocol/methods/nodes.js';
@@ -72,16 +71,17 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
   const secret = randomBytes(16).toString('hex');
   const owner = { cluster, secret, keys: new NodeKeys(), leases: new Leases() };
   const sessions = new Set<ControlSession>();
-  let server: JsonLinesServer;
-  try {
-    server = await JsonLinesServer.listen(HOST, port, (lines) => {
-      const session: ControlSession = new ControlSession(owner, lines, () => sessions.delete(session));
-      sessions.add(session);
-    });
-  } catch (error) {
-    throw portError(port, error);
-  }
-  // Clients of Redis in other processes answer from there.
+  const server = await JsonLinesServer.listen(HOST, port, (lines) => {
+    const session: ControlSession = new ControlSession(owner, lines, () => sessions.delete(session));
+    sessions.add(session);
+  }).catch((cause: Error) => {
+    throw new RedisTestClusterError(
+      'PORT_IN_USE',
+      `${call}: cannot listen on ${HOST}:${port}: ${cause.message}`,
+      { cause },
+    );
+  });
+  // A fast-forward waits for the Redis clients in the other processes too.
   const forget = cluster.parts.time.settleWith(async () => {
     await Promise.all([...sessions].map((session) => session.roundTrip()));
   });
@@ -96,9 +96,4 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
     close,
     [Symbol.asyncDispose]: close,
   };
-}
-
-function portError(port: number, cause: unknown): RedisTestClusterError {
-  const message = `shareCluster(): cannot listen on ${HOST}:${port}: ${(cause as Error).message}`;
-  return new RedisTestClusterError('PORT_IN_USE', message, { cause });
 }

@@ -1,4 +1,4 @@
-/** One client of a control server: reads its requests, calls what they name, and tells it what is new. */
+/** One client of a control server: dispatches its requests, and sends it changes of the nodes with the replies. */
 import { setMaxListeners } from 'node:events';
 import { RedisTestClusterError } from '../../base/error.js';
 import { parseJson } from '../../base/json.js';
@@ -30,15 +30,14 @@ const WRONG_SECRET: WireError = {
 /** What sessions share. */
 export interface SessionOwner {
   readonly cluster: Deployment;
-  /** Whoever does not say it at first gets no answer. */
+  /** A client must send it with its first request. */
   readonly secret: string;
   readonly keys: NodeKeys;
   readonly leases: Leases;
 }
 
-/** Real time after which a client that does not answer a ping is not waited for: it stands still at a breakpoint, or computes. */
+/** Real time to wait for a pong. The client may be paused at a breakpoint, or busy. */
 const PING_LIMIT_MS = 2000;
-/** Of a greeting. */
 const LONGEST_GREETING = 10_000;
 const LONGEST_LINE = 256 * 1024 * 1024;
 
@@ -47,19 +46,19 @@ export class ControlSession {
   readonly #lines: JsonLines;
   readonly #handles = new Handles();
   readonly #pings = new Map<number, () => void>();
-  /** Calls under way. */
+  /** Calls in progress. */
   readonly #calls = new Set<Promise<unknown>>();
   readonly #caller = new AbortController();
   #lastPing = 0;
   #welcomed = false;
   #isOpen = true;
-  /** It did not answer in time: nobody waits for it until it does. */
+  /** It missed a ping, and is not waited for until it sends something. */
   #isLate = false;
   #name = 'another connection';
-  /** The state that it was last told, as text. */
-  #told = '';
+  /** The JSON of the state that it last received. */
+  #sentState = '';
 
-  /** @param onClosed it is gone, and what it held has ended. */
+  /** @param onClosed called when the client has disconnected and its handles are disposed of. */
   constructor(owner: SessionOwner, lines: JsonLines, onClosed: () => void) {
     this.#owner = owner;
     this.#lines = lines;
@@ -68,14 +67,14 @@ export class ControlSession {
     setMaxListeners(0, this.#caller.signal);
     lines.listen(
       (message) => {
-        // What cannot even be answered comes from nobody who speaks this protocol.
+        // A message that cannot even be answered is not of this protocol.
         this.#onMessage(message).catch(() => lines.destroy());
       },
       () => void this.#close().then(onClosed),
     );
   }
 
-  /** Resolves when the client has read what was sent until now on its other sockets, and answered. At once when it is no client yet. */
+  /** Resolves when the client has read its other sockets and reacted. Before `hello` it resolves immediately. */
   roundTrip(): Promise<void> {
     if (!this.#welcomed || !this.#isOpen || this.#isLate) return Promise.resolve();
     const ping = ++this.#lastPing;
@@ -117,7 +116,7 @@ export class ControlSession {
     } finally {
       this.#calls.delete(call);
     }
-    if (this.#isOpen) this.#lines.send({ id, ...answer, ...this.#news() });
+    if (this.#isOpen) this.#lines.send({ id, ...answer, ...this.#stateUpdate() });
   }
 
   async #call(method: unknown, given: unknown): Promise<unknown> {
@@ -138,9 +137,9 @@ export class ControlSession {
         'IN_USE',
         `${holder} holds an exclusive lease on the shared cluster; wait for yours with exclusive()`,
       );
-    const hasNews = (): boolean => this.#stateText() !== this.#told;
+    const hasUpdates = (): boolean => this.#stateText() !== this.#sentState;
     return await dispatch(
-      { cluster, handles: this.#handles, signal: this.#caller.signal, hasNews },
+      { cluster, handles: this.#handles, signal: this.#caller.signal, hasUpdates },
       name,
       declared,
       params,
@@ -167,10 +166,10 @@ export class ControlSession {
     await this.#owner.leases.acquire(this, this.#name, kind as LeaseKind);
   }
 
-  #news(): { state?: unknown } {
+  #stateUpdate(): { state?: unknown } {
     const text = this.#stateText();
-    if (text === this.#told) return {};
-    this.#told = text;
+    if (text === this.#sentState) return {};
+    this.#sentState = text;
     return { state: JSON.parse(text) as unknown };
   }
 
@@ -197,7 +196,7 @@ export class ControlSession {
     for (const resolve of [...this.#pings.values()]) resolve();
     this.#caller.abort();
     await this.#handles.end();
-    // What its handles ended has to be over before the next one begins, and so has what it was in the middle of.
+    // Its faults and its calls must be over before the next holder gets the lease.
     await nextLoopTurn();
     if (this.#owner.leases.holds(this)) await this.#endCalls();
     // Those calls may have created more handles.
@@ -205,7 +204,7 @@ export class ControlSession {
     this.#owner.leases.withdraw(this);
   }
 
-  /** Moves of time and of the topology come to their end; commands that wait are given up. */
+  /** Fast-forwards and topology changes finish; blocked commands are abandoned. */
   async #endCalls(): Promise<void> {
     for (const node of this.#owner.cluster.nodes) node.forgetConnection();
     await Promise.allSettled(this.#calls);

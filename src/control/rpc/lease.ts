@@ -1,4 +1,4 @@
-/** Who has a shared cluster: one alone, or several who promised not to disturb each other. First come, first served. */
+/** The leases on a shared cluster: one exclusive holder, or several shared ones. They are granted in order of arrival. */
 
 import type { LeaseKind } from '../../protocol/protocol.js';
 
@@ -13,7 +13,7 @@ export class Leases {
   #held: Claim[] = [];
   #waiting: Claim[] = [];
 
-  /** Resolves when the holder has it. @param name of the holder, for those who wait. */
+  /** Resolves when the lease is granted. @param name identifies the holder in the errors of others. */
   acquire(holder: object, name: string, kind: LeaseKind): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting.push({ holder, name, kind, grant: resolve });
@@ -36,7 +36,7 @@ export class Leases {
     return this.#held.some((claim) => claim.holder === holder);
   }
 
-  /** Whoever has it to the exclusion of this one; null = nobody. */
+  /** The name of another holder that has an exclusive lease, or null. */
   obstacleFor(holder: object): string | null {
     if (this.holds(holder)) return null;
     return this.#held.find(({ kind }) => kind === 'exclusive')?.name ?? null;

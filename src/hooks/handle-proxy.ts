@@ -1,15 +1,15 @@
-/** What hooks give before there is a cluster. */
+/** The proxy that the hooks return before there is a cluster. */
 import { RedisTestClusterError } from '../index.js';
 
 /**
- * An object that behaves as the cluster that is there when it is touched.
- * @param prototype of such clusters, for instanceof.
+ * Forwards each access to the current cluster.
+ * @param prototype for instanceof.
  */
-export function standingFor<C extends object>(call: string, prototype: C, current: () => C | null): C {
+export function handleProxy<C extends object>(call: string, prototype: C, current: () => C | null): C {
   const cluster = (property: string | symbol): object => {
     const running = current();
     if (running !== null) return running;
-    // Runners and consoles look at everything that they are shown.
+    // Runners and consoles probe these on every value.
     if (typeof property === 'symbol' || property === 'then' || property === 'toJSON') return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',
