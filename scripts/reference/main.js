@@ -14,12 +14,18 @@ const ENTRIES = new Map([
   ['hooks/vitest', 'redis-test-cluster/vitest'],
   ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
 ]);
-/** What the methods of remote handles derive from. @type {Record<string, string>} */
+/** What the members of remote handles derive from. @type {Record<string, string>} */
 const ORIGINALS = {
   RemoteCluster: 'Cluster',
   RemoteServer: 'Server',
   RemoteDeployment: 'Deployment',
   RemoteNode: 'TestNode',
+  RemoteSlotMove: 'SlotMove',
+  RemoteAtomicMove: 'AtomicMove',
+  RemoteFault: 'Fault',
+  RemotePartition: 'Fault',
+  RemoteHold: 'Fault',
+  RemoteClientFault: 'Fault',
 };
 /** The classes that users construct. The constructors of the others take internal objects. */
 const CONSTRUCTED = /^(Random|RedisTestClusterError)$/;
@@ -65,6 +71,7 @@ app.converter.on(
         project.removeReflection(each);
     hideInheritance(project);
     spreadParameters(project);
+    describeProperties(project);
   },
   Number.MAX_SAFE_INTEGER,
 );
@@ -104,9 +111,8 @@ function spreadParameters(project) {
     if (!first?.flags.isRest || first.type?.type !== 'tuple') continue;
     const members = first.type.elements.filter((each) => each.type === 'namedTupleMember');
     if (members.length < first.type.elements.length) continue;
-    const { name: method, parent: handle } = signature.parent;
-    const original = project.children?.[0]?.getChildByName([ORIGINALS[handle?.name ?? ''] ?? '', method]);
-    const summary = original?.isDeclaration() && original.signatures?.[0]?.comment?.summary;
+    const overload = signature.parent.signatures?.indexOf(signature) ?? 0;
+    const summary = originalOf(project, signature.parent)?.signatures?.[overload]?.comment?.summary;
     if (summary) signature.comment = new Comment(summary);
     signature.parameters = members.map(({ name, element, isOptional }) => {
       const parameter = new ParameterReflection(name, ReflectionKind.Parameter, signature);
@@ -114,6 +120,24 @@ function spreadParameters(project) {
       return Object.assign(parameter, { type: element });
     });
   }
+}
+
+/** Gives the derived properties of remote handles the summary of their original. @param {import('typedoc').ProjectReflection} project */
+function describeProperties(project) {
+  for (const member of project.getReflectionsByKind(ReflectionKind.Property | ReflectionKind.Accessor)) {
+    const original = originalOf(project, member);
+    if (original === undefined || !member.isDeclaration()) continue;
+    const summary = (original.getSignature ?? original).comment?.summary;
+    if (summary) (member.getSignature ?? member).comment ??= new Comment(summary);
+    member.setFlag(ReflectionFlag.Abstract, false);
+    member.setFlag(ReflectionFlag.Readonly, member.getSignature === undefined);
+  }
+}
+
+/** @param {import('typedoc').ProjectReflection} project @param {import('typedoc').Reflection} member */
+function originalOf(project, { name, parent }) {
+  const original = project.children?.[0]?.getChildByName([ORIGINALS[parent?.name ?? ''] ?? '', name]);
+  return original?.isDeclaration() ? original : undefined;
 }
 
 /** Drops the supporting types that only hidden constructors and base types led to. @param {import('typedoc').ProjectReflection} project */

@@ -1,4 +1,3 @@
-import type { LimitOptions } from '../base/limit.js';
 import type { NodeStateMessage } from '../protocol/protocol.js';
 import { ShownNode } from '../protocol/shown.js';
 import type { HeldCallOf, RedirectSpec, WireFaultSpec } from '../protocol/types/client-faults.js';
@@ -46,17 +45,12 @@ export interface RemoteHandle extends AsyncDisposable {
 }
 
 /** A Fault in another process. Its counters must be awaited. */
-export interface RemoteFault<Hit = unknown> extends RemoteHandle {
-  /** What it does, as the timeline shows it. */
-  readonly description: string;
-  /** How often it has triggered. */
-  readonly hits: Promise<number>;
+export interface RemoteFault<Hit = unknown>
+  extends RemoteHandle,
+    Pick<Fault, 'description'>,
+    Forwarded<Fault, 'count' | 'dispose' | keyof Disposable, 'hits' | 'isActive'> {
   /** What it has triggered on, oldest first. */
   readonly log: Promise<readonly Remote<Hit>[]>;
-  /** False once it has ended. */
-  readonly isActive: Promise<boolean>;
-  /** Waits in real time until it has triggered this many times (default 1). */
-  whenHit(times?: number, options?: LimitOptions): Promise<void>;
 }
 
 /** A network partition. */
@@ -86,13 +80,13 @@ type MoveFields = 'slot' | 'source' | 'target' | 'state' | 'isFinished';
 /** An atomic slot migration in another process. Its fields are as of its last call. */
 export interface RemoteAtomicMove
   extends RemoteHandle,
-    Fields<Pick<AtomicMove, MoveFields>>,
+    Received<Pick<AtomicMove, MoveFields>>,
     Forwarded<AtomicMove, 'begin' | keyof AsyncDisposable> {}
 
 /** A key-by-key slot migration in another process. Its fields are as of its last call. */
 export interface RemoteSlotMove
   extends RemoteHandle,
-    Fields<Pick<SlotMove, MoveFields | 'moved' | 'movedKeys' | 'left'>>,
+    Received<Pick<SlotMove, MoveFields | 'moved' | 'movedKeys' | 'left'>>,
     Forwarded<SlotMove, 'begin' | keyof AsyncDisposable> {}
 
 /** What a node needs of its cluster. */
@@ -142,26 +136,27 @@ type Received<T, Pairs = Counterparts> = Pairs extends [[infer Local, infer Coun
     ? RemoteFault<Hit>
     : T extends Disposable
       ? RemoteHandle
-      : Fields<T>;
-
-type Fields<T> = { [Name in keyof T]: Received<T[Name]> };
+      : { [Name in keyof T]: Received<T[Name]> };
 
 /** A type that the conversion does not change keeps its name in editors and in the reference. */
 type Named<T, Converted> = [Required<Converted>] extends [Required<T>] ? T : Converted;
 
-type Promised<T> = Promise<Named<Awaited<T>, Received<Awaited<T>>>>;
+type Outcome<T> = Named<Awaited<T>, Received<Awaited<T>>>;
 
-/** A method with at most two overloads, or a property, as another process uses it. */
-type ForwardedMember<Member> = Member extends {
+/** A method with at most two overloads, as another process uses it. */
+type ForwardedMethod<Member> = Member extends {
   (...args: infer First): infer FirstResult;
   (...args: infer Last): infer LastResult;
 }
   ? [First, FirstResult] extends [Last, LastResult]
-    ? (...args: Arguments<Last>) => Promised<LastResult>
-    : { (...args: Arguments<First>): Promised<FirstResult>; (...args: Arguments<Last>): Promised<LastResult> }
+    ? (...args: Arguments<Last>) => Promise<Outcome<LastResult>>
+    : {
+        (...args: Arguments<First>): Promise<Outcome<FirstResult>>;
+        (...args: Arguments<Last>): Promise<Outcome<LastResult>>;
+      }
   : Member extends (...args: infer Args) => infer Result
-    ? (...args: Arguments<Args>) => Promised<Result>
-    : Promised<Member>;
+    ? (...args: Arguments<Args>) => Promise<Outcome<Result>>
+    : never;
 
 type Arguments<Args> = Extract<{ [Index in keyof Args]: Named<Args[Index], Sent<Args[Index]>> }, unknown[]>;
 
@@ -169,7 +164,9 @@ type Arguments<Args> = Extract<{ [Index in keyof Args]: Named<Args[Index], Sent<
 export type Forwarded<Handle, Except, Properties = never> = {
   [Name in keyof Handle as Handle[Name] extends Callable
     ? Exclude<Name, Except>
-    : Extract<Name, Properties>]: ForwardedMember<Handle[Name]>;
+    : Extract<Name, Properties>]: Handle[Name] extends Callable
+    ? ForwardedMethod<Handle[Name]>
+    : Promise<Outcome<Handle[Name]>>;
 };
 
 /** Methods that exist only in process, or have the same type there. */
