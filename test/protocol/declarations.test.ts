@@ -1,11 +1,11 @@
 /** The handles, their documented types and the declarations agree. A mismatch is a type error that names the method. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import type * as v from 'valibot';
 import { expect, it } from 'vitest';
 import { methodsPage, PAGE } from '../../scripts/methods/table.js';
 import type * as kit from '../../src/index.js';
-import type { ParamsOf } from '../../src/protocol/method.js';
-import type { METHODS } from '../../src/protocol/methods/index.js';
+import { type ParamsOf, shortName } from '../../src/protocol/method.js';
+import { METHODS, methodOf } from '../../src/protocol/methods/index.js';
 import type { STANDALONE_METHODS } from '../../src/protocol/methods/topology.js';
 import type { NodeLike, Schema } from '../../src/protocol/schema.js';
 
@@ -99,7 +99,7 @@ type Problems<Table, Handle, Remote> =
         ? Mismatch<Name, Handle[Name], Table[Name]>
         : `${Name}: is not on the handle`;
     }>
-  | `${Exclude<keyof Without<Table, { only: 'process' }> & string, keyof Remote>}: is not forwarded in src/remote`
+  | `${Exclude<keyof Without<Table, { only: 'process' }> & keyof Handle & string, keyof Remote>}: is not forwarded in src/remote`
   | `${Exclude<keyof Table & keyof Remote & string, keyof Without<Table, { only: 'process' }> | 'node' | 'when'>}: belongs in NotDerived in src/remote`
   | `${Exclude<keyof Handle & string, keyof Without<Handle, Callable> | keyof Table | Undeclared>}: has no declaration`;
 
@@ -133,6 +133,24 @@ export type Checked = [
   // @ts-expect-error: so is a method without one.
   None<Problems<Of<'node'>, kit.TestNode & { extra(): void }, kit.RemoteNode>>,
 ];
+
+it('every declared method has a doc comment on its handle', () => {
+  const source = new URL('../../src/', import.meta.url);
+  const onHandles = Object.keys(METHODS).filter((name) => (methodOf(name)?.only ?? 'process') === 'process');
+  const names = new Set(onHandles.map(shortName));
+  const handles = readdirSync(source, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => readFileSync(new URL(file, source), 'utf8'))
+    .filter((code) => code.includes('    checkCalls('))
+    .map((code) => code.slice(code.indexOf('    checkCalls(')).split('\n}')[0] ?? '');
+  const undocumented = handles.flatMap((code) => {
+    const members = [...code.matchAll(/(\*\/\s+)?^ {2}(?:async |get )?(\w+)\(/gm)];
+    // Of a method with overloads, the first one counts.
+    return [...names].filter((name) => members.find((member) => member[2] === name)?.[0].startsWith(' '));
+  });
+  expect(handles.length).toBeGreaterThan(3);
+  expect(undocumented).toEqual([]);
+});
 
 it('the table of what works where is current (npm run methods:generate)', () => {
   expect(readFileSync(PAGE, 'utf8').replaceAll('\r\n', '\n')).toBe(methodsPage());
