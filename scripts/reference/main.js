@@ -14,7 +14,7 @@ const ENTRIES = new Map([
   ['hooks/vitest', 'redis-test-cluster/vitest'],
   ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
 ]);
-/** What the members of remote handles derive from. @type {Record<string, string>} */
+/** What the methods of remote handles derive from. @type {Record<string, string>} */
 const ORIGINALS = {
   RemoteCluster: 'Cluster',
   RemoteServer: 'Server',
