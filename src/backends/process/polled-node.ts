@@ -6,10 +6,10 @@ import { migrationFamilyOf } from '../../cluster/slots/slot-migrations.js';
 import type { NodeView } from '../backend.js';
 import { Relay } from '../proxy/relay.js';
 import type { RelayHost } from '../proxy/relay-host.js';
+import { within } from './real-time.js';
 import { infoField, type ServerCommands } from './server-commands.js';
-import { lookAt, readOnlyHost, type ServerView } from './server-view.js';
+import { pollServer, readOnlyHost, type ServerView } from './server-view.js';
 import { changesOf } from './view-events.js';
-import { within } from './while-awake.js';
 
 interface Polling {
   readonly control: ServerCommands;
@@ -22,6 +22,8 @@ export class PolledNode implements NodeView {
   readonly relay: Relay;
   readonly config: NodeView['config'];
   readonly commands: NodeView['commands'];
+  readonly sessions: NodeView['sessions'];
+  readonly blockedOnKeys: NodeView['blockedOnKeys'];
   readonly slotMigrations: NodeView['slotMigrations'];
   readonly replication: NodeView['replication'] = {
     offset: () => Number(this.#field('slave_repl_offset') || this.#field('master_repl_offset')),
@@ -48,6 +50,8 @@ export class PolledNode implements NodeView {
   constructor(host: RelayHost, nodesConf: string | null) {
     this.#host = host;
     this.relay = new Relay(host);
+    this.sessions = this.relay.sessions;
+    this.blockedOnKeys = this.relay;
     this.config = host.config;
     this.commands = host.commands;
     const clusterHost = readOnlyHost(host.version, host.config.values);
@@ -68,14 +72,6 @@ export class PolledNode implements NodeView {
   get cluster(): NodeView['cluster'] {
     const { state } = this.view;
     return state && { state };
-  }
-
-  get sessions(): NodeView['sessions'] {
-    return this.relay.sessions;
-  }
-
-  get blockedOnKeys(): NodeView['blockedOnKeys'] {
-    return this.relay;
   }
 
   /** Resolves when the view is no older than this call, or when the server does not answer. */
@@ -112,10 +108,10 @@ export class PolledNode implements NodeView {
   }
 
   async #poll({ control, onUnreachable }: Polling): Promise<void> {
-    const look = (): Promise<ServerView | Error> => lookAt(control, this.#clusterHost, this.view);
+    const poll = (): Promise<ServerView | Error> => pollServer(control, this.#clusterHost, this.view);
     // The second attempt is on a new connection.
-    const view = await look()
-      .catch(look)
+    const view = await poll()
+      .catch(poll)
       .catch((error: Error) => error);
     if (this.polling === null) return;
     if (view instanceof Error) {
