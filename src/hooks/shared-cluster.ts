@@ -19,7 +19,7 @@ import {
 import { checkFields } from '../protocol/check-value.js';
 import { oneOf, optional, type Schema, text } from '../protocol/schema.js';
 import { type Connect, type Remote, takeLease } from './shared-lease.js';
-import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
+import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from './test-hooks.js';
 import { useDeployment } from './use-deployment.js';
 
 /** The key of the address in vitest's `provide` and `inject`. */
@@ -164,8 +164,10 @@ function useShared<Handle extends Remote>(
   given: HooksAndOptions,
 ): Handle {
   const hooks = given.find(areHooks);
-  const options = (given.find((one) => one !== undefined && one !== hooks) ?? {}) as UseSharedClusterOptions;
-  checkFields(call, sharedOptions(), options);
+  const own: object = given.find((one) => one !== undefined && one !== hooks) ?? {};
+  const beside = optionsAmong(hooks, Object.keys(sharedOptions()));
+  for (const part of [own, beside]) checkFields(call, sharedOptions(), part);
+  const options: UseSharedClusterOptions = { ...beside, ...own };
   const { turn = 'exclusive', address } = options;
   const { betweenTests = turn === 'exclusive' ? 'reset' : 'nothing' } = options;
   let release: (() => Promise<void>) | undefined;

@@ -33,6 +33,14 @@ export function areHooks(given: unknown): given is TestHooks {
   );
 }
 
+/** The options in an object such as `{ beforeAll, afterAll, version }`. Whatever else a runner's module exports is ignored. */
+export function optionsAmong(hooks: TestHooks | undefined, names: readonly string[]): object {
+  if (typeof hooks !== 'object' || hooks === globalThis) return {};
+  return Object.fromEntries(
+    names.filter((name) => Object.hasOwn(hooks, name)).map((name) => [name, Reflect.get(hooks, name)]),
+  );
+}
+
 /** The global hooks, or those of Bun's own module. */
 function hooksOfRunner(): TestHooks {
   const hooks = globalThis as TestHooks;

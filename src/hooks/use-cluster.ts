@@ -2,7 +2,7 @@
 
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
-import { useDeployment } from './use-deployment.js';
+import { startOptionsOf, useDeployment } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions {
   /**
@@ -47,13 +47,16 @@ export function useCluster(
   const [first, second, ...rest] = hooks === undefined ? given : given.filter((one) => one !== hooks);
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
-  const { betweenTests = 'reset', ...options } = ((isOptions ? first : third) ?? {}) as UseClusterOptions;
+  const { betweenTests = 'reset', ...options }: UseClusterOptions = startOptionsOf(
+    hooks,
+    isOptions ? first : third,
+  );
   return useDeployment('useCluster()', Cluster.prototype, {
     hooks,
     betweenTests,
     example: 'useCluster(3, 1, hooks)',
     begin: () =>
-      isOptions
+      isOptions || (first ?? second) === undefined
         ? startCluster(options)
         : startCluster(first as number | undefined, second as number | undefined, options),
     end: (cluster) => cluster.stop(),

@@ -1,10 +1,12 @@
 /** Registers the hooks behind useCluster(), useServer() and their shared forms. */
+
 import * as v from 'valibot';
 import type { Cluster } from '../index.js';
 import { checkValue } from '../protocol/check-value.js';
 import { noted, oneOf, text } from '../protocol/schema.js';
+import { startOptions } from '../protocol/start-options.js';
 import { handleProxy } from './handle-proxy.js';
-import { type BetweenTests, hooksOf, type TestHooks } from './test-hooks.js';
+import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from './test-hooks.js';
 
 interface Usage<Handle> {
   readonly hooks: TestHooks | undefined;
@@ -15,6 +17,11 @@ interface Usage<Handle> {
   readonly timeoutMs?: number;
   begin(): Promise<Handle>;
   end(handle: Handle): Promise<void> | undefined;
+}
+
+/** The options of useCluster() or useServer(), including those that were written beside the hooks. */
+export function startOptionsOf(hooks: TestHooks | undefined, given: unknown): object {
+  return { ...optionsAmong(hooks, ['betweenTests', ...Object.keys(startOptions())]), ...(given as object) };
 }
 
 export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'>>(

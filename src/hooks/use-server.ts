@@ -1,7 +1,7 @@
 /** A standalone server for a test file or a suite, started and stopped by the hooks of any test runner. */
 import { Server, type ServerOptions, startServer } from '../index.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
-import { useDeployment } from './use-deployment.js';
+import { startOptionsOf, useDeployment } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions {
   /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
@@ -24,8 +24,10 @@ export function useServer(options?: UseServerOptions, hooks?: TestHooks): Server
 export function useServer(hooks: TestHooks, options?: UseServerOptions): Server;
 export function useServer(...given: readonly (UseServerOptions | TestHooks | undefined)[]): Server {
   const hooks = given.find(areHooks);
-  const { betweenTests = 'reset', ...options } = (given.find((one) => one !== hooks) ??
-    {}) as UseServerOptions;
+  const { betweenTests = 'reset', ...options }: UseServerOptions = startOptionsOf(
+    hooks,
+    given.find((one) => one !== hooks),
+  );
   return useDeployment('useServer()', Server.prototype, {
     hooks,
     betweenTests,

@@ -46,6 +46,15 @@ describe('useCluster', () => {
     expect(node!.isRunning).toBe(false);
   });
 
+  it('uses options that are written beside the hooks, and ignores other exports of a runner', async () => {
+    const hooks = new HandDrivenHooks();
+    const mixed = { ...jestLike(hooks), expect, masters: 1, replicas: 0, version: 'valkey-9.1' };
+    const cluster = useCluster(mixed);
+    await hooks.run('beforeAll');
+    expect(cluster.nodes.map(({ version }) => version)).toEqual(['valkey-9.1']);
+    await hooks.run('afterAll');
+  });
+
   it('leaves the tests alone where they ask for that', () => {
     const hooks = new HandDrivenHooks();
     useCluster(1, 0, { betweenTests: 'nothing' }, jestLike(hooks));
