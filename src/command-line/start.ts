@@ -95,7 +95,7 @@ async function describe(
     `redis-cli ${flags.filter(Boolean).join(' ')}`,
     control,
     // Scripts wait for this line.
-    `${background ? 'redis-test-cluster stop' : 'Ctrl-C'} ends the ${standalone ? 'server' : 'cluster'}.`,
+    `${background ? 'redis-test-cluster stop' : 'Ctrl-C'} stops the ${standalone ? 'server' : 'cluster'}.`,
   ];
   return `${lines.filter(Boolean).join('\n')}\n`;
 }

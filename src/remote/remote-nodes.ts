@@ -42,7 +42,7 @@ export async function connectNodes(
   if (address === undefined || address === '')
     throw new RedisTestClusterError(
       'NOT_STARTED',
-      `no cluster is shared here: ${ADDRESS_VARIABLE} is not set; share one in the global setup of the tests`,
+      `${ADDRESS_VARIABLE} is not set. Call sharedCluster() or sharedServer() in the global setup of the tests, or pass an address`,
     );
   const { connection, welcome } = await ControlConnection.open(
     address,

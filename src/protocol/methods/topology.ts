@@ -13,6 +13,7 @@ import {
   named,
   node,
   nonEmpty,
+  noted,
   nullish,
   number,
   oneOf,
@@ -176,13 +177,19 @@ export const TOPOLOGY_METHODS = {
     summary: 'Changes the address that nodes announce.',
     params: () => ({ nodes: v.union([node(), list(node())]) }),
     options: () => ({
-      ip: optional(text(), 'cluster-announce-ip'),
-      port: optional(v.union([v.number(), text()]), 'cluster-announce-port'),
-      busPort: optional(v.union([v.number(), text()]), 'cluster-announce-bus-port'),
-      hostname: optional(text(), 'cluster-announce-hostname'),
+      ip: optional(text(), 'Sets cluster-announce-ip.'),
+      port: optional(
+        v.union([noted(v.number(), { expects: 'a port' }), text()]),
+        'Sets cluster-announce-port.',
+      ),
+      busPort: optional(
+        v.union([noted(v.number(), { expects: 'a port' }), text()]),
+        'Sets cluster-announce-bus-port.',
+      ),
+      hostname: optional(text(), 'Sets cluster-announce-hostname.'),
       preferredEndpointType: optional(
         oneOf('ip', 'hostname', 'unknown-endpoint'),
-        'cluster-preferred-endpoint-type',
+        'Sets cluster-preferred-endpoint-type.',
       ),
     }),
     topology,

@@ -4,10 +4,10 @@ import type { Delay, HitOptions } from './faults.js';
 import type { CommandReply } from './nodes.js';
 
 /** When a fault triggers: before the `'command'` is executed, or afterwards, on its `'reply'`. */
-export type StrikesAt = 'command' | 'reply';
+export type FaultPhase = 'command' | 'reply';
 
 /** Error prefixes that expand to Redis's full error message. */
-export type ErrorWord =
+export type ErrorPrefix =
   | ('LOADING' | 'TRYAGAIN' | 'CLUSTERDOWN' | 'MASTERDOWN' | 'READONLY' | 'BUSY')
   | ('OOM' | 'NOAUTH' | 'NOREPLICAS' | 'NOSCRIPT' | 'CROSSSLOT');
 
@@ -16,7 +16,7 @@ export type ClientFaultSpecOf<Node> = WireFaultSpec | RedirectSpec<Node> | Handl
 
 /** An injected redirect. */
 export type RedirectSpec<Node> =
-  | (ToldSlot & {
+  | (RedirectSlot & {
       /**
        * Replies MOVED to this node or `host:port` without executing the command.
        * @example
@@ -24,7 +24,7 @@ export type RedirectSpec<Node> =
        */
       readonly moved: Node | string;
     })
-  | (ToldSlot & {
+  | (RedirectSlot & {
       /**
        * Replies ASK to this node or `host:port` without executing the command.
        * @example
@@ -33,7 +33,7 @@ export type RedirectSpec<Node> =
       readonly ask: Node | string;
     });
 
-interface ToldSlot {
+interface RedirectSlot {
   /** The hash slot in the redirect. Default: the slot of the first key. */
   readonly slot?: number;
 }
@@ -61,7 +61,7 @@ export type WireFaultSpec =
        * cluster.inject({ error: 'LOADING' }, { command: 'GET', times: 3 });
        * cluster.inject({ error: 'ERR no' });
        */
-      readonly error: ErrorWord | (string & {});
+      readonly error: ErrorPrefix | (string & {});
     }
   | {
       /**
@@ -72,7 +72,7 @@ export type WireFaultSpec =
        */
       readonly delay: Delay;
       /** `'reply'` (default) executes the command at once; `'command'` delays its execution too. */
-      readonly at?: StrikesAt;
+      readonly at?: FaultPhase;
       /** `'virtual'` (default) counts the cluster's time, which advance() moves; `'real'` counts wall-clock time. */
       readonly clock?: 'virtual' | 'real';
     }
@@ -84,7 +84,7 @@ export type WireFaultSpec =
        * await held.whenHit();
        * held.release();
        */
-      readonly hold: StrikesAt;
+      readonly hold: FaultPhase;
     }
   | {
       /**
@@ -92,15 +92,15 @@ export type WireFaultSpec =
        * @example
        * cluster.inject({ reset: 'reply' }, { command: 'SET', times: 1 });
        */
-      readonly reset: StrikesAt;
+      readonly reset: FaultPhase;
     }
   | {
       /** Closes the connection (FIN) before the `'command'` is executed, or in place of its `'reply'`. */
-      readonly close: StrikesAt;
+      readonly close: FaultPhase;
     }
   | {
       /** Leaves the connection open but stops reading and writing, so the `'command'` or its `'reply'` is lost. */
-      readonly stall: StrikesAt;
+      readonly stall: FaultPhase;
     }
   | (EndingSpec & {
       /**

@@ -26,14 +26,14 @@ export type PushMessageOf<Node extends Place> =
 /** Hash slots: one slot, ranges as in `node.slots`, or a string such as `'0-99,200'`. */
 export type NoticeSlots = number | string | SlotRanges;
 
-interface Numbered {
+interface NoticeSequence {
   /** Lets a client recognise a notice that it received on another connection. Default: increases with each push. */
   readonly sequence?: number;
 }
 
 /** A maintenance notice of Redis Enterprise and Redis Cloud. */
 export type MaintenanceNotice<Node extends Place = Place> =
-  | (Numbered & {
+  | (NoticeSequence & {
       /** This connection's endpoint is moving. */
       readonly notice: 'MOVING';
       /** The new endpoint: a node or any `host:port`. Default: the client reconnects to the same address. */
@@ -41,7 +41,7 @@ export type MaintenanceNotice<Node extends Place = Place> =
       /** In whole seconds, such as `'30s'`. Default 15 s. */
       readonly within?: Duration;
     })
-  | (Numbered & {
+  | (NoticeSequence & {
       /** A shard is about to migrate or fail over. */
       readonly notice: 'MIGRATING' | 'FAILING_OVER';
       /** In whole seconds, such as `'30s'`. Default 15 s. */
@@ -49,19 +49,19 @@ export type MaintenanceNotice<Node extends Place = Place> =
       /** The shard ids to send. Default `'1'`. */
       readonly shards?: string;
     })
-  | (Numbered & {
+  | (NoticeSequence & {
       /** A shard has migrated or failed over. */
       readonly notice: 'MIGRATED' | 'FAILED_OVER';
       /** The shard ids to send. Default `'1'`. */
       readonly shards?: string;
     })
-  | (Numbered & {
+  | (NoticeSequence & {
       /** Hash slots are about to migrate. */
       readonly notice: 'SMIGRATING';
       /** The slots: `42`, `'0-99,200'` or `node.slots`. */
       readonly slots: NoticeSlots;
     })
-  | (Numbered & {
+  | (NoticeSequence & {
       /** Hash slots have migrated. */
       readonly notice: 'SMIGRATED';
       /**

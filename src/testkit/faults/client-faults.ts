@@ -5,7 +5,7 @@ import { invalid, show } from '../../base/arguments.js';
 import { answersAtOnce } from '../../base/at-once.js';
 import { counted } from '../../base/words.js';
 import type { CommandFate, Ending } from '../../node/clients/client-gate.js';
-import type { HandlerReply, RefuseOptions, StrikesAt } from '../../protocol/types/client-faults.js';
+import type { FaultPhase, HandlerReply, RefuseOptions } from '../../protocol/types/client-faults.js';
 import type { HitOptions } from '../../protocol/types/faults.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../resp/reply.js';
@@ -175,7 +175,7 @@ export class ClientFaults {
   }
 }
 
-function endingEffect(ending: Ending, at: StrikesAt): Effect {
+function endingEffect(ending: Ending, at: FaultPhase): Effect {
   const fate: CommandFate =
     at === 'command'
       ? { kind: 'end', how: ending }

@@ -1,12 +1,12 @@
 /** Errors that a test names by their first word, with the text that Redis gives them. */
 
 import { invalid } from '../../base/arguments.js';
-import type { ErrorWord } from '../../protocol/types/client-faults.js';
+import type { ErrorPrefix } from '../../protocol/types/client-faults.js';
 import { toByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 
-const TEXTS: Readonly<Record<ErrorWord, ErrorReply>> = {
+const TEXTS: Readonly<Record<ErrorPrefix, ErrorReply>> = {
   LOADING: errors.LOADING,
   TRYAGAIN: errors.TRY_AGAIN,
   CLUSTERDOWN: errors.CLUSTER_DOWN,
@@ -29,5 +29,5 @@ export function errorOf(given: string): ErrorReply {
       'inject()',
       `error must be one of ${Object.keys(TEXTS).join(', ')} or a full error such as 'ERR no', got an empty string`,
     );
-  return Object.hasOwn(TEXTS, given) ? TEXTS[given as ErrorWord] : new ErrorReply(toByteString(given));
+  return Object.hasOwn(TEXTS, given) ? TEXTS[given as ErrorPrefix] : new ErrorReply(toByteString(given));
 }

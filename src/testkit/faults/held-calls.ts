@@ -1,7 +1,7 @@
 /** The commands and replies that a fault holds, until a delay is over or the test releases them. */
 import { startRealTimer } from '../../io/natives.js';
 import type { CommandFate } from '../../node/clients/client-gate.js';
-import type { StrikesAt } from '../../protocol/types/client-faults.js';
+import type { FaultPhase } from '../../protocol/types/client-faults.js';
 import type { Core } from '../core.js';
 import type { CommandCall, HeldCall } from '../types.js';
 
@@ -28,7 +28,7 @@ export class HeldCalls {
   }
 
   /** @param delay without one, it is held until it is released. */
-  hold(call: CommandCall, at: StrikesAt, delay?: { clock: 'virtual' | 'real'; ms: number }): CommandFate {
+  hold(call: CommandCall, at: FaultPhase, delay?: { clock: 'virtual' | 'real'; ms: number }): CommandFate {
     const { network, pump } = this.#kit;
     const mark = {};
     const waiting: Waiting = { call, resume: null, release: () => pump.input(() => this.#release(mark)) };
