@@ -1,7 +1,6 @@
 /** The cluster brain of one node: takes ticks, messages and commands, and acts through the host. Nothing here waits, and nothing here does IO. */
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { runBeforeSleep } from './before-sleep.js';
 import { broadcastPong, sendPing, sendPublish } from './bus/broadcast.js';
 import type { BusLink } from './bus/bus-link.js';
 import { BusTraffic } from './bus/bus-traffic.js';
@@ -10,7 +9,6 @@ import { type BusMessage, MESSAGE_TYPES } from './bus/message.js';
 import { type IgnoredPacket, receiveIgnored, receiveMessage } from './bus/receive.js';
 import { ClusterState, Todo } from './cluster-state.js';
 import { BLACKLIST_TTL_MS, NODE_ID_LENGTH } from './constants.js';
-import { runCron } from './cron.js';
 import { bumpConfigEpoch, setConfigEpoch } from './failover/epochs.js';
 import { type FailoverMode, type Requester, requestFailover } from './failover/failover-request.js';
 import { countFailureReports } from './failover/failure-reports.js';
@@ -30,6 +28,8 @@ import { deleteNode } from './membership/node-removal.js';
 import { replicateNobody, resetCluster } from './membership/reset.js';
 import { readNodesConf } from './nodes-conf/nodes-conf.js';
 import { saveConfig, saveConfigOrDie } from './nodes-conf/saving.js';
+import { runBeforeSleep } from './periodic/before-sleep.js';
+import { runCron } from './periodic/cron.js';
 import type { ClusterHost } from './ports.js';
 import { announcesChanges, setMyMaster } from './shards/roles.js';
 import { verifyKeysAfterLoad } from './slots/dataset-check.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { LookSchedule } from '../../src/cluster/look-schedule.js';
+import { LookSchedule } from '../../src/cluster/periodic/look-schedule.js';
 import { Random } from '../../src/time/random.js';
 
 const PLACES = 8;

@@ -1,7 +1,7 @@
 /** The nodes one node knows, in the order in which it learned them, with the blacklist of CLUSTER FORGET and the shards. */
 
 import { BLACKLIST_TTL_MS } from '../constants.js';
-import { LookSchedule } from '../look-schedule.js';
+import { LookSchedule } from '../periodic/look-schedule.js';
 import type { ClusterHost } from '../ports.js';
 import type { ClusterNode, NodeWatcher } from './cluster-node.js';
 import type { NodeRows } from './node-rows.js';

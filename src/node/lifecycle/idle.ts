@@ -1,5 +1,5 @@
 /** What testkit/time/idle-time.ts asks of nodes, and tells them, when it skips time in which they only exchange heartbeats. */
-import { leaveOutHeartbeats } from '../../cluster/idle.js';
+import { leaveOutHeartbeats } from '../../cluster/periodic/idle.js';
 import type { SkippedPings } from '../../replication/primary-side.js';
 import type { Node } from '../node.js';
 

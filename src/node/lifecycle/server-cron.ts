@@ -1,6 +1,6 @@
 import type { ClusterBrain } from '../../cluster/brain.js';
 import { CRON_PERIOD_MS } from '../../cluster/constants.js';
-import { clusterCronDeadline, deadlineVersion } from '../../cluster/cron-deadline.js';
+import { clusterCronDeadline, deadlineVersion } from '../../cluster/periodic/cron-deadline.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Persistence } from '../../persistence/persistence.js';
 import type { Replication } from '../../replication/replication.js';

@@ -5,7 +5,7 @@
  * checkpoint every few seconds. At the last checkpoint of a rest the heartbeat state is drawn again from the seed, whether the time
  * before it was skipped or not. That erases the difference, and also that between one long advance and several short ones.
  */
-import { restartHeartbeats } from '../../cluster/idle.js';
+import { restartHeartbeats } from '../../cluster/periodic/idle.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { Network } from '../../network/network.js';
 import { passIdly } from '../../node/lifecycle/idle.js';

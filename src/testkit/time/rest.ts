@@ -5,8 +5,8 @@
  * nodes count as at rest once nothing has happened for several node timeouts.
  */
 import type { ClusterState } from '../../cluster/cluster-state.js';
-import { clusterIdleUntil } from '../../cluster/idle.js';
-import { awaitsFailureReports, haveConverged } from '../../cluster/rest.js';
+import { clusterIdleUntil } from '../../cluster/periodic/idle.js';
+import { awaitsFailureReports, haveConverged } from '../../cluster/periodic/rest.js';
 import type { Network } from '../../network/network.js';
 import { isIdle, nextDeadlineMs, noticesExpiry } from '../../node/lifecycle/idle.js';
 import type { Node } from '../../node/node.js';

@@ -1,5 +1,5 @@
 /** Makes a run depend only on its seed: not on the date, on how long the start took, or on what happened before reset(). */
-import { restartHeartbeats } from '../../cluster/idle.js';
+import { restartHeartbeats } from '../../cluster/periodic/idle.js';
 import type { RealTimePump } from '../../io/real-time-pump.js';
 import type { NodeProcess } from '../../network/node-process.js';
 

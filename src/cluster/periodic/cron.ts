@@ -1,22 +1,22 @@
 /** What a node does ten times a second: connect, ping, suspect, fail over (cluster.c, clusterCron; specification, "Heartbeat and gossip messages" and "Failure detection"). */
 
-import { since } from '../releases/since.js';
-import { sendPing } from './bus/broadcast.js';
-import { DeadEndLink } from './bus/dead-end-link.js';
-import { freeLink, freeOverfullLinks } from './bus/links.js';
-import type { ClusterState } from './cluster-state.js';
-import { handleReplicaFailover } from './failover/election.js';
-import { markFailingIfNeeded } from './failover/failure-detection.js';
-import { checkManualFailoverTimeout, handleManualFailover } from './failover/manual-failover.js';
-import { updateClusterState } from './health.js';
-import { loggedName } from './log/logged-name.js';
-import { updateMyHostname } from './membership/announced-address.js';
-import type { ClusterNode } from './membership/cluster-node.js';
-import { asksBeforeMeetingAgain, handshakeTimeoutMs, meetsAgain } from './membership/handshake.js';
-import { NodeFlag } from './membership/node-flags.js';
-import { deleteNode } from './membership/node-removal.js';
-import { considerReplicaMigration } from './shards/replica-migration.js';
-import { replicateFrom } from './shards/roles.js';
+import { since } from '../../releases/since.js';
+import { sendPing } from '../bus/broadcast.js';
+import { DeadEndLink } from '../bus/dead-end-link.js';
+import { freeLink, freeOverfullLinks } from '../bus/links.js';
+import type { ClusterState } from '../cluster-state.js';
+import { handleReplicaFailover } from '../failover/election.js';
+import { markFailingIfNeeded } from '../failover/failure-detection.js';
+import { checkManualFailoverTimeout, handleManualFailover } from '../failover/manual-failover.js';
+import { updateClusterState } from '../health.js';
+import { loggedName } from '../log/logged-name.js';
+import { updateMyHostname } from '../membership/announced-address.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { asksBeforeMeetingAgain, handshakeTimeoutMs, meetsAgain } from '../membership/handshake.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { deleteNode } from '../membership/node-removal.js';
+import { considerReplicaMigration } from '../shards/replica-migration.js';
+import { replicateFrom } from '../shards/roles.js';
 
 const saysSoAloud = since({ valkey: '8.0.0' });
 /** The only master decides alone; since Valkey 8.1 each that has a vote looks whether the reports are enough already. */

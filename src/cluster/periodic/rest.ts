@@ -1,10 +1,10 @@
 /** Decides from the nodes' states whether heartbeats still have news to spread. */
-import type { ClusterState } from './cluster-state.js';
+import type { ClusterState } from '../cluster-state.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import type { NodeDescription } from '../membership/node-description.js';
+import { NodeFlag } from '../membership/node-flags.js';
 import { hasPendingWork } from './cron-deadline.js';
 import { GIVEN_UP, repeatsReports } from './idle.js';
-import type { ClusterNode } from './membership/cluster-node.js';
-import type { NodeDescription } from './membership/node-description.js';
-import { NodeFlag } from './membership/node-flags.js';
 
 /** The states of all running nodes, by node id. */
 export type RunningStates = ReadonlyMap<string, ClusterState>;

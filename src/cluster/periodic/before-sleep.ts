@@ -1,11 +1,11 @@
 /** Work put off to the end of an input, before anything that was queued leaves the node (cluster.c, clusterBeforeSleep). */
-import { since } from '../releases/since.js';
-import { broadcastPong } from './bus/broadcast.js';
-import { type ClusterState, Todo } from './cluster-state.js';
-import { handleReplicaFailover } from './failover/election.js';
-import { handleManualFailover } from './failover/manual-failover.js';
-import { updateClusterState } from './health.js';
-import { saveConfig, saveConfigOrDie } from './nodes-conf/saving.js';
+import { since } from '../../releases/since.js';
+import { broadcastPong } from '../bus/broadcast.js';
+import { type ClusterState, Todo } from '../cluster-state.js';
+import { handleReplicaFailover } from '../failover/election.js';
+import { handleManualFailover } from '../failover/manual-failover.js';
+import { updateClusterState } from '../health.js';
+import { saveConfig, saveConfigOrDie } from '../nodes-conf/saving.js';
 
 const SAVE_FAILURE_LOG_PERIOD_S = 30;
 

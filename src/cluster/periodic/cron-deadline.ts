@@ -1,11 +1,11 @@
 /** When the cluster cron has to run next. It mirrors the conditions of cron.ts, and may only err on the early side. */
-import type { ClusterState } from './cluster-state.js';
-import { CRON_PERIOD_MS } from './constants.js';
+import type { ClusterState } from '../cluster-state.js';
+import { CRON_PERIOD_MS } from '../constants.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { handshakeTimeoutMs, meetsAgain } from '../membership/handshake.js';
+import { NodeFlag } from '../membership/node-flags.js';
+import { mayMigrate } from '../shards/replica-migration.js';
 import { ITERATIONS_PER_RANDOM_PING } from './cron.js';
-import type { ClusterNode } from './membership/cluster-node.js';
-import { handshakeTimeoutMs, meetsAgain } from './membership/handshake.js';
-import { NodeFlag } from './membership/node-flags.js';
-import { mayMigrate } from './shards/replica-migration.js';
 
 /** In a larger cluster some ping is due on nearly every tick, so looking for a deadline costs more than it saves. */
 const MOST_NODES = 64;

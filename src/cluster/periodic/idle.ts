@@ -1,12 +1,12 @@
 /** Stretches of time in which a node does nothing for its cluster but exchange heartbeats, and what remembers when they came. */
 
-import { shifted, startOfSecond } from '../time/seconds.js';
-import { sparesReceiver } from './bus/gossip.js';
-import type { ClusterState } from './cluster-state.js';
+import { shifted, startOfSecond } from '../../time/seconds.js';
+import { sparesReceiver } from '../bus/gossip.js';
+import type { ClusterState } from '../cluster-state.js';
+import { isWitness } from '../failover/failure-reports.js';
+import type { ClusterNode } from '../membership/cluster-node.js';
+import { NodeFlag } from '../membership/node-flags.js';
 import { pingIntervalMs } from './cron-deadline.js';
-import { isWitness } from './failover/failure-reports.js';
-import type { ClusterNode } from './membership/cluster-node.js';
-import { NodeFlag } from './membership/node-flags.js';
 
 /** Nobody waits for an answer of these any more. */
 export const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
