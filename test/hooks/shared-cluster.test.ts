@@ -139,7 +139,7 @@ describe('useSharedCluster', () => {
     const { hooks } = file();
     await expect(hooks.run('beforeAll')).rejects.toMatchObject({
       code: 'NOT_STARTED',
-      message: expect.stringContaining('share one in the global setup') as string,
+      message: expect.stringContaining('sharedServer() in the global setup') as string,
     });
     vi.unstubAllEnvs();
     expect(() => useSharedCluster({})).toThrow(/useSharedCluster\(\): no test hooks/);
