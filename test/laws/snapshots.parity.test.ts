@@ -10,7 +10,7 @@ const valkey = server('valkey-server-9.1');
 it('carries every common type to a real server and back, during a migration', needs(redis), async () => {
   const [ours, real] = await Promise.all([
     startStill({ version: 'valkey-9.1' }),
-    startFor({ engine: redis.path, replicas: 0 }),
+    startFor({ engine: redis.path, replicas: 0, config: { 'lazyfree-lazy-user-flush': 'yes' } }),
   ]);
   const types = Object.keys(WRITES).filter((type) => !/ttl|group|nacked/i.test(type));
   const keys = TAGS.flatMap((tag) => types.map((type) => `0 {${tag}}${type}`));

@@ -110,7 +110,12 @@ async function clear(initial: InitialState): Promise<void> {
     ['CLIENT', 'UNPAUSE'],
     ...changed.map((directive) => ['CONFIG', 'SET', ...directive]),
     ...commandsToRestoreUsers(initial.users, current.users),
-    ...(node.isReplica ? [] : [['FLUSHALL'], ['FUNCTION', 'FLUSH']]),
+    ...(node.isReplica
+      ? []
+      : [
+          ['FLUSHALL', 'SYNC'],
+          ['FUNCTION', 'FLUSH'],
+        ]),
     ['SCRIPT', 'FLUSH'],
   ]);
   await control.runAll(CLEAR_STATISTICS.map((line) => line.split(' '))).catch(() => undefined);

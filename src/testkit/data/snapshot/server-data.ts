@@ -21,6 +21,8 @@ type Command = readonly CommandArgument[];
 
 /** Keys per round trip. */
 const BATCH = 2000;
+/** Memory that is freed in the background, as Valkey does by default, still counts against maxmemory. */
+const FLUSH: Command = ['FLUSHALL', 'SYNC'];
 
 export class ServerData {
   readonly #masters: Masters;
@@ -120,14 +122,14 @@ export class ServerData {
       name !== undefined && this.#masters.owns(plan.node, name)
         ? this.#onKey(plan.node, 'RESTORE', name, 0, '')
         : [];
-    await client.runAll([['FLUSHALL'], functionsOf(plan), ...restore, ['DISCARD']]);
+    await client.runAll([FLUSH, functionsOf(plan), ...restore, ['DISCARD']]);
   }
 
   async #write(plans: readonly Plan[]): Promise<void> {
     await this.#onEach(async (client, node, index) => {
       const plan = plans[index] as Plan;
       const evictedBefore = await evictedKeys(client);
-      let commands: Command[] = [['FLUSHALL'], functionsOf(plan)];
+      let commands: Command[] = [FLUSH, functionsOf(plan)];
       for (const [db, keys] of [...plan.databases].sort(([one], [other]) => one - other)) {
         if (db !== 0) commands.push(['SELECT', db]);
         for (const { name, value, ttlMs } of keys) {
