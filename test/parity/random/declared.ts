@@ -113,8 +113,11 @@ const WORDS: Readonly<Record<string, string>> = {
 const MEMBERS: Partial<Record<CommandGroup, string>> = { 'sorted-set': 'zmember', geo: 'place' };
 /** Redis 8.6.3 does not survive a field that it is given twice. */
 const CRASHES_ON_REPEATED = new Set(['hsetex']);
-/** They would block, name another database, take the time for an ID, range by name, or order entries by the millisecond. `prepared` uses them. */
-const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*', 'BYLEX', 'CLAIM']);
+/**
+ * They would block, name another database, take the time for an ID, range by name, order entries by the millisecond, or store a
+ * distance whose last digit depends on the server's C library. `prepared` uses them.
+ */
+const LEFT_OUT_TOKENS = new Set(['BLOCK', 'DB', '*', 'BYLEX', 'CLAIM', 'STOREDIST']);
 
 export interface DeclaredCommand {
   readonly call: readonly string[];

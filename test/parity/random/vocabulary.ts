@@ -182,6 +182,8 @@ const WORDS: Readonly<Record<string, Word>> = {
   },
   numbers: (dice) => (dice.oneIn(30) ? dice.oneOf([NOTHING, `${TAG}string0`]) : NUMBERS),
   lexset: (dice) => (dice.oneIn(30) ? dice.oneOf([NOTHING, `${TAG}list0`]) : EQUAL_SCORES),
+  // The other two keys can hold a set, whose order is not defined.
+  onlylexset: () => EQUAL_SCORES,
   zmembers: (dice) => `m${dice.below(400)}`,
   bound(dice) {
     const value = dice.oneIn(5) ? dice.oneOf(['-inf', '+inf', '', ' 1', '1e200', '-1e300']) : score(dice);
