@@ -64,6 +64,8 @@ export class Server {
     this.#announceStart();
     log.isStarting = false;
     this.#pump = new RealTimePump(new VirtualClock(realNowMs()), 'flowing');
+    // The clock starts on a whole millisecond. Without this it stays behind that of other processes by the fraction.
+    this.#pump.flowWithRealTime();
     this.#pump.skipsLostTime = true;
     this.#pump.clock.cronsSleep = false;
     const tls = new ServerTls(log);
