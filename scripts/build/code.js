@@ -5,7 +5,6 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { bundle, PACKAGES } from './bundle.js';
 import { startChunks } from './chunks.js';
-import { directBindings } from './direct-bindings.js';
 import { lazyImports } from './lazy-imports.js';
 import { CLUSTER_START, FIRST_COMMANDS, LAZY_BUILTINS, LAZY_PARTS, START } from './lazy-parts.js';
 
@@ -45,7 +44,7 @@ export async function buildCode(plugins) {
     served: ['src/cli/main.ts', 'src/server/redis-server/run-server.ts'],
   });
   await bundle(
-    'src/server/io/package-loader.ts',
+    'src/loading/package-loader.ts',
     { ...PLAIN, file: `${TARGET}/loader.cjs`, format: 'cjs' },
     EXTERNAL,
     [lazyImports({}, ['node:zlib']).plugin],
@@ -63,15 +62,7 @@ export async function buildCode(plugins) {
       dynamicImportInCjs: false,
     },
     EXTERNAL,
-    [
-      lazy.plugin,
-      chunks.plugin,
-      ofHooks(),
-      builtCodeCache(),
-      portableComments(),
-      directBindings(),
-      ...plugins,
-    ],
+    [lazy.plugin, chunks.plugin, ofHooks(), builtCodeCache(), portableComments(), ...plugins],
   );
   for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks']) await writeEntry(entry);
   await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);

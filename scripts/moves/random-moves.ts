@@ -4,7 +4,7 @@ import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { Random } from '../../src/server/time/random.js';
 
 const SLOTS_WITH_KEYS = 40;
-const MOST_NODES = 10;
+const MAX_NODES = 10;
 
 interface Choice {
   readonly cluster: Cluster;
@@ -41,7 +41,7 @@ const STEPS: readonly Step[] = [
   },
   async ({ cluster }) => `rebalance of ${(await cluster.rebalance()).moved} slots`,
   async ({ cluster, pick, masters }) => {
-    if (cluster.nodes.length >= MOST_NODES) return null;
+    if (cluster.nodes.length >= MAX_NODES) return null;
     const master = pick([...masters, null]);
     const node = await cluster.addNode(master === null ? {} : { replicaOf: master });
     return `${node.name} joins ${master === null ? 'as a master' : master.name}`;

@@ -21,7 +21,7 @@ import {
   version,
 } from './schema.js';
 
-export const MOST_NODES = 2000;
+export const MAX_NODES = 2000;
 
 const name = (expects: string) => noted(v.pipe(v.string(), v.minLength(1)), { expects });
 
@@ -51,8 +51,8 @@ const engine = () =>
   );
 
 export const startOptions = () => ({
-  masters: nullish(integer(1, MOST_NODES), 'Number of masters. Default 3.'),
-  replicas: nullish(integer(0, MOST_NODES), 'Replicas per master. Default 1.'),
+  masters: nullish(integer(1, MAX_NODES), 'Number of masters. Default 3.'),
+  replicas: nullish(integer(0, MAX_NODES), 'Replicas per master. Default 1.'),
   host: nullish(
     noted(text(), { expects: "an IP address of this machine, such as '127.0.0.1'" }),
     'Address to listen on. Default 127.0.0.1.',

@@ -2,9 +2,9 @@
 import { invalid } from './arguments.js';
 
 /** Far more than any call needs. JSON.parse() takes about a hundred times the memory of a deeply nested input. */
-export const MOST_LEVELS = 64;
+export const MAX_LEVELS = 64;
 /** As many as 64 MiB can hold. Far more would exhaust the heap. */
-export const MOST_VALUES = 2 ** 25;
+export const MAX_VALUES = 2 ** 25;
 
 /** Accepts a byte order mark. @param what names the input. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function parseJson(call: string, what: string, text: string): unknown {
@@ -53,8 +53,8 @@ export function excessOf(json: string): string | null {
     else if (isInString) index += character === '\\' ? 1 : 0;
     else if (character === ']' || character === '}') level--;
     else if (character === '[' || character === '{' || character === ',') {
-      if (character !== ',' && ++level > MOST_LEVELS) return `nests more than ${MOST_LEVELS} levels deep`;
-      if (++values > MOST_VALUES) return `has more than ${MOST_VALUES} values`;
+      if (character !== ',' && ++level > MAX_LEVELS) return `nests more than ${MAX_LEVELS} levels deep`;
+      if (++values > MAX_VALUES) return `has more than ${MAX_VALUES} values`;
     }
   }
   return null;

@@ -34,7 +34,7 @@ const COMMANDS_WITH_SECRETS = /^(?:auth|hello|acl|config|migrate|command|sentine
 /** Such a command with its subcommand or arguments in the same string, as in `'ACL SETUSER'` or `'AUTH password'`. */
 const JOINED_COMMAND =
   /^\s*((?:acl|config|command|sentinel)[\s|]+[\w-]+|auth|hello|acl|config|migrate|command)(?:[\s|]+(.*))?$/is;
-const MOST_JOINED_WORDS = 100;
+const MAX_JOINED_WORDS = 100;
 
 /**
  * A command without its passwords, whether or not it is well-formed.
@@ -76,7 +76,7 @@ export function redactArguments(argv: readonly string[], name = argv[0] ?? ''): 
 
 /** Whether one argument holds several, so that the position of a secret is unknown from there on. */
 function joinsOptions(name: string, argument: string, index: number): boolean {
-  const words = argument.trim().split(/\s+/, MOST_JOINED_WORDS);
+  const words = argument.trim().split(/\s+/, MAX_JOINED_WORDS);
   if (words.length === 1 || /^command$/i.test(name)) return false;
   if (index === 1 && /^(?:acl|config|sentinel)$/i.test(name)) return true;
   return words.some((word) =>

@@ -15,7 +15,7 @@ async function main([verb, ...args]: readonly string[]): Promise<number> {
   }
   if (verb === undefined) return await help(2);
   if (verb === '--version' && args.length === 0) {
-    const { packageVersion } = await import('../server/io/package-files.js');
+    const { packageVersion } = await import('../loading/package-files.js');
     process.stdout.write(`${packageVersion()}\n`);
     return 0;
   }

@@ -23,7 +23,7 @@ const FAR = 286;
 /** The angle between neighbours in a Sentinel group, radians. */
 const WIDEST_STEP = 0.75;
 /** This many nodes fit in one row, with their names outside. */
-export const MOST_IN_A_ROW = 24;
+export const MAX_IN_A_ROW = 24;
 
 export function at(angle: number, radius: number): Point {
   return { x: CENTRE + radius * Math.sin(angle), y: CENTRE - radius * Math.cos(angle) };
@@ -46,7 +46,7 @@ export function placeNodes(nodes: readonly NodePicture[]): readonly PlacedNode[]
     if (group === undefined) groups.set(node.name, [node]);
     else group.push(node);
   }
-  const isRow = nodes.length <= MOST_IN_A_ROW;
+  const isRow = nodes.length <= MAX_IN_A_ROW;
   // Each shard gets room in proportion to its nodes. The ring shows who owns which slots.
   const shares = [...groups.values()].map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
   const total = shares.reduce((sum, share) => sum + share, 0);

@@ -23,7 +23,7 @@ export interface SlotMove {
 }
 
 /** Events that the page keeps. */
-const MOST_EVENTS = 20_000;
+const MAX_EVENTS = 20_000;
 const POLL_INTERVAL_MS = 1000;
 const REFRESH_DELAY_MS = 60;
 /** Reading the state of a large cluster is slow, so polling takes at most this share of the time. */
@@ -99,7 +99,7 @@ export async function refresh(): Promise<void> {
 export function begin(from: Source): void {
   source.value = from;
   from.listen((added) => {
-    events.value = [...events.value, ...added].slice(-MOST_EVENTS);
+    events.value = [...events.value, ...added].slice(-MAX_EVENTS);
     setTimeout(() => void refresh(), REFRESH_DELAY_MS);
   });
   void refresh();

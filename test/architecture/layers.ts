@@ -29,7 +29,7 @@ const core = {
 /** The synchronous folders, which have no IO, real time or randomness. */
 export const CORE = Object.keys(core);
 
-const belowKit = ['base', 'fixtures', ...CORE, 'io', 'api'];
+const belowKit = ['base', 'fixtures', 'loading', ...CORE, 'io', 'api'];
 /** Each of these may import those before it. */
 const kit = [
   'backends',
@@ -48,6 +48,7 @@ const library = [...belowKit, ...kit];
 const ALLOWED: Record<string, readonly string[]> = {
   base: [],
   fixtures: ['base'],
+  loading: ['base'],
   ...core,
   io: ['base', 'fixtures', ...CORE],
   'redis-server': ['base', 'fixtures', ...CORE, 'io'],

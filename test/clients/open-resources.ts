@@ -11,7 +11,7 @@ export interface OpenResources extends Disposable {
   countAtEnd(): Promise<Record<string, number>>;
 }
 
-const MOST_TURNS = 2_000;
+const MAX_TURNS = 2_000;
 
 /** Watches from now on. Dispose it to stop. */
 export function watchOpenResources(): OpenResources {
@@ -32,7 +32,7 @@ export function watchOpenResources(): OpenResources {
   return {
     count,
     async countAtEnd() {
-      for (let turn = 0; open.size > 0 && turn < MOST_TURNS; turn++) {
+      for (let turn = 0; open.size > 0 && turn < MAX_TURNS; turn++) {
         await new Promise((resolve) => {
           setImmediate(resolve);
         });

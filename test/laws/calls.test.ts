@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { shortName, signatureOf } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
 import { isLocal } from '../../src/api/structure.js';
-import { excessOf, MOST_LEVELS } from '../../src/base/json.js';
+import { excessOf, MAX_LEVELS } from '../../src/base/json.js';
 import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
 import { startStill } from '../testkit/testkit.js';
 import { arbitraryOf } from './arguments.js';
@@ -141,21 +141,20 @@ describe('nesting', () => {
   const text = fc.string({ unit: fc.constantFrom('[', ']', '{', '}', '"', '\\') });
   const nested = (levels, name) =>
     levels.reduce((inner, isArray) => (isArray ? [name, inner] : { [name]: inner }), name);
-  const levels = (minLength) => fc.array(fc.boolean(), { minLength, maxLength: MOST_LEVELS + 3 });
+  const levels = (minLength) => fc.array(fc.boolean(), { minLength, maxLength: MAX_LEVELS + 3 });
 
   it('is measured exactly, whatever the strings contain', () =>
     holds(
       100,
-      levels(MOST_LEVELS - 3),
+      levels(MAX_LEVELS - 3),
       text,
-      (drawn, name) =>
-        (excessOf(JSON.stringify(nested(drawn, name))) !== null) === drawn.length > MOST_LEVELS,
+      (drawn, name) => (excessOf(JSON.stringify(nested(drawn, name))) !== null) === drawn.length > MAX_LEVELS,
     ));
 
   it('beyond the limit is refused without being parsed', async () => {
     const { address } = await (await startStill(SINGLE)).openControl();
     const parse = vi.spyOn(JSON, 'parse');
-    await holds(10, levels(MOST_LEVELS), text, async (drawn, name) => {
+    await holds(10, levels(MAX_LEVELS), text, async (drawn, name) => {
       const body = JSON.stringify({ duration: nested(drawn, name) });
       expect(await post(address, 'advance', body)).toMatchObject({
         status: 400,

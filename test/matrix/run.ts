@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 
 const LIMIT_MS = 600_000;
-const MOST_OUTPUT = 64 * 1024 * 1024;
+const MAX_OUTPUT = 64 * 1024 * 1024;
 /** Lines of output that a failure shows. */
 const SHOWN_LINES = 25;
 
@@ -18,7 +18,7 @@ export function run(
   const options = {
     cwd,
     timeout: LIMIT_MS,
-    maxBuffer: MOST_OUTPUT,
+    maxBuffer: MAX_OUTPUT,
     env: { ...own, CI: '', NO_COLOR: '1', ...env },
   };
   return new Promise((resolve, reject) => {

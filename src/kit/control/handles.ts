@@ -13,7 +13,7 @@ export type Move = SlotMove | AtomicMove;
 type Held = InFlightMessage | HeldCall;
 
 /** Older messages can no longer be referred to. */
-const MOST_MESSAGES = 100_000;
+const MAX_MESSAGES = 100_000;
 
 export class Handles {
   /** What this caller created. It is disposed of when the caller disconnects. */
@@ -49,7 +49,7 @@ export class Handles {
   numberOf(message: Held): number {
     const number = this.#idOf(message);
     this.#messages.set(number, message);
-    if (this.#messages.size > MOST_MESSAGES)
+    if (this.#messages.size > MAX_MESSAGES)
       this.#messages.delete(this.#messages.keys().next().value as number);
     return number;
   }

@@ -5,7 +5,7 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 /** Nodes with stale views can redirect in a loop. */
-const MOST_REDIRECTS = 16;
+const MAX_REDIRECTS = 16;
 
 export async function runCommand(
   cluster: Deployment,
@@ -29,7 +29,7 @@ export async function runCommand(
       } catch (error) {
         const [, kind, address] = /^(MOVED|ASK) \d+ (\S+)$/.exec((error as Error).message) ?? [];
         const target = params.follow === true && address !== undefined ? nodeAt(cluster, address) : undefined;
-        if (target === undefined || redirects === MOST_REDIRECTS) throw error;
+        if (target === undefined || redirects === MAX_REDIRECTS) throw error;
         node = target;
         isAsking = kind === 'ASK';
       }

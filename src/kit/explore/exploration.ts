@@ -9,7 +9,7 @@ import { type Plan, planOf } from './plan.js';
 import { diagnose } from './report/diagnose.js';
 import { Progress } from './report/progress.js';
 import { Reporter } from './report/reporter.js';
-import { MOST_ENTRIES } from './run/recorder.js';
+import { MAX_ENTRIES } from './run/recorder.js';
 import { ENDLESS_MS, type RunOptions, runSchedule, type Subject } from './run/scenario-run.js';
 import { watchingStrayErrors } from './run/stray-errors.js';
 import type { Schedule } from './schedule.js';
@@ -24,7 +24,7 @@ const SLOWDOWN = 5;
 /** Runs without faults that look for flakiness once a failure has not repeated. */
 const CONTROL_RUNS = 20;
 /** The search stops at this many causes: each one costs runs to confirm, and nobody reads more. */
-const MOST_CAUSES = 50;
+const MAX_CAUSES = 50;
 
 /** For a schedule whose clients cannot be told apart. */
 const ATTEMPTS = 12;
@@ -139,7 +139,7 @@ class Exploration {
       mayContinue: () => {
         if (this.#runs >= maxRuns) this.#stoppedBy ??= `maxRuns (${maxRuns})`;
         if (realNowMs() >= deadlineMs) this.#stoppedBy ??= `timeout (${timeoutMs / 1000} s)`;
-        if (this.#failures.size >= MOST_CAUSES) this.#stoppedBy ??= `the limit of ${MOST_CAUSES} findings`;
+        if (this.#failures.size >= MAX_CAUSES) this.#stoppedBy ??= `the limit of ${MAX_CAUSES} findings`;
         return this.#stoppedBy === null;
       },
     });
@@ -157,10 +157,10 @@ class Exploration {
       order: [],
       known: null,
     });
-    if (first.entries.length >= MOST_ENTRIES)
+    if (first.entries.length >= MAX_ENTRIES)
       invalid(
         'explore()',
-        `the scenario must send fewer than ${MOST_ENTRIES} commands inside withFaults(). Move its setup outside.`,
+        `the scenario must send fewer than ${MAX_ENTRIES} commands inside withFaults(). Move its setup outside.`,
       );
     const schedule = {
       ...first.schedule,

@@ -4,7 +4,7 @@ import type { ExploreFaultKind } from './schedule.js';
 import { keyPatternOf } from './trace.js';
 
 /** These leave the client unsure whether its command ran, which breaks the most code. */
-const MOST_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
+const MAX_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
 
 export interface Ranked extends Extension {
   /** Lower ranks run first. */
@@ -27,8 +27,8 @@ export function ranked(extensions: readonly Extension[], drawLot: () => number):
   return extensions
     .map((extension) => {
       const { mayWrite, isPassive } = extension.target;
-      const index = MOST_REVEALING.indexOf(extension.fault.kind);
-      const order = index < 0 ? MOST_REVEALING.length : index;
+      const index = MAX_REVEALING.indexOf(extension.fault.kind);
+      const order = index < 0 ? MAX_REVEALING.length : index;
       return { ...extension, lot: drawLot(), read: mayWrite || isPassive ? 0 : 1, order };
     })
     .sort((one, other) => one.read - other.read || one.order - other.order || one.lot - other.lot)

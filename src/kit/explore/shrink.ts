@@ -13,7 +13,7 @@ import { isExchange, type Run } from './trace.js';
 import type { FindingPattern } from './types.js';
 
 /** The entries for `accept` that a finding shows. */
-const MOST_PATTERNS = 8;
+const MAX_PATTERNS = 8;
 
 type Rerun = (schedule: Schedule) => Promise<Run>;
 
@@ -51,7 +51,7 @@ export class Failures {
     group.count += from?.count ?? 1;
     const isUnchanged = from !== undefined && diagnose(from.run).key === key;
     const patterns = isUnchanged ? from.patterns : [patternOf(run, this.#secrets)];
-    group.patterns = merged([...group.patterns, ...patterns], MOST_PATTERNS);
+    group.patterns = merged([...group.patterns, ...patterns], MAX_PATTERNS);
     for (const kind of from?.kinds ?? []) group.kinds.add(kind);
     const [only, ...others] = run.schedule.faults;
     if (only !== undefined && others.length === 0) group.kinds.add(only.kind);

@@ -18,9 +18,9 @@ interface NodeKeys {
 }
 
 const PARTS = 128;
-const MOST_SLOTS = 24;
+const MAX_SLOTS = 24;
 /** A real server with more keys is not asked for their names. */
-const MOST_KEYS = 10_000;
+const MAX_KEYS = 10_000;
 
 export async function countKeys({ isRunning, instance, role, slots }: TestNode): Promise<NodeKeys> {
   const bySlot = new Map<number, number>();
@@ -34,7 +34,7 @@ export async function countKeys({ isRunning, instance, role, slots }: TestNode):
     return { total: keyspace.totalKeys, bySlot };
   }
   const total = (await instance.countKeys?.()) ?? 0;
-  if (role === 'master' && total > 0 && total <= MOST_KEYS)
+  if (role === 'master' && total > 0 && total <= MAX_KEYS)
     for (const name of await instance.keyNames().catch(() => [])) add(hashSlotOfBytes(name), 1);
   return { total, bySlot };
 }
@@ -50,6 +50,6 @@ export function keysPicture(masters: readonly NodeKeys[]): KeysPicture {
   return {
     total: masters.reduce((sum, { total }) => sum + total, 0),
     byPart,
-    fullest: fullest.slice(0, MOST_SLOTS),
+    fullest: fullest.slice(0, MAX_SLOTS),
   };
 }

@@ -1,7 +1,7 @@
 /** Writes the web UI with embedded data as one HTML file. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { packageFile } from '../../server/io/package-files.js';
+import { packageFile } from '../../loading/package-files.js';
 
 const PLACE = '<!--data-->';
 /** The id under which the page looks for each kind of data. */

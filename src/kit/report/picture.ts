@@ -124,18 +124,18 @@ interface Numbering {
   numberOf(message: object): number;
 }
 
-const MOST_CLIENTS = 200;
-const MOST_COMMANDS = 50;
+const MAX_CLIENTS = 200;
+const MAX_COMMANDS = 50;
 /** Characters of a command, and of each argument. */
 const LONGEST_COMMAND = 300;
 const LONGEST_WORD = 100;
-const MOST_MESSAGES = 200;
+const MAX_MESSAGES = 200;
 
 /** @param mostCommands of clients, over all nodes. */
 export async function pictureOf(
   cluster: Deployment,
   handles: Numbering,
-  mostCommands = MOST_COMMANDS,
+  mostCommands = MAX_COMMANDS,
 ): Promise<Picture> {
   const { topology } = cluster.parts;
   const group = TOPOLOGIES[topology.kind].hasSentinels ? (topology as SentinelTopology) : null;
@@ -161,7 +161,7 @@ export async function pictureOf(
       };
     }),
     ...(group && { group: groupPicture(group) }),
-    clients: clients.slice(0, MOST_CLIENTS).map((session) => clientPicture(cluster, session)),
+    clients: clients.slice(0, MAX_CLIENTS).map((session) => clientPicture(cluster, session)),
     clientCount: clients.length,
     commands: commandsOf(cluster, nodes, mostCommands),
     faults: cluster.faults.map((fault) => ({
@@ -170,7 +170,7 @@ export async function pictureOf(
       hits: fault.hits,
       partition: fault instanceof Partition ? fault.sides : null,
     })),
-    messages: messages.slice(0, MOST_MESSAGES).map((message) => {
+    messages: messages.slice(0, MAX_MESSAGES).map((message) => {
       const { deliver: _, drop: _drop, from, to, ...fields } = message;
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
     }),

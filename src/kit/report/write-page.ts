@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { redactText } from '../../base/secrets.js';
-import { packageFile } from '../../server/io/package-files.js';
+import { packageFile } from '../../loading/package-files.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type ApiEvent, apiEvent } from './api-event.js';
 import { writePageFile } from './page-file.js';
@@ -29,10 +29,10 @@ interface ShownLoss {
   readonly why: string;
 }
 
-const MOST_LOST_WRITES = 100;
+const MAX_LOST_WRITES = 100;
 const LONGEST_WRITE = 200;
 /** The number of commands in a report. */
-const MOST_COMMANDS = 500;
+const MAX_COMMANDS = 500;
 const PLAYGROUND = 'playground.html';
 /** Folders in which this process has put the playground. */
 const withPlayground = new Set<string>();
@@ -53,7 +53,7 @@ export async function writePage(
     repeat: repeat ?? cluster.parts.events.repeatLine,
     ...(run === undefined ? {} : playgroundFor(target, run)),
     ...lostWritesOf(cluster),
-    picture: await pictureOf(cluster, numbering, MOST_COMMANDS),
+    picture: await pictureOf(cluster, numbering, MAX_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
   };
   return writePageFile(target, 'failure', cluster.seed, recorded);
@@ -61,7 +61,7 @@ export async function writePage(
 
 function lostWritesOf({ parts }: Deployment): Pick<Recorded, 'lostWrites'> {
   const lost = parts.clients.lostWrites();
-  const first = lost.slice(0, MOST_LOST_WRITES).map(({ command, args, why }) => {
+  const first = lost.slice(0, MAX_LOST_WRITES).map(({ command, args, why }) => {
     const text = redactText([command, ...args].join(' '));
     return { text: text.length > LONGEST_WRITE ? `${text.slice(0, LONGEST_WRITE)}...` : text, why };
   });

@@ -27,7 +27,7 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
 /** Longest delay of a message, ms. */
 const LONGEST_DELAY_MS = 400;
 /** Most messages that may get lost, of a hundred. */
-const MOST_LOST = 30;
+const MAX_LOST = 30;
 const ONE_WAY_OF = 5;
 const LONGEST_SUSPENSION_MS = 20_000;
 /** Longer than some node timeouts: a master that loads for so long is replaced. */
@@ -225,7 +225,7 @@ export class RandomFaults {
       this.#run.note(`delay messages from ${from.name} by up to ${max} ms`);
       this.#messageFault = this.#run.cluster.delayMessages({ min: 0, max }, { from });
     } else {
-      const percent = 1 + this.#random.below(MOST_LOST);
+      const percent = 1 + this.#random.below(MAX_LOST);
       this.#run.note(`drop ${percent}% of the messages from ${from.name}`);
       this.#messageFault = this.#run.cluster.dropMessages({ from, probability: percent / 100 });
     }

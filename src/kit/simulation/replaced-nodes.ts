@@ -10,7 +10,7 @@ import { pick } from './pick.js';
 import type { Operator } from './repairs.js';
 
 /** A failover may need several attempts, because other elections take its votes. */
-const MOST_ATTEMPTS = 4;
+const MAX_ATTEMPTS = 4;
 const ATTEMPT_MS = 6000;
 
 /** Joins the new nodes. The slots of each former id go to a replica that has the data, or else to the new node. */
@@ -55,7 +55,7 @@ async function promoteOneOf(
   replicas: readonly TestNode[],
 ): Promise<TestNode | null> {
   for (const replica of replicas) {
-    for (let attempt = 0; attempt < MOST_ATTEMPTS && !stateOf(replica).myself.isMaster; attempt++) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS && !stateOf(replica).myself.isMaster; attempt++) {
       await ask(replica, 'CLUSTER', 'FAILOVER', 'FORCE');
       await advance(ATTEMPT_MS);
     }

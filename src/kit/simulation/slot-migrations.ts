@@ -22,10 +22,10 @@ interface Move {
   isDisturbed: boolean;
 }
 
-const MOST_MOVES = 2;
+const MAX_MOVES = 2;
 const KEYS_OF_BATCH = '3';
 /** Rounds that look for keys that were left behind. */
-const MOST_REPAIRS = 10;
+const MAX_REPAIRS = 10;
 /** Shorter than that of redis-cli, because a source that waits does nothing else. */
 const MIGRATE_TIMEOUT_MS = '500';
 
@@ -41,7 +41,7 @@ export class SlotMigrations implements Invariant {
   /** Starts to migrate a random slot. */
   begin(): void {
     const { cluster, slotsInUse, openSlots, movedSlots, random, note } = this.#run;
-    if ([...this.#moves].filter(({ isDisturbed }) => !isDisturbed).length >= MOST_MOVES) return;
+    if ([...this.#moves].filter(({ isDisturbed }) => !isDisturbed).length >= MAX_MOVES) return;
     const slot = pick(slotsInUse, random);
     const source = this.#ownerOf(slot);
     const targets = this.#masters.filter((node) => node !== source && stateOf(node).myself.slots.count > 0);
@@ -94,7 +94,7 @@ export class SlotMigrations implements Invariant {
     // A master that waits for another one in MIGRATE may be replaced meanwhile, by a replica that still has the keys.
     let rounds = 0;
     do await untilAgreed();
-    while (rounds++ < MOST_REPAIRS && (await this.#bringBackKeys(ask)));
+    while (rounds++ < MAX_REPAIRS && (await this.#bringBackKeys(ask)));
     this.#toRepair.clear();
     this.#run.openSlots.clear();
     this.#run.monitor.ledger.trustAllSlots();

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { types } from 'node:util';
 import { checkFields } from '../../api/check-value.js';
-import { MOST_NODES, startOptions } from '../../api/start-options.js';
+import { MAX_NODES, startOptions } from '../../api/start-options.js';
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -189,9 +189,9 @@ export function resolveClusterOptions(
   const replicas = options.replicas ?? 1;
   const version = readVersion(options.version) ?? DEFAULT_VERSION;
   const nodeCount = masters * (1 + replicas);
-  if (nodeCount > MOST_NODES)
+  if (nodeCount > MAX_NODES)
     fail(
-      `${masters} masters with ${replicas} replicas each make ${nodeCount} nodes; the maximum is ${MOST_NODES}`,
+      `${masters} masters with ${replicas} replicas each make ${nodeCount} nodes; the maximum is ${MAX_NODES}`,
     );
   const port = options.port === undefined ? null : integer('port', options.port, 1, 65536 - nodeCount);
   const host = options.host === 'localhost' ? DEFAULT_HOST : (options.host ?? DEFAULT_HOST);

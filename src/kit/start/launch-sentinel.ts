@@ -25,7 +25,7 @@ const SHARED_OPTIONS = [
   'report',
 ] as const;
 /** Every Sentinel has two connections to each of them. */
-const MOST_REPLICAS = 100;
+const MAX_REPLICAS = 100;
 /** Those of Redis. Real servers cannot fast-forward, so by default they fail over quickly. */
 const DEFAULT_PERIODS = {
   builtIn: { downAfter: '30s', failoverTimeout: '3m' },
@@ -59,7 +59,7 @@ export interface SentinelOptions extends Pick<ClusterOptions, (typeof SHARED_OPT
 }
 
 const ownOptions = () => ({
-  replicas: optional(integer(0, MOST_REPLICAS)),
+  replicas: optional(integer(0, MAX_REPLICAS)),
   ...sentinelOptions(),
 });
 

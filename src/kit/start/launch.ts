@@ -3,8 +3,8 @@
 import type { TopologyKind } from '../../api/capabilities.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { noteCodeUse, saveCodeCache, saveCodeCacheOnExit } from '../../loading/code-cache.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import { noteCodeUse, saveCodeCache, saveCodeCacheOnExit } from '../../server/io/code-cache.js';
 import { currentNowMs, outsideVirtualTime, realNowMs } from '../../server/io/natives.js';
 import { EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
 import { Random } from '../../server/time/random.js';

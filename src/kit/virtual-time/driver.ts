@@ -12,14 +12,14 @@ import type { Waits } from './waits.js';
 /** Turns of the event loop without a new callback before the clock moves. The second one runs the callbacks of closed handles. */
 const QUIET_TURNS = 2;
 /** A round ends after this many turns even if the application keeps scheduling callbacks. */
-const MOST_TURNS = 8;
+const MAX_TURNS = 8;
 /** Rounds that take no time. After them, code that polls without sleeping sees time pass at about the speed of loopback. */
 const FREE_ROUNDS = 2000;
 const ROUNDS_PER_MS = 20;
 /** The test's waits end after this many rounds beside such code. */
 const RESTLESS_ROUNDS = 200;
 /** Instants of the nodes after which the event loop gets a turn. */
-const MOST_INSTANTS = 2000;
+const MAX_INSTANTS = 2000;
 /** Real time in which something that cannot be seen from here may still wake an application that seems stuck. */
 const GRACE_MS = 1000;
 
@@ -83,7 +83,7 @@ export class Driver {
         application.clock.onTurn();
         quiet = before === application.activity + pump.traffic ? quiet + 1 : 0;
         if (quiet === 0) this.#stuckSinceMs = null;
-        if (quiet === 0 && ++turns < MOST_TURNS) {
+        if (quiet === 0 && ++turns < MAX_TURNS) {
           awaitTurn();
           return;
         }
@@ -194,7 +194,7 @@ export class Driver {
     const { pace } = this.#waits;
     if (pump.isStopped) clock.moveTo(clock.nowMs() + durationMs);
     pump.jump(() => {
-      for (let instants = 0; instants < MOST_INSTANTS && clock.steadyMs() < endMs; instants++) {
+      for (let instants = 0; instants < MAX_INSTANTS && clock.steadyMs() < endMs; instants++) {
         const targetMs = clock.nowMs() + endMs - clock.steadyMs();
         if (pace === 'instant') clock.advanceTo(Math.min(targetMs, clock.nextDueAtMs() ?? targetMs));
         else if (pace === 'heartbeat') time.idle.step(targetMs, false);

@@ -4,7 +4,7 @@ import type { Kit } from '../testkit/kit.js';
 import type { Application } from './application.js';
 import type { PendingTimer } from './timers.js';
 
-const MOST_LINES = 10;
+const MAX_LINES = 10;
 const LONGEST_KEY = 80;
 /** Frames of Node.js and of the hooks in this folder, which come before the one that set the timer. */
 const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?(init|adopt|wrapped)\b|runInAsyncScope/;
@@ -34,8 +34,8 @@ export function describePending(kit: Kit, application: Application): string {
 
 function section(title: string, lines: readonly string[]): string {
   if (lines.length === 0) return `${title}: none`;
-  const more = lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : [];
-  return [`${title}:`, ...[...lines.slice(0, MOST_LINES), ...more].map((line) => `  ${escaped(line)}`)].join(
+  const more = lines.length > MAX_LINES ? [`and ${lines.length - MAX_LINES} more`] : [];
+  return [`${title}:`, ...[...lines.slice(0, MAX_LINES), ...more].map((line) => `  ${escaped(line)}`)].join(
     '\n',
   );
 }
@@ -54,7 +54,7 @@ function describeTimer({ remainingMs, delayMs, repeats, hasRef, stack }: Pending
 
 function blockedCommands({ members, clients }: Kit): string[] {
   const onKeys = clients.blockedClients.map(({ node, client, command, keys }) => {
-    const names = keys.map((key) => key.slice(0, LONGEST_KEY)).slice(0, MOST_LINES);
+    const names = keys.map((key) => key.slice(0, LONGEST_KEY)).slice(0, MAX_LINES);
     return `${command} ${names.join(' ')} on ${node.name}, from ${client.name || client.address}`;
   });
   const others = members.flatMap(({ name, state, isRunning, instance }) => {

@@ -21,7 +21,7 @@ const PORTS_PER_PART = 150;
 const UNRESERVED = { first: FIRST_PORT + PARTS * PART_SIZE, size: 2000 };
 /** After so many ports that were in use, another part is tried. */
 const ROUNDS_PER_PART = 25;
-const MOST_ROUNDS = 50;
+const MAX_ROUNDS = 50;
 /** Ports that get-port looks at for one node: it leaves out those that it found in the last 15 seconds. */
 const OFFERED = 5;
 const HOST = '127.0.0.1';
@@ -72,7 +72,7 @@ export async function choosePort(attempt: number, host: string = HOST): Promise<
         `no free port is left for more nodes, with ${held.size} in use by this thread. Stop the deployments that are no longer needed.`,
       );
     }
-    if (port === found || round >= MOST_ROUNDS || !(await isInUse(host, port))) return port;
+    if (port === found || round >= MAX_ROUNDS || !(await isInUse(host, port))) return port;
     held.delete(port);
     await leavePart(part);
   }

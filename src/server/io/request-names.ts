@@ -8,7 +8,7 @@ const NEWLINE = 0x0a;
 const ZERO = 0x30;
 const LOWER_CASE_BIT = 0x20;
 const LONGEST_NAME = 32;
-const MOST_REMEMBERED = 4096;
+const MAX_REMEMBERED = 4096;
 
 /** By a hash of their bytes, so that a name that was seen before costs no string. */
 const remembered = new Map<number, string>();
@@ -58,7 +58,7 @@ function addName(names: Set<string>, chunk: Uint8Array, start: number): boolean 
   let name = remembered.get(hash);
   if (name === undefined) {
     name = asBuffer(chunk).toString('latin1', start, end).toLowerCase();
-    if (remembered.size === MOST_REMEMBERED) remembered.clear();
+    if (remembered.size === MAX_REMEMBERED) remembered.clear();
     remembered.set(hash, name);
   }
   names.add(name);

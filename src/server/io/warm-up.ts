@@ -63,7 +63,7 @@ const EVERYDAY: Rehearsal = [
 
 const ALL_GROUPS = words('COMMAND COUNT');
 /** Each takes a few milliseconds. The other nodes of a large cluster get theirs with their first script. */
-const MOST_LUA_STATES = 16;
+const MAX_LUA_STATES = 16;
 
 /** Also matches the usual aliases of redis.call, such as rcall. */
 const CALL_IN_SCRIPT = /call\s*\(\s*['"]([a-z][\w.-]*)/gi;
@@ -82,7 +82,7 @@ export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) 
 export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []): void {
   attempt(() => {
     rehearse([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version);
-    for (const node of nodes.slice(0, MOST_LUA_STATES)) node.scripting?.warmUp();
+    for (const node of nodes.slice(0, MAX_LUA_STATES)) node.scripting?.warmUp();
   });
 }
 

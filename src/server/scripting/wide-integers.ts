@@ -99,8 +99,8 @@ function clamp(value: number): number {
 
 /** A conversion of a format: flags, width, precision and what it prints. */
 const CONVERSION = /%(?:%|([-+ #0]*)(\d*)(?:\.(\d*))?([a-zA-Z]))/g;
-const MOST_FLAGS = 5;
-const MOST_DIGITS = 2;
+const MAX_FLAGS = 5;
+const MAX_DIGITS = 2;
 
 /** string.format(): integers of more than 32 bits are put in as text. */
 function formatWide(lua: LuaState): number {
@@ -115,7 +115,7 @@ function formatWide(lua: LuaState): number {
     argument++;
     if (!'diouxX'.includes(kind)) continue;
     const isOdd =
-      flags.length > MOST_FLAGS || width.length > MOST_DIGITS || (precision?.length ?? 0) > MOST_DIGITS;
+      flags.length > MAX_FLAGS || width.length > MAX_DIGITS || (precision?.length ?? 0) > MAX_DIGITS;
     // Lua itself reports an error here or earlier.
     if (isOdd || argument > lua.top || !lua.isNumeric(argument)) break;
     const value = lua.toNumber(argument);

@@ -21,7 +21,7 @@ export class QueuedTimer implements Timer {
 }
 
 /** How many finished timers may stay in the due list before it is compacted. */
-const MOST_DONE = 1024;
+const MAX_DONE = 1024;
 
 /** Below all sequence numbers. */
 const FIRST_RANK = -(2 ** 30);
@@ -79,9 +79,9 @@ export class TimerQueue {
   #removeFirstDue(): void {
     // Release the callback now: garbage collection is slower when messages outlive their delivery.
     this.#due[this.#firstDue++] = DONE;
-    if (this.#firstDue < this.#due.length && this.#firstDue < MOST_DONE) return;
+    if (this.#firstDue < this.#due.length && this.#firstDue < MAX_DONE) return;
     // The list is used again, unless it has become long.
-    if (this.#firstDue === this.#due.length && this.#due.length < MOST_DONE) this.#due.length = 0;
+    if (this.#firstDue === this.#due.length && this.#due.length < MAX_DONE) this.#due.length = 0;
     else this.#due = this.#due.slice(this.#firstDue);
     this.#firstDue = 0;
   }

@@ -6,9 +6,9 @@ import type { Recorded } from '../../kit/report/write-page.js';
 import { Exchange } from './clients.js';
 import { Scroll } from './scroll.js';
 
-const MOST_LINES = 6;
+const MAX_LINES = 6;
 const LIST_HEADING = /^(?:actions|last .+):$/;
-const MOST_OF_A_KIND = 3;
+const MAX_OF_A_KIND = 3;
 /** Clients send these when they connect, and ignore an error. */
 const PROBE = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS|CAPA) /i;
 
@@ -48,7 +48,7 @@ export function Failure({
 /** Shows the beginning of an error message. The rest, and its lists of the last events and commands, are collapsed. */
 export function FullMessage({ lines }: { readonly lines: readonly string[] }): JSX.Element {
   const listAt = lines.findIndex((line) => LIST_HEADING.test(line));
-  const shown = Math.min(listAt === -1 ? lines.length : listAt, MOST_LINES);
+  const shown = Math.min(listAt === -1 ? lines.length : listAt, MAX_LINES);
   return (
     <>
       {shown > 0 && <pre class="story lead">{lines.slice(0, shown).join('\n')}</pre>}
@@ -66,7 +66,7 @@ export function FullMessage({ lines }: { readonly lines: readonly string[] }): J
 
 function LostWrites({ count, first }: NonNullable<Recorded['lostWrites']>): JSX.Element {
   return (
-    <details open={count <= MOST_LINES}>
+    <details open={count <= MAX_LINES}>
       <summary>{`${counted(count, 'acknowledged write')} lost`}</summary>
       <ul class="circumstances" aria-label="Lost writes">
         {first.map(({ text, why }, index) => (
@@ -102,12 +102,12 @@ function Circumstances({
           <b>Not running:</b> {listed(down.map(({ role, name, state }) => `${role} ${name} (${state})`))}
         </li>
       )}
-      {faults.slice(0, MOST_OF_A_KIND).map(({ handle, description }) => (
+      {faults.slice(0, MAX_OF_A_KIND).map(({ handle, description }) => (
         <li key={handle}>
           <b>Active fault:</b> {description}
         </li>
       ))}
-      {distinct.slice(0, MOST_OF_A_KIND).map((command, index) => (
+      {distinct.slice(0, MAX_OF_A_KIND).map((command, index) => (
         <li key={index}>
           <b>Error reply:</b> <Exchange {...command} />
         </li>

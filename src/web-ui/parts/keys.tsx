@@ -11,7 +11,7 @@ interface Found {
   readonly keys: readonly string[];
 }
 
-const MOST_KEYS = 100;
+const MAX_KEYS = 100;
 
 export function Keys(): JSX.Element {
   const asked = useSignal('');
@@ -24,7 +24,7 @@ export function Keys(): JSX.Element {
         : ((await source.value
             ?.call<readonly string[]>('command', {
               node: owner.name,
-              args: ['CLUSTER', 'GETKEYSINSLOT', slot, MOST_KEYS],
+              args: ['CLUSTER', 'GETKEYSINSLOT', slot, MAX_KEYS],
             })
             .catch(() => [])) ?? []);
     found.value = { slot, keys };

@@ -2,9 +2,9 @@
 import type { JSX } from 'preact';
 import type { Picture } from '../../kit/report/picture.js';
 import type { PartitionSides } from '../../kit/testkit/faults/link-faults.js';
-import { arc, at, CENTRE, MOST_IN_A_ROW, type PlacedNode, RING } from '../layout.js';
+import { arc, at, CENTRE, MAX_IN_A_ROW, type PlacedNode, RING } from '../layout.js';
 
-const MOST_LINKS = 12;
+const MAX_LINKS = 12;
 const WALL = { inner: RING.outer + 8, outer: 304, widestMargin: 0.2 };
 
 export function partitionsOf({ faults }: Picture): PartitionSides[] {
@@ -39,7 +39,7 @@ export function Partitions({
         const { group, others } = partition;
         const isPartial = group.length + others.length < placed.length;
         const Enclosure = placed.some(({ node }) => node.role === 'sentinel') ? Island : Wall;
-        const Shape = isPartial && group.length * others.length <= MOST_LINKS ? BlockedLinks : Enclosure;
+        const Shape = isPartial && group.length * others.length <= MAX_LINKS ? BlockedLinks : Enclosure;
         return <Shape key={index} partition={partition} placed={placed} />;
       })}
     </>
@@ -58,7 +58,7 @@ function Wall({ partition, placed }: Props): JSX.Element | null {
         const radius = Math.hypot(x - CENTRE, y - CENTRE);
         // In two rows, a wall of the full depth would also enclose the node in the other row.
         const [inner, outer] =
-          placed.length > MOST_IN_A_ROW ? [radius - size - 12, radius + size + 6] : [WALL.inner, WALL.outer];
+          placed.length > MAX_IN_A_ROW ? [radius - size - 12, radius + size + 6] : [WALL.inner, WALL.outer];
         return <path key={node.name} d={arc(angle - margin, angle + margin, inner, outer)} />;
       })}
       <text class="label" transform={alongRing(inside[0].angle)} text-anchor="middle" dy="0.36em">

@@ -25,7 +25,7 @@ const SHORTEST_LINE = 24;
 const VIEW_BOX = '-25 12 690 616';
 const LARGE_VIEW_BOX = '-40 -40 720 720';
 /** More names would overlap. */
-const MOST_NAMES = 24;
+const MAX_NAMES = 24;
 /** The angle that a name needs when it points away from the centre, radians. */
 const NAME_ANGLE = 0.06;
 
@@ -69,7 +69,7 @@ export function Ring(): JSX.Element | null {
     <figure class="ring">
       {/* biome-ignore lint/a11y/useSemanticElements: a drawing can be no fieldset. */}
       <svg
-        viewBox={now.nodes.length <= MOST_NAMES ? VIEW_BOX : LARGE_VIEW_BOX}
+        viewBox={now.nodes.length <= MAX_NAMES ? VIEW_BOX : LARGE_VIEW_BOX}
         role="group"
         aria-label={`Diagram of ${counted(now.nodes.length, 'node')}. The Nodes tab lists them.`}
         onPointerDown={begin}
@@ -88,7 +88,7 @@ export function Ring(): JSX.Element | null {
           <NodeMark
             key={place.node.name}
             {...place}
-            label={now.nodes.length <= MOST_NAMES ? 'beside' : labelled.has(place) ? 'radial' : 'none'}
+            label={now.nodes.length <= MAX_NAMES ? 'beside' : labelled.has(place) ? 'radial' : 'none'}
             caption={now.group === undefined ? null : captionOf(place.node, now)}
             isPartitioned={partitioned.has(place.node.name)}
             isCut={cut?.group.includes(place.node.name) === true}

@@ -8,7 +8,7 @@ import { picture, selected, shortName } from '../store.js';
 import { Scroll } from './scroll.js';
 
 export const OLD_PRIMARY = 'old primary';
-const MOST_LISTED = 6;
+const MAX_LISTED = 6;
 
 const OPINIONS: Readonly<Record<SentinelPicture['opinion'], string>> = {
   up: 'up',
@@ -144,7 +144,7 @@ function Row({ node }: { readonly node: NodePicture }): JSX.Element {
         {sentinel === undefined ? '–' : `${shortName(sentinel.primary)}, ${opinionOf(sentinel)}`}
       </td>
       <td class="number">{sentinel?.configEpoch ?? '–'}</td>
-      <td>{listed(sentinel?.down.map(shortName) ?? [], MOST_LISTED) || '–'}</td>
+      <td>{listed(sentinel?.down.map(shortName) ?? [], MAX_LISTED) || '–'}</td>
     </tr>
   );
 }

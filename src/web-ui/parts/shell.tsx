@@ -15,7 +15,7 @@ interface Line {
   readonly isError: boolean;
 }
 
-const MOST_LINES = 200;
+const MAX_LINES = 200;
 const lines = signal<readonly Line[]>([]);
 
 export function Shell(): JSX.Element {
@@ -43,7 +43,7 @@ export function Shell(): JSX.Element {
       isError = true;
     }
     const id = (lines.value.at(-1)?.id ?? 0) + 1;
-    lines.value = [...lines.value, { id, node, input: text, output, isError }].slice(-MOST_LINES);
+    lines.value = [...lines.value, { id, node, input: text, output, isError }].slice(-MAX_LINES);
     await refresh();
   };
   /** The arrow keys step through the history. */

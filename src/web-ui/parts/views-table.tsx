@@ -15,7 +15,7 @@ const MEANINGS: Readonly<Record<string, readonly [sign: string, words: string]>>
 
 /** In larger clusters, the most suspected nodes come first, and those that are healthy in every view get no column. */
 const SMALL_CLUSTER = 16;
-const MOST_SHOWN = 60;
+const MAX_SHOWN = 60;
 
 export function ViewsTable(): JSX.Element {
   const nodes = picture.value?.nodes ?? [];
@@ -35,15 +35,15 @@ export function ViewsTable(): JSX.Element {
       : all
           .filter(({ suspicions }) => suspicions > 0)
           .sort((one, other) => other.suspicions - one.suspicions);
-  const columns = subjects.slice(0, MOST_SHOWN);
+  const columns = subjects.slice(0, MAX_SHOWN);
   return (
     <div>
       <p class="hint">
         {views.length > 1
           ? `The running nodes have ${views.length} different views of the cluster.`
           : 'All running nodes have the same view of the cluster.'}
-        {Math.max(views.length, subjects.length) > MOST_SHOWN &&
-          ` The first ${MOST_SHOWN} rows and columns are shown.`}
+        {Math.max(views.length, subjects.length) > MAX_SHOWN &&
+          ` The first ${MAX_SHOWN} rows and columns are shown.`}
       </p>
       {columns.length > 0 && (
         <Scroll label="Views">
@@ -57,7 +57,7 @@ export function ViewsTable(): JSX.Element {
               </tr>
             </thead>
             <tbody>
-              {views.slice(0, MOST_SHOWN).map(([sees, names]) => (
+              {views.slice(0, MAX_SHOWN).map(([sees, names]) => (
                 <tr key={sees}>
                   <th title={listed(names, 20)}>
                     <button

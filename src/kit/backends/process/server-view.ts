@@ -25,7 +25,7 @@ export interface ServerView {
   readonly sentinel?: SentinelView | undefined;
 }
 
-const MOST_KEYS = '1000000';
+const MAX_KEYS = '1000000';
 
 /** @param host null without cluster mode. @returns the server's error if it refuses. Rejects if the connection fails. */
 export async function pollServer(
@@ -63,7 +63,7 @@ export function keyCountsOf(info: string): Map<number, number> {
 }
 
 async function keysOf(server: ServerCommands, slot: number, info: string): Promise<ByteString[]> {
-  const command = ['CLUSTER', 'GETKEYSINSLOT', String(slot), MOST_KEYS];
+  const command = ['CLUSTER', 'GETKEYSINSLOT', String(slot), MAX_KEYS];
   return stringsOf(
     await Promise.all(
       [...keyCountsOf(info).keys()].map((index) => server.runAll([command], index).catch(() => null)),

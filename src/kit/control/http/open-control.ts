@@ -7,21 +7,21 @@ import { fromTexts, isDataList } from '../../../api/text-value.js';
 import type { Control, ControlOptions } from '../../../api/types/control.js';
 import { didYouMean, invalid, isPlainObject } from '../../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
-import { decodeText, excessOf, MOST_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
+import { decodeText, excessOf, MAX_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
+import { packageFile, packageVersion } from '../../../loading/package-files.js';
 import {
   BodyTooLarge,
   LocalHttpServer,
   type LocalRequest,
   sendJson,
 } from '../../../server/io/local-http-server.js';
-import { packageFile, packageVersion } from '../../../server/io/package-files.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { ApiSession } from './api-session.js';
 
 /** Errors of the caller, which get status 400. */
 const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLOT', 'NO_SUCH_NODE']);
 /** A client that does not read its event stream is disconnected. */
-const MOST_UNREAD_BYTES = 32 * 1024 * 1024;
+const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 
 const LONGEST_BODY = 64 * 1024 * 1024;
 /** The longest string of V8: just under 512 MiB. */
@@ -133,7 +133,7 @@ function sendSnapshot(response: ServerResponse, snapshot: unknown): void {
   if (json === null || Buffer.byteLength(json) > LONGEST_SNAPSHOT || excessOf(json) !== null)
     throw new RedisTestClusterError(
       'UNSUPPORTED',
-      `snapshot(): the data is too large for HTTP, whose limits are ${mebibytes(LONGEST_SNAPSHOT)} of JSON and ${MOST_VALUES} values; call snapshot() in the process that started the nodes`,
+      `snapshot(): the data is too large for HTTP, whose limits are ${mebibytes(LONGEST_SNAPSHOT)} of JSON and ${MAX_VALUES} values; call snapshot() in the process that started the nodes`,
     );
   response.writeHead(200, { 'Content-Type': 'application/json; charset=utf-8' });
   response.end(json);
@@ -149,7 +149,7 @@ function sendEvents(session: ApiSession, { query, headers }: LocalRequest, respo
   response.write(': events of the cluster\n\n');
   const stop = session.listen(Number.isNaN(after) ? Number.POSITIVE_INFINITY : after, (event) => {
     response.write(`id: ${event.number}\ndata: ${JSON.stringify(event)}\n\n`);
-    if (response.writableLength > MOST_UNREAD_BYTES) response.destroy();
+    if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   });
   response.once('close', stop);
 }

@@ -5,7 +5,7 @@ import { shortened } from '../run/command-facts.js';
 import type { Secrets } from '../secrets.js';
 import type { RunFailure } from '../trace.js';
 
-const MOST_LINES = 16;
+const MAX_LINES = 16;
 const LINE_LENGTH = 200;
 
 /** Anything can be thrown, and errors of a test runner come from another realm. */
@@ -19,7 +19,7 @@ export function errorLines({ error, source }: RunFailure, secrets: Secrets): str
   const { name = 'Error' } = Object(error) as Partial<Error>;
   const text = secrets.redact(source === 'hang' ? messageOf(error) : `${name}: ${messageOf(error)}`);
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '');
-  if (lines.length > MOST_LINES) lines.splice(MOST_LINES, lines.length, '...');
+  if (lines.length > MAX_LINES) lines.splice(MAX_LINES, lines.length, '...');
   if (source === 'cleanup') lines.push('in a function passed to defer()');
   return lines.map((line) => escaped(shortened(line, LINE_LENGTH)));
 }

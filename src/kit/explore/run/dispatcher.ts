@@ -11,9 +11,9 @@ import type { RunClock } from './run-clock.js';
 
 /** A client in this process reacts to a reply within this many turns of the event loop, even if it has to connect first. */
 const QUIET_TURNS = 4;
-const MOST_TURNS = 200;
+const MAX_TURNS = 200;
 /** A command runs at the latest when this many others have passed it, so that a busy loop starves nobody. */
-const MOST_PASSED = 100;
+const MAX_PASSED = 100;
 const LONGEST_ORDER = 16;
 
 export interface DispatchHooks {
@@ -210,14 +210,14 @@ export class Dispatcher {
   async #untilQuiet(eachTurn: () => void): Promise<void> {
     const { settle } = this.#clock;
     if (settle !== null) {
-      for (let before = -1, turns = 0; before !== this.#activity && turns < MOST_TURNS; turns++) {
+      for (let before = -1, turns = 0; before !== this.#activity && turns < MAX_TURNS; turns++) {
         await settle();
         before = this.#activity;
         eachTurn();
       }
       return;
     }
-    for (let quiet = 0, turns = 0; quiet < QUIET_TURNS && turns < MOST_TURNS; turns++) {
+    for (let quiet = 0, turns = 0; quiet < QUIET_TURNS && turns < MAX_TURNS; turns++) {
       const before = this.#activity;
       await nextLoopTurn();
       await this.#hooks.onTurn();
@@ -259,7 +259,7 @@ export class Dispatcher {
     const ready = this.#ready.map((connection) => ({ connection, request: connection.head as Request }));
     const epochs = ready.map(({ request }) => request.epoch);
     const oldest = Math.min(...epochs);
-    const wanted = this.#isSerial && this.#epoch - oldest < MOST_PASSED ? Math.max(...epochs) : oldest;
+    const wanted = this.#isSerial && this.#epoch - oldest < MAX_PASSED ? Math.max(...epochs) : oldest;
     const tied = ready.filter(({ request }) => request.epoch === wanted);
     return (
       tied[tied.length > 1 ? this.#breakTie(tied.map(({ request }) => request.facts)) : 0]?.connection ?? null

@@ -18,9 +18,9 @@ import { killSentinel, startManualFailover } from './sentinel-faults.js';
 import type { Stage } from './stage.js';
 
 /** A migration ends even if the client does not follow ASK. */
-const MOST_ASKS = 3;
+const MAX_ASKS = 3;
 /** A held command is released even if other clients never stop sending. */
-const MOST_PASSING = 500;
+const MAX_PASSING = 500;
 
 interface Hit extends TriggeredFault {
   readonly connection: InterceptedConnection;
@@ -288,7 +288,7 @@ export class Injector {
       affectsNodes: false,
       endsAfter: (other) => {
         if (conflicts(exchange, other) && ++overtaken === 1) onOvertaken?.();
-        return overtaken >= wait.commands || ++passed >= MOST_PASSING;
+        return overtaken >= wait.commands || ++passed >= MAX_PASSING;
       },
       endsWhenIdle: () => timer.isDue,
       end: () => {
@@ -308,7 +308,7 @@ export class Injector {
       endsAfter: ({ slot, errorCode, name, role, isPipelined }) => {
         if (slot !== exchange.slot) return false;
         const isServed = errorCode === null && name !== 'MULTI' && role !== 'queued';
-        isOver ||= isServed || errorCode === 'TRYAGAIN' || (!isPipelined && ++asks > MOST_ASKS);
+        isOver ||= isServed || errorCode === 'TRYAGAIN' || (!isPipelined && ++asks > MAX_ASKS);
         return isOver && !isPipelined;
       },
       endsWhenIdle: () => isOver,

@@ -8,9 +8,9 @@ import type { InterceptedConnection, Request } from './intercepted-connection.js
 import type { Stage } from './stage.js';
 
 /** Bounds the memory of a run that sends commands in an endless loop. */
-export const MOST_ENTRIES = 100_000;
+export const MAX_ENTRIES = 100_000;
 /** Setup and assertions only give context to a story. */
-const MOST_OUTSIDE = 200;
+const MAX_OUTSIDE = 200;
 
 export class Recorder {
   readonly entries: (Exchange | Note)[] = [];
@@ -21,7 +21,7 @@ export class Recorder {
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
   readonly #counts = new Map<string, number>();
-  readonly #room = { before: MOST_OUTSIDE, during: MOST_ENTRIES, after: MOST_OUTSIDE };
+  readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
 
   constructor(stage: Stage, secrets: Secrets, known: readonly string[] | null) {
     this.#stage = stage;

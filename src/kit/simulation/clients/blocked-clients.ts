@@ -16,7 +16,7 @@ interface BlockedClient {
 
 /** Redis checks blocked clients once a second, unless a MIGRATE is waiting for its target. */
 const BOUND_MS = 1000 + 1200;
-const MOST_CLIENTS = 4;
+const MAX_CLIENTS = 4;
 
 export class BlockedClients implements Invariant {
   readonly #run: Run;
@@ -27,7 +27,7 @@ export class BlockedClients implements Invariant {
   }
 
   wait(key: string): void {
-    if (this.#clients.size >= MOST_CLIENTS) return;
+    if (this.#clients.size >= MAX_CLIENTS) return;
     this.#run.router.start({
       commands: [['BLPOP', key, '0']],
       keys: [key],

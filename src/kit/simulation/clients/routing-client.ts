@@ -50,7 +50,7 @@ const TIMEOUT_MS = 3000;
 const SHORTEST_RETRY_MS = 100;
 const LONGEST_RETRY_MS = 1000;
 /** Without a limit, retries would pile up while the cluster is down. */
-const MOST_RETRIES = 10;
+const MAX_RETRIES = 10;
 const TRANSIENT = new Set(
   'CLUSTERDOWN TRYAGAIN LOADING MASTERDOWN UNBLOCKED EXECABORT NOREPLICAS'.split(' '),
 );
@@ -210,7 +210,7 @@ export class RoutingClient {
   }
 
   #retry(pending: Pending): void {
-    if (!pending.request.isRetried || this.#retries.length >= MOST_RETRIES) return;
+    if (!pending.request.isRetried || this.#retries.length >= MAX_RETRIES) return;
     const delayMs = SHORTEST_RETRY_MS + this.#random.below(LONGEST_RETRY_MS - SHORTEST_RETRY_MS);
     this.#retries.push({ atMs: this.#watched.nowMs() + delayMs, pending });
   }

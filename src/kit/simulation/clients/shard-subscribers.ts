@@ -5,7 +5,7 @@ import { type Invariant, stateOf } from '../invariants/invariant.js';
 import type { Run } from '../run.js';
 import type { WireConnection } from './wire-connection.js';
 
-const MOST_SUBSCRIBERS = 4;
+const MAX_SUBSCRIBERS = 4;
 
 export class ShardSubscribers implements Invariant {
   readonly #run: Run;
@@ -17,7 +17,7 @@ export class ShardSubscribers implements Invariant {
   }
 
   subscribe(channel: string): void {
-    if (this.#subscribers.size >= MOST_SUBSCRIBERS) return;
+    if (this.#subscribers.size >= MAX_SUBSCRIBERS) return;
     const { router, report } = this.#run;
     router.start({
       commands: [['SSUBSCRIBE', channel]],

@@ -12,7 +12,7 @@ const RANK_DELAY_MS = 1000;
 /** Two rounds of votes between nodes, some crons, and whole seconds that gossip rounds. */
 const SLACK_MS = 1000;
 /** Two replicas may ask at the same moment and split the votes. */
-const MOST_ELECTIONS = 3;
+const MAX_ELECTIONS = 3;
 
 /** The masters that a majority can do without, and that have replicas. */
 export function replaceableMasters({ cluster }: Watched): TestNode[] {
@@ -40,7 +40,7 @@ export async function checkTakeover(
     if (event.kind === 'promoted' && event.formerMaster === master.id) promotedAtMs ??= atMs;
   });
   await master.kill();
-  const isReplaced = await runUntil(() => promotedAtMs !== undefined, boundFor(MOST_ELECTIONS));
+  const isReplaced = await runUntil(() => promotedAtMs !== undefined, boundFor(MAX_ELECTIONS));
   stopListening();
   const tookMs = (promotedAtMs ?? nowMs()) - startMs;
   if (!isReplaced || tookMs > boundFor(elections))

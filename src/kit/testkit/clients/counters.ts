@@ -13,7 +13,7 @@ const TOPOLOGY_REQUESTS = [
 
 /** Limits for names that no release has. No real command is that long, and no client uses that many. */
 const LONGEST_NAME = 100;
-const MOST_NAMES = 2000;
+const MAX_NAMES = 2000;
 
 /** The counts of one node. Commands of `node.command()` are not clients' commands. */
 export class ClientCounters {
@@ -31,7 +31,7 @@ export class ClientCounters {
     if (
       command === undefined &&
       !commands.has(name) &&
-      (name.length > LONGEST_NAME || commands.size >= MOST_NAMES)
+      (name.length > LONGEST_NAME || commands.size >= MAX_NAMES)
     )
       name = '(other)';
     commands.set(name, (commands.get(name) ?? 0) + 1);

@@ -20,7 +20,7 @@ export interface Write extends Place {
 
 const PAGE_LENGTH = 512;
 /** For the arguments of all writes that are kept. */
-export const MOST_WRITE_BYTES = 32_000_000;
+export const MAX_WRITE_BYTES = 32_000_000;
 /** A page of large writes is closed early. */
 const PAGE_BYTES = 400_000;
 
@@ -111,7 +111,7 @@ export class RecentWrites {
     if (this.#last === null || this.#last.isFull) {
       this.#last = new Page();
       this.#pages.push(this.#last);
-      while (this.#count > this.#limit || this.#bytes > MOST_WRITE_BYTES) this.#pages.shift();
+      while (this.#count > this.#limit || this.#bytes > MAX_WRITE_BYTES) this.#pages.shift();
     }
     this.#last.add(node, line, session, command, argv, atMs);
   }

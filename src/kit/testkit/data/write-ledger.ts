@@ -23,7 +23,7 @@ import type { LostWrite } from '../types.js';
 import { Contents } from './contents.js';
 import { Dataset, type Promotion } from './dataset.js';
 import { contains, exceeds, type Lineage, NO_WRITES, type Place, union } from './lineage.js';
-import { MOST_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
+import { MAX_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
 import { withEffectGone } from './undone-writes.js';
 
 const KEPT_WRITES = 50_000;
@@ -58,7 +58,7 @@ export class WriteLedger {
   #sequence = 0;
   readonly #lost = new BoundedLog<LostWrite>({
     entries: KEPT_WRITES,
-    bytes: MOST_WRITE_BYTES,
+    bytes: MAX_WRITE_BYTES,
     truncate: truncateFields,
   });
   /** Of each entry of #lost. */

@@ -6,14 +6,14 @@ const LONGEST_VALUE = 10_000;
 /** What is kept of a longer one. */
 const KEPT_OF_VALUE = 1000;
 /** Characters of all arguments of a command together. Further arguments are only counted. */
-const MOST_CHARACTERS = 100_000;
+const MAX_CHARACTERS = 100_000;
 
 /** @returns the same array when nothing has to be truncated. */
 export function truncateArguments(args: readonly string[]): readonly string[] {
   let characters = 0;
   const tooMany = args.findIndex(({ length }) => {
     characters += Math.min(length || 1, KEPT_OF_VALUE);
-    return characters > MOST_CHARACTERS;
+    return characters > MAX_CHARACTERS;
   });
   const isShort = tooMany === -1 && args.every(({ length }) => length <= LONGEST_VALUE);
   if (isShort) return args;

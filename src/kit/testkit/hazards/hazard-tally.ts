@@ -3,7 +3,7 @@ import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { HAZARD_KINDS } from '../../../api/types/hazards.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 
-export const MOST_EXAMPLES = 8;
+export const MAX_EXAMPLES = 8;
 const LONGEST_KEY = 128;
 
 /** A copy, because a slice of a string would keep the whole request alive. */
@@ -29,7 +29,7 @@ export class HazardTally {
   add(hazard: ClusterHazard): void {
     const id = `${hazard.kind} ${hazard.command}`;
     const known = this.#entries.get(id) ?? { ...hazard, count: 0 };
-    const keys = [...new Set([...known.keys, ...hazard.keys])].slice(0, MOST_EXAMPLES);
+    const keys = [...new Set([...known.keys, ...hazard.keys])].slice(0, MAX_EXAMPLES);
     this.#entries.set(id, { ...known, count: known.count + hazard.count, keys });
   }
 }

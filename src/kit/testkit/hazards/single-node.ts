@@ -4,7 +4,7 @@ import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { slotOfPattern } from '../../../server/keyspace/pattern-slot.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { exampleOf, MOST_EXAMPLES } from './hazard-tally.js';
+import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
 
 const READS = 'It sees the keys of one master only. Send it to every master and merge the replies.';
 const WRITES = 'It affects one master only. Send it to every master.';
@@ -59,7 +59,7 @@ export class SingleNodeCalls {
     const { calls, keys }: Unmatched = this.#byCommand.get(command) ?? { calls: new Map(), keys: new Set() };
     this.#byCommand.set(command, { calls, keys });
     calls.set(master, (calls.get(master) ?? 0) + 1);
-    for (const pattern of patterns) if (keys.size < MOST_EXAMPLES) keys.add(exampleOf(pattern));
+    for (const pattern of patterns) if (keys.size < MAX_EXAMPLES) keys.add(exampleOf(pattern));
     const masters = this.#nodes.filter(({ slots }) => slots.length > 0);
     // A client that sends to all masters also reaches those without slots.
     if (masters.length > 0 && !masters.includes(master)) calls.delete(master);

@@ -6,15 +6,14 @@ import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 
 /** How often real servers are polled while a reply that a fault applies to is on its way. */
-const MOST_POLLS = 5;
+const MAX_POLLS = 5;
 
 /**
  * Faults can outlive their handles in a connection. A stalled one continues, so that its commands run before the data is deleted:
  * after a close, the client would send them again during the next test. One that was never accepted is closed.
  */
 export async function repairConnections(kit: Core & { readonly time: Time }): Promise<void> {
-  for (let poll = 0; poll < MOST_POLLS && kit.members.some(awaitsFaultyReply); poll++)
-    await kit.time.settle();
+  for (let poll = 0; poll < MAX_POLLS && kit.members.some(awaitsFaultyReply); poll++) await kit.time.settle();
   kit.pump.input(() => {
     for (const link of [...kit.network.unansweredClients]) link.destroy();
   });

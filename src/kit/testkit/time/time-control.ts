@@ -14,7 +14,7 @@ const QUIET_TURNS = 2;
  * turns for each round trip. Counted in turns and not in time, so that it means the same on a slow machine; on a fast one
  * these are some 10 to 30 ms beside a client that writes all the time.
  */
-const MOST_TURNS = 200;
+const MAX_TURNS = 200;
 /** For the rest of a fast-forward in which some client never stopped: it is known, and has had its time. */
 const RESTLESS_TURNS = 8;
 /** Instants after which the event loop gets a turn although no socket moved. */
@@ -45,7 +45,7 @@ export class TimeControl implements BackendTime {
   readonly turnsElsewhere = new Set<() => Promise<void>>();
   readonly #pump: RealTimePump;
   #sinceTurn = 0;
-  #mostTurns = MOST_TURNS;
+  #mostTurns = MAX_TURNS;
   #advances = 0;
   /** On the steady clock: where the advances so far lead. One that begins during another continues from there. */
   #targetMs = 0;
@@ -150,12 +150,12 @@ export class TimeControl implements BackendTime {
       quietTurns = this.#pump.traffic === traffic ? quietTurns + 1 : 0;
       traffic = this.#pump.traffic;
     }
-    if (turns === MOST_TURNS) this.#mostTurns = RESTLESS_TURNS;
+    if (turns === MAX_TURNS) this.#mostTurns = RESTLESS_TURNS;
     this.#pump.sync();
   }
 
   async #begin(timers: SteppedTimers | null): Promise<void> {
-    this.#mostTurns = MOST_TURNS;
+    this.#mostTurns = MAX_TURNS;
     await this.settle(timers);
   }
 

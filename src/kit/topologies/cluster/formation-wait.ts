@@ -7,7 +7,7 @@ import { TimeControl } from '../../testkit/time/time-control.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 
 /** Up to this many nodes, every replica announces itself to all others. Beyond it, that could be a million messages. */
-const MOST_ANNOUNCED = 200;
+const MAX_ANNOUNCED = 200;
 
 /**
  * Redis lists a replica in CLUSTER SLOTS once it has heard of an offset other than 0 from it, which begins with the
@@ -25,7 +25,7 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
   };
   // After a timeout, the wait for 'ok' that follows reports the reason.
   if (!(await new TimeControl(pump).advanceUntil(allStream, FORMATION_LIMIT_MS))) return;
-  const to = nodes.length <= MOST_ANNOUNCED ? 'all' : 'my-master';
+  const to = nodes.length <= MAX_ANNOUNCED ? 'all' : 'my-master';
   pump.input(() => {
     for (const { process } of replicas) process.deliver(() => process.node.cluster?.announce(to));
   });

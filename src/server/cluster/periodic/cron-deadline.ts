@@ -8,12 +8,12 @@ import { mayMigrate } from '../shards/replica-migration.js';
 import { ITERATIONS_PER_RANDOM_PING } from './cron.js';
 
 /** In a larger cluster some ping is due on nearly every tick, so looking for a deadline costs more than it saves. */
-const MOST_NODES = 64;
+const MAX_NODES = 64;
 
 /** Call it right after a tick. @returns the time before which no tick does anything; 0 when the next tick may. */
 export function clusterCronDeadline(state: ClusterState): number {
   const { host, nodes } = state;
-  if (nodes.size > MOST_NODES || hasPendingWork(state)) return 0;
+  if (nodes.size > MAX_NODES || hasPendingWork(state)) return 0;
   if (nodes.changes !== state.reconnectedAt || host.config['cluster-link-sendbuf-limit'] > 0) return 0;
   const timeoutMs = host.config['cluster-node-timeout'];
   const intervalMs = pingIntervalMs(state);

@@ -10,7 +10,7 @@ import { hasSlot, type SlotRange } from './slot-ranges.js';
 
 const ID_LENGTH = 40;
 /** How many finished tasks STATUS reports. */
-const MOST_FINISHED = 32;
+const MAX_FINISHED = 32;
 
 export class RedisMigrations implements SlotMigrationsPort {
   readonly family = 'redis';
@@ -151,7 +151,7 @@ export class RedisMigrations implements SlotMigrationsPort {
   #add(task: MigrationTask): void {
     this.#tasks.unshift(task);
     const finished = this.#tasks.filter((each) => each.isFinished);
-    for (const old of finished.slice(MOST_FINISHED)) this.#tasks.splice(this.#tasks.indexOf(old), 1);
+    for (const old of finished.slice(MAX_FINISHED)) this.#tasks.splice(this.#tasks.indexOf(old), 1);
   }
 
   #endPause(): void {

@@ -7,8 +7,8 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { sha1Hex } from '../../scripting/script-digest.js';
 
 /** Per connection. The scripts that were sent first are dropped first. */
-const MOST_SCRIPTS = 1000;
-const MOST_BYTES = 8 * 1024 * 1024;
+const MAX_SCRIPTS = 1000;
+const MAX_BYTES = 8 * 1024 * 1024;
 
 /** ioredis writes command names in lower case. Before version 5.8 it gives no library name. */
 export function isScriptOfIoredis([name]: readonly ByteString[], libName: string): boolean {
@@ -54,7 +54,7 @@ export class SentScripts {
     this.#sent.set(source, null);
     this.#bytes += source.length;
     for (const [oldest, sha] of this.#sent) {
-      if (this.#sent.size <= MOST_SCRIPTS && this.#bytes <= MOST_BYTES) return;
+      if (this.#sent.size <= MAX_SCRIPTS && this.#bytes <= MAX_BYTES) return;
       this.#sent.delete(oldest);
       this.#bytes -= oldest.length;
       if (sha !== null) this.#lost.delete(sha);

@@ -31,7 +31,7 @@ interface CronOwner extends ClientsCronOwner {
 
 const TICKS_PER_SECOND = 1000 / CRON_PERIOD_MS;
 /** With more clients, looking for a deadline costs more than it saves. */
-const MOST_CLIENTS = 64;
+const MAX_CLIENTS = 64;
 
 export class ServerCron {
   readonly clients: ClientsCron;
@@ -174,7 +174,7 @@ export class ServerCron {
   #idleTicks(): number {
     const { cluster, sessions, persistence, limits } = this.#node;
     const toReplicationCron = (TICKS_PER_SECOND - (this.#ticks % TICKS_PER_SECOND)) % TICKS_PER_SECOND;
-    if (toReplicationCron === 0 || !this.#clock.cronsSleep || sessions.size > MOST_CLIENTS) return 0;
+    if (toReplicationCron === 0 || !this.#clock.cronsSleep || sessions.size > MAX_CLIENTS) return 0;
     const clusterMs = cluster === null ? Number.POSITIVE_INFINITY : cluster.cronDeadlineMs;
     if (clusterMs === 0 || this.isBusy || persistence.aof.state !== 'off' || limits.isEvicting) return 0;
     for (const session of sessions.values()) if (session.pendingBytes > 0) return 0;

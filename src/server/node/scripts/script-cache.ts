@@ -10,7 +10,7 @@ import { parseShebang, type ScriptFlag } from '../../scripting/shebang.js';
 export const SHA_LENGTH = 40;
 /** What the cache takes for each script beside its text, bytes: its name, its entry, its headers. */
 const ENTRY_BYTES = 136;
-const MOST_EVICTABLE = 500;
+const MAX_EVICTABLE = 500;
 
 export interface CachedScript {
   readonly sha: string;
@@ -55,7 +55,7 @@ export class ScriptCache {
     this.#bytes += script.bytes;
     if (isEvictable) this.#evictable.add(script);
     const [oldest] = this.#evictable;
-    if (oldest === undefined || this.#evictable.size <= MOST_EVICTABLE) return undefined;
+    if (oldest === undefined || this.#evictable.size <= MAX_EVICTABLE) return undefined;
     this.#evictable.delete(oldest);
     this.#bySha.delete(oldest.sha);
     this.#byText.delete(oldest.text);

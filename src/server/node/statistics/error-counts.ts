@@ -2,7 +2,7 @@
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 
-const MOST_CODES = 128;
+const MAX_CODES = 128;
 /** At the limit, all codes are cleared and counting stops until CONFIG RESETSTAT. */
 const givesUp = since({ redis: '7.4.0' });
 const GIVEN_UP = 'ERRORSTATS_DISABLED';
@@ -18,7 +18,7 @@ export function countError(
 ): void {
   if (givesUp(version) && counts.has(GIVEN_UP)) return;
   let counted = code;
-  if (counts.size >= MOST_CODES && !counts.has(code)) {
+  if (counts.size >= MAX_CODES && !counts.has(code)) {
     if (givesUp(version)) {
       counts.clear();
       counted = GIVEN_UP;

@@ -16,7 +16,7 @@ import { createRequire } from 'node:module';
 import { join, resolve, sep } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { readSwitch } from '../../base/environment.js';
+import { readSwitch } from '../base/environment.js';
 
 /**
  * An entry starts with checksums of the source and of the rest (V8 itself compares only the source's length), and the uses

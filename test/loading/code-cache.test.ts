@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { CodeCache, type CodeUse } from '../../src/server/io/code-cache.js';
+import { CodeCache, type CodeUse } from '../../src/loading/code-cache.js';
 
 function project() {
   const sources = mkdtempSync(join(tmpdir(), 'code-cache-'));
