@@ -5,7 +5,9 @@ import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type AcceptedFinding, explore, type Finding } from '../../src/index.js';
 import { scriptName } from '../../src/kit/explore/run/script-name.js';
-import { failureOf, ON_SERVER, scenarioOf } from './support.js';
+import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
+
+const printed = captureSummaries();
 
 function codeAt({ source }: Finding) {
   const [, file = '', line] = /(.*):(\d+)$/.exec(source ?? '') ?? [];
@@ -46,7 +48,7 @@ describe('accept', () => {
   ])('%j matches %i of two findings', async (entry, count) => {
     const outcome = await explore({ ...ON_SERVER, accept: [entry] }, twoCounters).catch((error) => error);
     expect([outcome.accepted.length, outcome.findings?.length ?? 0]).toEqual([count, 2 - count]);
-    if (count === 2) expect(outcome.summary).toContain('Accepted 2 findings');
+    expect(printed).toEqual(count === 2 ? [expect.stringContaining('Accepted 2 findings')] : []);
   });
 });
 

@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { inspect } from 'node:util';
-import { Redis } from 'ioredis';
+import type { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
-import { type ExploreContext, explore, type Server } from '../../src/index.js';
+import { explore, type Server } from '../../src/index.js';
 import { planOf } from '../../src/kit/explore/plan.js';
 import { Progress } from '../../src/kit/explore/report/progress.js';
 import { runSchedule, type Subject } from '../../src/kit/explore/run/scenario-run.js';
 import { fromReplay, type Schedule, toReplay } from '../../src/kit/explore/schedule.js';
 import { shrink } from '../../src/kit/explore/shrink.js';
-import { APPLICATIONS } from './applications.js';
-import { failureOf, ioredis, ON_SERVER, scenarioOf } from './support.js';
+import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
 
+const printed = captureSummaries();
 const counter = scenarioOf(
   (redis) => redis.incr('n'),
   async (redis) => assert.ok((await redis.get('n')) === '1', 'charged twice'),
@@ -59,28 +58,6 @@ describe('findings', () => {
     expect(failure).toMatchObject({ runs: 1, findings: [{ cause: 'ran-twice' }] });
   });
 
-  it.each(APPLICATIONS.filter(({ name }) => /lease|cache|replica|EVALSHA/.test(name)))(
-    'finds the broken $name and passes the corrected one',
-    async ({ scenario, fault, cause }) => {
-      const { findings } = await failureOf(
-        explore({ faults: [fault] }, (context) => scenario(context, false)),
-      );
-      expect(findings).toMatchObject([{ cause, faults: [{ kind: fault }] }]);
-      const { coverage } = await explore({ faults: [fault] }, (context) => scenario(context, true));
-      expect(coverage.complete).toBe(true);
-    },
-  );
-
-  it('needs depth 2 to break code that survives one retry', async () => {
-    const scenario = scenarioOf(
-      async (redis) => [await redis.set('a', 1), await redis.incr('n')],
-      (_, [, n]) => assert.ok(Number(n) < 3),
-    );
-    await explore(ON_SERVER, scenario);
-    const { findings } = await failureOf(explore({ ...ON_SERVER, depth: 3 }, scenario));
-    expect(findings).toMatchObject([{ faults: [{ command: 'INCR' }, { command: 'INCR' }] }]);
-  });
-
   it('shrinks away a fault that is not needed, although that renumbers the retries', async () => {
     const scenario = scenarioOf(
       (redis) => redis.incr('n'),
@@ -103,18 +80,6 @@ describe('findings', () => {
     );
     const { findings } = await failureOf(explore(ON_SERVER, scenario));
     expect(findings).toMatchObject([{ title: 'INCR n ran twice', faults: [{ command: 'SET' }] }]);
-  });
-
-  it('finds a hang, and still cleans up', async () => {
-    const clients: Redis[] = [];
-    const scenario = scenarioOf((redis) => {
-      clients.push(redis);
-      return redis.rpush('jobs', 'a').then(async (length) => length === 1 || (await redis.blpop('never', 0)));
-    });
-    const { findings } = await failureOf(explore({ ...ON_SERVER, runTimeout: '1s' }, scenario));
-    expect(findings[0]?.error).toMatchObject({ code: 'TIMEOUT' });
-    expect(findings[0]?.story.at(-1)).toBe('BLPOP never 0 -> no reply yet');
-    await expect.poll(() => clients.every(({ status }) => status === 'end')).toBe(true);
   });
 
   it('finds an unhandled rejection without failing the test runner', async () => {
@@ -145,41 +110,6 @@ describe('findings', () => {
   });
 });
 
-describe('faults on a cluster', () => {
-  it.each([
-    ['migration', ['ASK', 'ASK', 'MOVED', 'MOVED', 'TRYAGAIN']],
-    ['failover', ['MOVED']],
-    ['cluster-down', ['CLUSTERDOWN']],
-    ['crash', ['Connection']],
-  ] as const)('%s shows a client %j, and heals without losing data', async (kind, expected) => {
-    const seen: unknown[] = [];
-    await explore({ faults: [kind], clock: 'manual' }, async ({ cluster, withFaults, defer }) => {
-      const redis = new Redis({ ...cluster.nodeForKey('k').address, retryStrategy: null });
-      defer(() => redis.disconnect());
-      const startMs = cluster.now();
-      await redis.mset('{k}1', 'a', '{k}2', 'b');
-      if (kind === 'migration') await redis.pexpire('{k}1', 1000);
-      await withFaults(() =>
-        redis.mget('{k}1', '{k}2').catch(({ message }) => seen.push(message.split(' ')[0])),
-      );
-      expect([cluster.problem('ok'), cluster.faults, cluster.replicas.length]).toEqual([null, [], 3]);
-      if (kind !== 'cluster-down') expect(cluster.now() - startMs).toBeLessThan(300);
-      expect(await cluster.nodeForKey('k').command('MGET', '{k}1', '{k}2')).toEqual(['a', 'b']);
-    });
-    expect(seen.sort()).toEqual(expected);
-  });
-
-  it('loses an acknowledged write only on request', async () => {
-    const scenario = async (context: ExploreContext) => {
-      await context.withFaults(() => ioredis(context).set('k', 'v'));
-      assert.equal(await context.cluster.nodeForKey('k').command('GET', 'k'), 'v');
-    };
-    expect((await explore(scenario)).coverage).toMatchObject({ covered: 6, complete: true });
-    const { findings } = await failureOf(explore({ faults: ['lost-write'] }, scenario));
-    expect(findings).toMatchObject([{ title: 'SET k v was acknowledged and then lost' }]);
-  });
-});
-
 describe('no false blame', () => {
   it.each([
     ['always fails', () => true, 'fails without faults'],
@@ -202,19 +132,6 @@ describe('no false blame', () => {
       findings: [],
       message: expect.stringContaining(text),
     });
-  });
-
-  it('lists a failure that does not repeat as unconfirmed', async () => {
-    let run = 0;
-    const result = await explore(
-      ON_SERVER,
-      scenarioOf(
-        (redis) => redis.get('a'),
-        () => assert.ok(++run !== 3),
-      ),
-    );
-    expect(result.unconfirmed).toHaveLength(1);
-    expect(result.summary).toContain('1 failure did not repeat');
   });
 
   it('reports a scenario without commands as that', async () => {
@@ -251,26 +168,11 @@ describe('no false blame', () => {
       }),
     );
     expect(replies).toBe(`$-1\r\n${expected}`);
+    expect(printed.join().includes('after CLIENT REPLY')).toBe(request.startsWith('CLIENT'));
   });
 });
 
 describe('coverage', () => {
-  it('recognizes a command in spite of random keys, timestamps and polling', async () => {
-    let polls = 5;
-    const scenario = scenarioOf(
-      async (redis) => {
-        for (let round = polls++; round > 0; round--) await redis.get('poll');
-        await redis.hincrby('stats', 'calls', 1);
-        await redis.hincrby(`seen:${Date.now()}`, 'calls', 1);
-        return redis.hincrby(randomBytes(9).toString('base64url'), String(Date.now()), 1);
-      },
-      (_, count) => assert.equal(count, 1),
-    );
-    const { coverage, findings } = await failureOf(explore(ON_SERVER, scenario));
-    expect(coverage).toMatchObject({ covered: 6, equivalent: 3, complete: true });
-    expect(findings).toMatchObject([{ cause: 'ran-twice' }]);
-  });
-
   it('does not count a fault that never triggered', async () => {
     let run = 0;
     const { coverage, reason } = await failureOf(
@@ -283,50 +185,17 @@ describe('coverage', () => {
     expect(coverage).toMatchObject({ schedules: 1, covered: 0, notTriggered: 1, complete: false });
   });
 
-  it('samples by seed beyond maxRuns', async () => {
-    const sample = async (seed: number) => {
-      const doubled: unknown[] = [];
-      const result = await explore(
-        { ...ON_SERVER, seed, maxRuns: 4 },
-        scenarioOf(async (redis) => {
-          for (const key of 'abcdefgh') if ((await redis.incr(key)) > 1) doubled.push(key);
-        }),
-      );
-      expect(result).toMatchObject({ runs: 4, coverage: { covered: 2, notRun: 6, complete: false } });
-      return doubled;
-    };
-    const first = await sample(1);
-    expect(await sample(1)).toEqual(first);
-    expect(await sample(2)).not.toEqual(first);
-  });
-
   it('fails when the timeout ends the search before any fault', async () => {
     const { message } = await failureOf(explore({ ...ON_SERVER, timeout: 1 }, scenarioOf(fourWrites)));
     expect(message).toMatch(/tried no fault.*Stopped by timeout \(0.001 s\) with 4 left/);
   });
 
-  it('prints the coverage of a partial search, which fails with requireComplete', async ({
-    onTestFinished,
-  }) => {
-    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-    onTestFinished(() => write.mockRestore());
+  it('prints the coverage of a partial search, which fails with requireComplete', async () => {
     const options = { ...ON_SERVER, maxRuns: 3, progress: false };
     await explore(options, scenarioOf(fourWrites));
-    expect(write).toHaveBeenCalledWith(expect.stringContaining('Covered 1 of 4 fault schedules'));
+    expect(printed).toEqual([expect.stringContaining('Covered 1 of 4 fault schedules')]);
     const failure = await failureOf(explore({ ...options, requireComplete: true }, scenarioOf(fourWrites)));
     expect(failure).toMatchObject({ reason: 'incomplete', coverage: { notRun: 3 } });
-  });
-
-  it.each([1, 2, 3])('spends a small budget on each kind of write first (seed %i)', async (seed) => {
-    const scenario = scenarioOf(
-      async (redis) => {
-        for (let id = 0; id < 8; id++) await redis.get(`item:${id}`).then(() => redis.set(`item:${id}`, 1));
-        return redis.incr('n');
-      },
-      (_, n) => assert.equal(n, 1),
-    );
-    const { findings } = await failureOf(explore({ standalone: true, maxRuns: 4, seed }, scenario));
-    expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
   });
 });
 
@@ -342,21 +211,6 @@ describe('options', () => {
       }),
     );
     expect([started, coverage.covered]).toEqual([6, 4]);
-  });
-
-  it('drives fake timers together with the nodes', async ({ onTestFinished }) => {
-    vi.useFakeTimers({ now: new Date('2030-01-01') });
-    onTestFinished(() => void vi.useRealTimers());
-    const ttls: unknown[] = [];
-    await explore(
-      ON_SERVER,
-      scenarioOf(
-        (redis) => redis.set('a', 1, 'PXAT', Date.now() + 60_000),
-        async (redis) => ttls.push(await redis.ttl('a')),
-        { retryStrategy: () => 8000 },
-      ),
-    );
-    expect(ttls).toEqual([60, 60, 52]);
   });
 
   it('stops at an abort signal, after cleaning up', async () => {

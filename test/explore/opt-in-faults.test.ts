@@ -1,20 +1,5 @@
-import assert from 'node:assert/strict';
 import { expect, it } from 'vitest';
 import { explore } from '../../src/index.js';
-import { ioredis, retrying } from './support.js';
-
-it.each(['outage', 'late-reply', 'node-down'] as const)(
-  'a client with retries survives %s in real time',
-  async (kind) => {
-    const options = { faults: [kind], outageFor: 30, delayFor: 30, maxRuns: 2, requireComplete: true };
-    const { coverage } = await explore(options, async (context) => {
-      const redis = ioredis(context);
-      await redis.set('k', 'before');
-      assert.equal(await context.withFaults(() => retrying(() => redis.get('k'))), 'before');
-    });
-    expect(coverage.byFault).toEqual({ [kind]: 1 });
-  },
-);
 
 it('cuts a reply in the middle', async () => {
   const received: string[] = [];

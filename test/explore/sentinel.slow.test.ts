@@ -4,11 +4,54 @@ import { explore } from '../../src/index.js';
 import { runProgram } from '../cli/program.js';
 import { needs, python } from '../support/needs.js';
 import { ioredisOf, ON_SENTINEL, pays } from './sentinel-support.js';
-import { failureOf } from './support.js';
+import { captureSummaries, failureOf } from './support.js';
 
+const printed = captureSummaries();
 const redisPy = python('redis');
 
 describe('explore() on a Sentinel group', () => {
+  it('finds the write that ioredis loses in a manual failover, and replays it', async () => {
+    const scenario = pays('ioredis', 'plainly');
+    const { findings, coverage } = await failureOf(explore(ON_SENTINEL, scenario));
+    expect(findings).toMatchObject([
+      {
+        cause: 'lost-write',
+        title: 'SET order paid was acknowledged by the old primary and then lost',
+        faults: [{ kind: 'failover', command: 'SET', keys: ['order'] }],
+        story: [
+          expect.stringMatching(/^! SENTINEL FAILOVER: .*, but node 1 still accepts writes$/),
+          'SET order paid -> OK (from the old primary)',
+          expect.stringMatching(/^! node 1 becomes a replica of node [23], and drops/),
+          'afterwards: GET order -> nil',
+        ],
+        source: expect.stringMatching(/sentinel-support\.ts:\d+$/),
+        remedy: expect.stringContaining('WAIT for all replicas'),
+        schedules: 2,
+      },
+    ]);
+    expect(coverage).toMatchObject({
+      complete: true,
+      byFault: { failover: 3, crash: 1, 'sentinel-down': 1 },
+    });
+    const replay = 'failover.announced@SET.7s4r2s.1:1s';
+    const again = await failureOf(explore({ sentinel: true, replay }, scenario));
+    expect(again).toMatchObject({ runs: 1, findings: [{ cause: 'lost-write', replay }] });
+  });
+
+  it('passes a write that waits for all replicas', async () => {
+    const options = { ...ON_SENTINEL, faults: ['failover'], requireComplete: true } as const;
+    expect((await explore(options, pays('ioredis', 'with WAIT'))).coverage.covered).toBe(6);
+  });
+
+  it('lets no TTL expire in an election that the client does not see', async () => {
+    const options = { sentinel: true, virtualTime: true, faults: ['crash'], requireComplete: true } as const;
+    await explore(options, async (context) => {
+      const redis = await ioredisOf(context);
+      await redis.set('lease', 'mine', 'EX', 2);
+      assert.equal(await context.withFaults(() => redis.get('lease')), 'mine');
+    });
+  });
+
   it('finds the write that node-redis loses before the Sentinels announce a failover', async () => {
     const { findings } = await failureOf(
       explore({ ...ON_SENTINEL, faults: ['failover'] }, pays('node-redis', 'plainly')),
@@ -42,6 +85,7 @@ describe('explore() on a Sentinel group', () => {
     });
     expect(coverage).toMatchObject({ complete: true, byFault: { 'node-down': 1, outage: 1, stall: 1 } });
     expect(accepted.map(({ faults }) => faults[0]?.kind)).toEqual(['failover', 'lost-write']);
+    expect(printed).toEqual([expect.stringContaining('Accepted 2 findings')]);
   });
 
   it('finds a read from the old primary that misses a write to the new one', async () => {

@@ -1,44 +1,10 @@
-import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/index.js';
-import { ioredisOf, ON_SENTINEL, pays } from './sentinel-support.js';
+import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
 import { failureOf } from './support.js';
 
 describe('explore() on a Sentinel group', { timeout: 60_000 }, () => {
-  it('finds the write that ioredis loses in a manual failover, and replays it', async () => {
-    const scenario = pays('ioredis', 'plainly');
-    const { findings, coverage } = await failureOf(explore(ON_SENTINEL, scenario));
-    expect(findings).toMatchObject([
-      {
-        cause: 'lost-write',
-        title: 'SET order paid was acknowledged by the old primary and then lost',
-        faults: [{ kind: 'failover', command: 'SET', keys: ['order'] }],
-        story: [
-          expect.stringMatching(/^! SENTINEL FAILOVER: .*, but node 1 still accepts writes$/),
-          'SET order paid -> OK (from the old primary)',
-          expect.stringMatching(/^! node 1 becomes a replica of node [23], and drops/),
-          'afterwards: GET order -> nil',
-        ],
-        source: expect.stringMatching(/sentinel-support\.ts:\d+$/),
-        remedy: expect.stringContaining('WAIT for all replicas'),
-        schedules: 2,
-      },
-    ]);
-    expect(coverage).toMatchObject({
-      complete: true,
-      byFault: { failover: 3, crash: 1, 'sentinel-down': 1 },
-    });
-    const replay = 'failover.announced@SET.7s4r2s.1:1s';
-    const again = await failureOf(explore({ sentinel: true, replay }, scenario));
-    expect(again).toMatchObject({ runs: 1, findings: [{ cause: 'lost-write', replay }] });
-  });
-
-  it('passes a write that waits for all replicas', async () => {
-    const options = { ...ON_SENTINEL, faults: ['failover'], requireComplete: true } as const;
-    expect((await explore(options, pays('ioredis', 'with WAIT'))).coverage.covered).toBe(6);
-  });
-
   it('blames a client that connects to the address of the first primary', async () => {
     const options = { ...ON_SENTINEL, replay: 'failover.demoted@SET.7s4r2s.1:1s' };
     const { findings } = await failureOf(
@@ -69,15 +35,6 @@ describe('explore() on a Sentinel group', { timeout: 60_000 }, () => {
         remedy: expect.stringContaining('every Sentinel'),
       },
     ]);
-  });
-
-  it('lets no TTL expire in an election that the client does not see', async () => {
-    const options = { sentinel: true, virtualTime: true, faults: ['crash'], requireComplete: true } as const;
-    await explore(options, async (context) => {
-      const redis = await ioredisOf(context);
-      await redis.set('lease', 'mine', 'EX', 2);
-      assert.equal(await context.withFaults(() => redis.get('lease')), 'mine');
-    });
   });
 
   it.each([

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
+import { beforeEach, vi } from 'vitest';
 import { ExplorationFailure, type ExploreContext, type ExploreServerContext } from '../../src/index.js';
 
 export const ON_SERVER = { standalone: true, faults: ['lost-reply'] } as const;
@@ -37,4 +38,20 @@ export async function retrying(operation: () => Promise<unknown>) {
       if (attempt === 8) throw error;
     }
   }
+}
+
+/** Call it at the top of a file. @returns what explore() has printed in the current test, which then does not reach stderr. */
+export function captureSummaries(): string[] {
+  const printed: string[] = [];
+  beforeEach(() => {
+    printed.length = 0;
+    const write = process.stderr.write.bind(process.stderr);
+    const spy = vi
+      .spyOn(process.stderr, 'write')
+      .mockImplementation((text) =>
+        /^explore: /.test(String(text)) ? printed.push(String(text)) > 0 : write(text),
+      );
+    return () => spy.mockRestore();
+  });
+  return printed;
 }

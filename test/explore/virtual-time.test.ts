@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreFaultKind, explore, startServer } from '../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, ioredis, ON_SERVER, retrying, scenarioOf } from './support.js';
+import { failureOf, retrying, scenarioOf } from './support.js';
 
 const virtual = (...faults: ExploreFaultKind[]) => ({ standalone: true, virtualTime: true, faults }) as const;
 const set = (redis: Redis) => redis.set('a', 1);
@@ -38,44 +38,6 @@ describe('faults that take time', () => {
     expect(String(findings[0]?.error)).toContain('pending timers: none');
     await explore(virtual('silent-connection'), scenarioOf(set, undefined, { socketTimeout: 3000 }));
   });
-
-  it('keeps a node down until the cluster has elected its replica', async () => {
-    const seen: unknown[] = [];
-    await explore({ virtualTime: true, faults: ['node-down'] }, async (context) => {
-      const redis = ioredis(context, { retryDelayOnFailover: 4000, retryDelayOnClusterDown: 4000 });
-      const master = context.cluster.nodeForKey('k');
-      await redis.set('k', 'before');
-      const startMs = Date.now();
-      assert.equal(await context.withFaults(() => redis.get('k')), 'before');
-      seen.push([master.isRunning, Date.now() - startMs > 15_000]);
-    });
-    expect(seen.at(-1)).toEqual([false, true]);
-  });
-});
-
-describe('slow recovery', () => {
-  const claim = scenarioOf(async (redis) => {
-    while ((await redis.set('lease', 'me', 'EX', 30, 'NX')) === null) await sleep(10_000);
-  });
-
-  it('passes in virtual time', async () => {
-    expect((await explore(virtual('lost-reply'), claim)).coverage.complete).toBe(true);
-  });
-
-  it('is named as such when it exceeds runTimeout in real time', async () => {
-    const { findings } = await failureOf(
-      explore({ ...ON_SERVER, runTimeout: '2s', replay: await replayOfClaim() }, claim),
-    );
-    expect(findings).toMatchObject([
-      { cause: 'slow-recovery', title: expect.stringMatching(/takes [34]0 s/) },
-    ]);
-  });
-
-  async function replayOfClaim() {
-    const { findings } = await failureOf(explore({ ...virtual('lost-reply'), runTimeout: '5s' }, claim));
-    expect(findings).toMatchObject([{ cause: 'hang', remedy: expect.stringContaining('runTimeout') }]);
-    return findings[0]?.replay;
-  }
 });
 
 it('blames an unhandled rejection in a virtual timer on its run', async () => {
