@@ -1,7 +1,8 @@
 /**
  * Loads CommonJS files into a test runner's sandbox (Jest, vitest's vmThreads) without the runner's require(), which mocks
  * modules, forgets them, and fails between tests and after the environment is torn down. The code still sees the globals of
- * the sandbox, so fake timers work and its arrays and errors are those that assertions expect.
+ * the sandbox, so fake timers work and its arrays and errors are those that assertions expect. Only our own files and our
+ * dependencies load this way. A package of the user, such as testcontainers, is left to Node.js.
  */
 import { runInThisContext } from 'node:vm';
 
@@ -16,6 +17,9 @@ type GetBuiltin = NodeJS.Process['getBuiltinModule'];
 
 // biome-ignore lint/security/noGlobalEval: node:vm cannot compile for the context that its caller runs in.
 const evaluate: (code: string) => unknown = globalThis.eval;
+
+/** These create values that reach the user's assertions. They are plain CommonJS. */
+const DEPENDENCIES = /^(redis-parser|redis-errors|wasmoon-lua5\.1)(\/|$)/;
 
 export function isSandbox(): boolean {
   return runInThisContext('Object') !== Object;
@@ -49,13 +53,15 @@ export class SandboxLoader {
     if (loaded !== undefined) return loaded.exports;
     const { dirname, join } = this.#builtin('node:path');
     const folder = dirname(filename);
-    const require = (id: string): unknown =>
-      this.#builtin(id) ??
-      this.#loadFile(
-        /^\..*\.cjs$/.test(id)
-          ? join(folder, id)
-          : this.#builtin('node:module').createRequire(filename).resolve(id),
-      );
+    const require = (id: string): unknown => {
+      const builtin = this.#builtin(id);
+      if (builtin !== undefined) return builtin;
+      if (/^\..*\.cjs$/.test(id)) return this.#loadFile(join(folder, id));
+      const requireOutside = this.#builtin('node:module').createRequire(filename);
+      if (id.startsWith('.') || DEPENDENCIES.test(id)) return this.#loadFile(requireOutside.resolve(id));
+      shareContainerSettings();
+      return requireOutside(id);
+    };
     const module = { exports: {} };
     this.#modules.set(filename, module);
     try {
@@ -75,6 +81,13 @@ export class SandboxLoader {
       `(function (exports, require, module, __filename, __dirname) {${source}\n})\n//# sourceURL=${url}`,
     ) as Wrapper;
   }
+}
+
+/** Jest gives a test file a copy of `process.env`, which a package outside the sandbox does not see. */
+function shareContainerSettings(): void {
+  const { env } = runInThisContext('process') as NodeJS.Process;
+  for (const [name, value] of Object.entries(process.env))
+    if (/^(DOCKER|TESTCONTAINERS|RYUK)_/.test(name)) env[name] = value;
 }
 
 /** False with --disallow-code-generation-from-strings. */
