@@ -2,14 +2,15 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { differences, hasRecording, recorded, type Step } from './recording.js';
+import { differences } from './replay/play.js';
+import { type Reply, recorded, type Step } from './replay/recording.js';
 
 const OPTIONS = { version: '8.8', modules: true } as const;
 
 interface Dump {
   readonly key: string;
   readonly commands: readonly string[][];
-  readonly replies: readonly unknown[];
+  readonly replies: readonly Reply[];
   /** The replication stream, without SELECT. */
   readonly replicated: readonly string[][];
   readonly dump: string;
@@ -18,9 +19,9 @@ interface Dump {
   readonly reads: readonly Step[];
 }
 
-const readDumps = (): Dump[] => JSON.parse(recorded('dumps.json').toString());
+const readDumps = (): Dump[] => JSON.parse(recorded('dumps.json.gz').toString());
 const writesOf = ({ commands, replies }: Dump): Step[] =>
-  commands.map((cmd, at) => ({ cmd, reply: replies[at] }));
+  commands.map((cmd, at) => ({ cmd, reply: replies[at]! }));
 const dumpOf = ({ key, dump, dumpVaries }: Dump): Step[] =>
   dumpVaries ? [] : [{ cmd: ['DUMP', key], reply: `^${dump}` }];
 
@@ -33,7 +34,7 @@ async function expectReplies(url: string, stepsOf: (dump: Dump) => readonly Step
   expect(await differences(url, { id: 'dumps', steps })).toEqual([]);
 }
 
-describe.skipIf(!hasRecording)('values recorded from Redis 8.8', () => {
+describe('values recorded from Redis 8.8', () => {
   it('the same commands give the same DUMP payloads', async () => {
     await using server = await startServer(OPTIONS);
     await expectReplies(server.url, (dump) => [...writesOf(dump), ...dumpOf(dump)]);

@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { differences, hasRecording, recordedSequences, type Step } from './recording.js';
+import { differences } from './replay/play.js';
+import { recordedSequences, type Step } from './replay/recording.js';
 
-/** Every n-th sequence is replayed. Use REPLAY_STRIDE=1 after a change to a module. */
-const STRIDE = Number(process.env['REPLAY_STRIDE'] ?? 8);
 /** A JSON.MERGE that fails at its second match; see docs/modules.md. */
 const KNOWN_DIFFERENCE = 'json-1-225/6';
 
@@ -12,13 +11,13 @@ function exactIfHashed(step: Step): Step {
   return /^(BF|CF|CMS|TOPK|TDIGEST)\./i.test(String(step.cmd[0])) ? { ...step, loose: undefined } : step;
 }
 
-describe.skipIf(!hasRecording)('replies recorded from Redis 8.8', () => {
+describe('replies recorded from Redis 8.8', () => {
   it.each(['json', 'bloom'] as const)(
     'the %s module gives the same replies',
     { timeout: 300_000 },
     async (name) => {
       await using server = await startServer({ version: '8.8', modules: [name] });
-      const sequences = recordedSequences(`${name}.jsonl.gz`).filter((_, index) => index % STRIDE === 0);
+      const sequences = recordedSequences(`${name}.jsonl.gz`);
       const found: { id: string }[] = [];
       for (const sequence of sequences)
         found.push(
