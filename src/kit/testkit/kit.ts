@@ -13,6 +13,7 @@ import { Events } from './events/events.js';
 import { ActiveFaults } from './faults/active-faults.js';
 import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
+import { NameTable } from './names/name-table.js';
 import { Addresses } from './nodes/addresses.js';
 import { TestNode } from './nodes/test-node.js';
 import { whatIsInProgress } from './time/in-progress.js';
@@ -28,6 +29,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
   readonly clients: Clients = new Clients(this);
   readonly pushes: Pushes = new Pushes(this);
   readonly addresses: Addresses = new Addresses(this);
+  readonly nameTable: NameTable = new NameTable();
   readonly life: Lifecycle = new Lifecycle(this);
   readonly topology: Formed;
   readonly nodes: NodeDirectory<TestNode>;

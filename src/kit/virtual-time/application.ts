@@ -4,10 +4,12 @@ import type { Socket } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nextTurn } from '../../server/io/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
+import type { NameTable } from '../testkit/names/name-table.js';
 import { ApplicationClock } from './application-clock.js';
 import { Connections, type Destination } from './connections.js';
 import { type ApplicationParts, active, inside, trackAsyncResources } from './context.js';
 import { patchClocks, patchRandomness, patchWebAssembly, patchWebCrypto } from './globals.js';
+import { patchNames } from './named-sockets.js';
 import { wireStateOf } from './node-internals.js';
 import { Patches } from './patches.js';
 import { RealSockets } from './real-sockets.js';
@@ -21,6 +23,7 @@ import { Timers } from './timers.js';
 export interface Host {
   readonly clock: VirtualClock;
   readonly seed: number;
+  readonly nameTables: readonly NameTable[];
   destinationAt(port: number): Destination | null;
   /** The socket is a node's end of a connection. */
   belongsToNodes(socket: Socket): boolean;
@@ -87,6 +90,10 @@ export class Application implements ApplicationParts {
     this.clock.detach();
     if (this.#keepers === 0) this.#deactivate();
     this.#exchangeWithoutScope();
+  }
+
+  get nameTables(): readonly NameTable[] {
+    return this.#host?.nameTables ?? [];
   }
 
   destinationAt(port: number | undefined): Destination | null {
@@ -156,6 +163,7 @@ function install(): void {
   patchWebAssembly(patches);
   patchWebCrypto(patches);
   patchSockets(patches);
+  patchNames(patches);
   patchThreads(patches);
   patchVitest(patches);
   syncBuiltinESMExports();

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { setVirtualTimeExit } from '../../server/io/natives.js';
+import type { NameTable } from '../testkit/names/name-table.js';
 import type { ApplicationClock } from './application-clock.js';
 import type { Connections, Destination } from './connections.js';
 import { socketOfHttp2Request } from './node-internals.js';
@@ -23,6 +24,7 @@ export interface ApplicationParts {
   readonly work: RealWork;
   readonly sockets: RealSockets;
   readonly connections: Connections;
+  readonly nameTables: readonly NameTable[];
   destinationAt(port: number | undefined): Destination | null;
   onRealWrite(socket: Socket): void;
   onRealRead(socket: Socket): void;

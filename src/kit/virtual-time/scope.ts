@@ -111,6 +111,7 @@ export class Scope implements DriverHost {
       this.application.enter({
         clock: kit.pump.clock,
         seed: kit.faults.random.nextUint32(),
+        nameTables: [kit.nameTable],
         destinationAt: (port) => destinationAt(kit, port),
         belongsToNodes: (socket) => belongsToNodes(kit, socket),
         rejectCommandsOf: ({ localAddress, localPort }, reason) => {

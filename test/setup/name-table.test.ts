@@ -1,0 +1,89 @@
+import dns from 'node:dns';
+import { once } from 'node:events';
+import net from 'node:net';
+import { Redis } from 'ioredis';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Server } from '../../src/index.js';
+import { client, listening, server, sleep } from '../virtual-time/helpers.js';
+
+function named(handle: Server, name: string): string {
+  const { nameTable } = handle.parts;
+  const address = nameTable.newAddress();
+  nameTable.setRecord(name, () => ({ address }));
+  nameTable.setRoute(address, (port) =>
+    port === 7000 ? handle.primary : port === 7001 ? 'swallowed' : 'refused',
+  );
+  return address;
+}
+
+async function errorOf(port: number, host: string): Promise<Error> {
+  return (await once(net.connect(port, host), 'error'))[0];
+}
+
+describe('the name table inside inVirtualTime()', () => {
+  it('leads a name to its node, and answers both lookups', async () => {
+    const handle = await server();
+    const address = named(handle, 'cache.test');
+    await handle.inVirtualTime(async () => {
+      const redis = client({ host: 'Cache.test.', port: 7000 });
+      await redis.set('key', 'value');
+      expect(redis.stream).toMatchObject({ remoteAddress: address, remotePort: 7000 });
+      expect(await dns.promises.lookup('cache.test', { all: true })).toEqual([{ address, family: 4 }]);
+      expect(await new Promise((done) => dns.lookup('cache.test', (...all) => done(all)))).toEqual([
+        null,
+        address,
+        4,
+      ]);
+      await expect(dns.promises.lookup('cache.test', 6)).rejects.toMatchObject({ code: 'ENOTFOUND' });
+    });
+    expect(await handle.primary.command('GET', 'key')).toBe('value');
+  });
+
+  it('fails, refuses and hangs as a network does', async () => {
+    const handle = await server();
+    const address = named(handle, 'cache.test');
+    handle.parts.nameTable.setRecord('gone.test', () => ({ error: 'ENOTFOUND' }));
+    handle.parts.nameTable.setRecord('slow.test', () => 'hangs');
+    await handle.inVirtualTime(async () => {
+      expect((await errorOf(7000, 'gone.test')).message).toBe('getaddrinfo ENOTFOUND gone.test');
+      expect((await errorOf(7002, 'cache.test')).message).toBe(`connect ECONNREFUSED ${address}:7002`);
+      const hanging = [net.connect(7000, 'slow.test'), net.connect(7001, 'cache.test')];
+      await sleep(60_000);
+      expect(hanging.map(({ connecting }) => connecting)).toEqual([true, true]);
+      await Promise.all(hanging.map((socket) => once(socket.destroy(), 'close')));
+      await handle.primary.kill();
+      expect((await errorOf(7000, 'cache.test')).message).toBe(`connect ECONNREFUSED ${address}:7000`);
+    });
+  });
+
+  it('checks a certificate against the name that the client asked for', async () => {
+    const handle = await server({ tls: true });
+    named(handle, 'cache.test');
+    await handle.inVirtualTime(async () => {
+      const redis = new Redis({ host: 'cache.test', port: 7000, tls: { ca: handle.tls?.ca } });
+      onTestFinished(() => redis.disconnect());
+      expect((await once(redis, 'error'))[0]).toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
+    });
+  });
+
+  it('leaves the other ports of a redirected host to the real world', async () => {
+    const handle = await server();
+    const port = await listening(net.createServer((socket) => socket.end('real')));
+    handle.parts.nameTable.redirects = {
+      routeOf: (_host, wanted) => (wanted === 7000 ? handle.primary : undefined),
+      hasName: (name) => name === 'both.test',
+      tlsAt: () => undefined,
+    };
+    await handle.inVirtualTime(async () => {
+      const { address } = await dns.promises.lookup('both.test');
+      expect(await client({ host: address, port: 7000 }).ping()).toBe('PONG');
+      const asked: string[] = [];
+      const lookup: net.LookupFunction = (name, options, done) => {
+        asked.push(name);
+        dns.lookup('127.0.0.1', options, done);
+      };
+      expect(String(await once(net.connect({ host: address, port, lookup }), 'data'))).toBe('real');
+      expect(asked).toEqual(['both.test']);
+    });
+  });
+});
