@@ -89,6 +89,15 @@ export function server(release: string): Program {
   return found(release, file && join(folder, file), 'run .ci/newer-servers');
 }
 
+/** The `postgres` program, with `initdb` beside it. Debian keeps both off the PATH. */
+export function postgres(): Program {
+  const debian = '/usr/lib/postgresql';
+  const installed = (existsSync(debian) ? readdirSync(debian) : []).map((one) =>
+    join(debian, one, 'bin/postgres'),
+  );
+  return found('postgres', [...onPath('postgres'), ...installed.filter(isExecutable)][0]);
+}
+
 export function browser(): Program {
   return program('chromium', 'chromium-browser', 'google-chrome');
 }
@@ -108,7 +117,7 @@ export function registry(): Need {
 }
 
 function found(name: string, path: string | undefined, remedy = 'install what is missing'): Program {
-  const dependsOnLoad = /^(redis-server|valkey-server|chromium)/.test(name);
+  const dependsOnLoad = /^(redis-server|valkey-server|chromium|postgres)/.test(name);
   return { name, path: path ?? '', isMet: path !== undefined, remedy, dependsOnLoad };
 }
 
