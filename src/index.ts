@@ -34,6 +34,7 @@ export type { ClusterSnapshot } from './api/types/snapshot.js';
 export type {
   AdvanceOptions,
   FakeTimers,
+  OutsidePeers,
   ResetOptions,
   StepOptions,
   VirtualTime,

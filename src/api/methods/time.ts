@@ -79,7 +79,7 @@ export const TIME_METHODS = {
       ),
       maxHold: optional(duration(), 'Real time for which real work stops the clock. Default 2s.'),
       outsidePeers: optional(
-        oneOf('real-time', 'replies-only'),
+        oneOf('real-time', 'replies-only', 'databases', 'always-real-time'),
         'What an open socket to another peer means.',
       ),
     }),

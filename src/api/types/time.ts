@@ -49,12 +49,20 @@ export interface VirtualTimeOptions {
    * at real speed until they end. Default `'2s'`.
    */
   readonly maxHold?: Duration;
-  /**
-   * What an open socket to a peer outside, such as a database, means for the clock. With `'real-time'` (the default), time passes
-   * at real speed. With `'replies-only'`, it is held from a write until the first bytes of the reply, and jumps otherwise.
-   */
-  readonly outsidePeers?: 'real-time' | 'replies-only';
+  /** What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`. */
+  readonly outsidePeers?: OutsidePeers;
 }
+
+/**
+ * What an open socket to a peer outside means for the virtual clock.
+ *
+ * - `'real-time'`: time passes at real speed while such a socket is open, and jumps when none is.
+ * - `'databases'`: the same, except that the clock jumps while PostgreSQL, MySQL or MongoDB owes no reply.
+ * - `'always-real-time'`: the clock never jumps or stops, so it agrees with the clock of a database. `advance()` takes real time.
+ * - `'replies-only'`: the clock is held from a write until the first bytes of the reply, and jumps otherwise. A reply that pauses
+ *   can be overtaken by a timeout.
+ */
+export type OutsidePeers = 'real-time' | 'replies-only' | 'databases' | 'always-real-time';
 
 /** The argument of the function that `inVirtualTime()` runs. */
 export interface VirtualTime {
