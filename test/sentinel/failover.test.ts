@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
 import { formatCtime } from '../../src/server/sentinel/ctime.js';
-import { idleUntilMs } from '../../src/server/sentinel/idle.js';
+import { sentinelIdleUntilMs } from '../../src/server/sentinel/idle.js';
 import { sentinelMode, sentinelOf } from '../../src/server/sentinel/index.js';
 import { type Machine, World } from '../node/world.js';
 import { deploy, eventsOf } from './deployment.js';
@@ -39,7 +39,7 @@ describe('Sentinel', () => {
     world.pass(25_000);
     expect(primary.ask('INFO replication')).toContain('master_port:7002');
     for (const { node } of sentinels)
-      expect(idleUntilMs(sentinelOf(node), 20_000)).toBe(Number.POSITIVE_INFINITY);
+      expect(sentinelIdleUntilMs(sentinelOf(node), 20_000)).toBe(Number.POSITIVE_INFINITY);
   });
 
   test('does not fail over without a majority, even with a quorum of 1', () => {

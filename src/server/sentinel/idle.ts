@@ -19,18 +19,18 @@ import { LONGEST_GAP_MS } from './ticks.js';
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * @param quietMs the time since the last change to any node or link.
+ * @param unchangedMs the time since the last change to any node or link.
  * @returns the next time at which the Sentinel has more to do than heartbeats; null when it has now.
  */
-export function idleUntilMs(state: SentinelState, quietMs: number): number | null {
+export function sentinelIdleUntilMs(state: SentinelState, unchangedMs: number): number | null {
   const { nowMs, periods } = state;
   const roundMs = Math.max(periods['ping-period'], periods['publish-period'], periods['ask-period']);
-  if (state.isTilted || quietMs < roundMs + LONGEST_GAP_MS) return null;
+  if (state.isTilted || unchangedMs < roundMs + LONGEST_GAP_MS) return null;
   let untilMs = NEVER;
   for (const primary of state.primaries.values()) {
     untilMs = Math.min(untilMs, failoverDeadlineMs(state, primary));
     for (const instance of primary.instances)
-      untilMs = Math.min(untilMs, deadlineMs(state, instance, nowMs - quietMs));
+      untilMs = Math.min(untilMs, deadlineMs(state, instance, nowMs - unchangedMs));
   }
   return untilMs > nowMs ? untilMs : null;
 }

@@ -1,8 +1,8 @@
 /**
- * Moves the clock, and skips time in which the nodes only exchange heartbeats.
+ * Moves the clock, and skips time in which the nodes only exchange heartbeats. src/DESIGN.md has a table of the cases.
  *
  * Which node pinged which one last decides when a later failure is detected. So that skipping cannot change that, the run has a
- * checkpoint every few seconds. At the last checkpoint of a rest the heartbeat state is drawn again from the seed, whether the time
+ * checkpoint every few seconds. At the last checkpoint of an idle time the heartbeat state is drawn again from the seed, whether the time
  * before it was skipped or not. That erases the difference, and also that between one long advance and several short ones.
  */
 import { completeGossip } from '../../../server/cluster/index.js';
@@ -12,17 +12,14 @@ import type { Node } from '../../../server/node/node.js';
 import type { VirtualClock } from '../../../server/time/virtual-clock.js';
 import type { Network } from '../../../server/virtual-network/network.js';
 import type { Core } from '../core.js';
-import { type Rest, restOf } from './rest.js';
+import { type IdleState, idleStateOf, MARGIN_MS, MIN_SKIP_MS } from './idle-state.js';
+import { LastChange } from './last-change.js';
 
 /** advance() skips only whole seconds, so that all crons keep their phases. */
 const LOOK_MS = 1000;
 const CHECKPOINT_MS = 5000;
 const RETRY_MS = 250;
-/** Between two commands, a shorter time costs less to run than to prove idle. */
-const SHORTEST_GAP_MS = 200;
 const ACK_PERIOD_MS = 1000;
-/** Runs after any activity and after a skip: time for acknowledgements, the AOF's fsync and the rates in INFO. */
-const MARGIN_MS = 2000;
 /** Runs after a skip under faults, so that delayed pings are in flight and broken links are being retried again. Also after many keys expired at once. */
 const LONG_MARGIN_MS = 20_000;
 /** Deleting this many keys at once does not grow the buffers of replicas. */
@@ -35,13 +32,11 @@ export class IdleTime {
   readonly #pump: RealTimePump;
   readonly #clock: VirtualClock;
   readonly #network: Network;
-  /** On the steady clock. */
-  #quietSinceMs = 0;
-  #activity = 0;
+  /** The last event, client traffic, change of faults, or message that a fault or a recording counts. */
+  readonly #lastActivity = new LastChange(0);
+  /** The same without client traffic, but with changes of the configuration and writes to an AOF. */
+  readonly #lastChange = new LastChange(0);
   #skippedMs = 0;
-  /** On the steady clock: the last event, change of faults or configuration, or write to an AOF. */
-  #unchangedSinceMs = 0;
-  #changes = 0;
   /** On the steady clock: when stepBetweenCommands() next tries to skip, unless a client comes first. */
   #retryAtMs = 0;
 
@@ -51,9 +46,7 @@ export class IdleTime {
     this.#pump = pump;
     this.#clock = pump.clock;
     this.#network = network;
-    log.onEvent(() => {
-      this.#quietSinceMs = pump.clock.steadyMs();
-    });
+    log.onEvent(() => this.#lastActivity.mark(pump.clock.steadyMs()));
   }
 
   /** Makes keys expire at their deadlines, or on the next cron tick again. */
@@ -72,7 +65,7 @@ export class IdleTime {
     clock.advanceTo(nextMs);
     const skippedMs = (skips ? this.#kit.topology.heartbeats?.skip?.(targetMs) : null) ?? null;
     if (skippedMs !== null) this.#skippedMs += skippedMs;
-    else if (nextMs === lookAtMs) this.#look(targetMs, skips);
+    else if (nextMs === lookAtMs) this.#skipToCheckpoint(targetMs, skips);
   }
 
   /** Moves towards `targetMs` without heartbeats, if the topology can do that now. @returns the condition's last answer. */
@@ -85,30 +78,28 @@ export class IdleTime {
    * seconds, because no other way of passing the same time has to give the same result.
    */
   stepBetweenCommands(targetMs: number): void {
-    const activity = this.#activity;
-    this.#noteActivity();
-    const isDue = activity !== this.#activity || this.#clock.steadyMs() >= this.#retryAtMs;
-    if (!isDue || !this.#skipGap(targetMs)) this.step(targetMs, true);
+    const isDue = this.#noteActivity() || this.#clock.steadyMs() >= this.#retryAtMs;
+    if (!isDue || !this.#skipBetweenCommands(targetMs)) this.step(targetMs, true);
   }
 
   /** Skips to the target or to the nodes' next deadline, and runs what is due then. @returns false if nothing happened. */
-  #skipGap(targetMs: number): boolean {
+  #skipBetweenCommands(targetMs: number): boolean {
     const clock = this.#clock;
     this.#retryAtMs = clock.steadyMs() + RETRY_MS;
     const limitMs = Math.min(targetMs, clock.nextEventMs) - clock.nowMs();
-    if (!this.#hasSettled() || limitMs < SHORTEST_GAP_MS) return false;
+    if (!this.#isPastMargin() || limitMs < MIN_SKIP_MS) return false;
     if (limitMs >= ACK_PERIOD_MS && !this.#acknowledgeWrites()) return true;
-    const rest = this.#skippableRest();
-    if (rest?.isProven !== true) return false;
-    const gapMs = Math.min(limitMs, rest.untilMs - 1 - clock.nowMs());
-    if (gapMs < SHORTEST_GAP_MS) return false;
-    clock.skip(gapMs);
-    passIdly(rest.nodes, gapMs);
-    const states = rest.nodes.flatMap(({ cluster }) => cluster?.state ?? []);
+    const idle = this.#skippableState();
+    if (idle?.isProven !== true) return false;
+    const skipMs = Math.min(limitMs, idle.untilMs - 1 - clock.nowMs());
+    if (skipMs < MIN_SKIP_MS) return false;
+    clock.skip(skipMs);
+    passIdly(idle.nodes, skipMs);
+    const states = idle.nodes.flatMap(({ cluster }) => cluster?.state ?? []);
     if (states.length > 0) completeGossip(states);
     this.#retryAtMs = 0;
-    // The deadline is a millisecond later, unless the gap has ended before it.
-    clock.advanceTo(clock.nowMs() + Number(gapMs < limitMs));
+    // The deadline is a millisecond later, unless the skip has ended before it.
+    clock.advanceTo(clock.nowMs() + Number(skipMs < limitMs));
     return true;
   }
 
@@ -134,13 +125,12 @@ export class IdleTime {
   /** True when the nodes will never do more than exchange heartbeats, unless a client or the test acts. */
   hasNothingAhead(): boolean {
     this.#noteActivity();
-    const untilMs = (this.#hasSettled() ? this.#skippableRest()?.untilMs : null) ?? 0;
+    const untilMs = (this.#isPastMargin() ? this.#skippableState()?.untilMs : null) ?? 0;
     return Math.min(untilMs, this.#clock.nextEventMs) === Number.POSITIVE_INFINITY;
   }
 
   /** True if the last change is a margin ago. */
-  #hasSettled(): boolean {
-    const steadyMs = this.#clock.steadyMs();
+  #isPastMargin(): boolean {
     let changes = this.#kit.log.total + this.#network.notable + this.#network.changes;
     for (const { process } of this.#kit.members) {
       if (!process.isRunning) continue;
@@ -148,16 +138,18 @@ export class IdleTime {
       // The nodes' state shows a write that is not acknowledged or saved yet, but not one that waits for the AOF's fsync.
       changes += config.changes + (config.values.appendonly ? keyspace.dirty : 0);
     }
-    if (changes !== this.#changes) this.#unchangedSinceMs = steadyMs;
-    this.#changes = changes;
-    return steadyMs - this.#unchangedSinceMs >= MARGIN_MS;
+    return this.#lastChange.unchangedMs(this.#clock.steadyMs(), changes) >= MARGIN_MS;
   }
 
-  #skippableRest(): Rest | null {
+  #skippableState(): IdleState | null {
+    const idle = this.#state();
+    return idle?.isSkippable === true ? idle : null;
+  }
+
+  #state(): IdleState | null {
     const { members, topology } = this.#kit;
-    const quietMs = this.#clock.steadyMs() - this.#quietSinceMs;
-    const rest = restOf(members, this.#network, topology.heartbeats, quietMs);
-    return rest?.isSkippable === true ? rest : null;
+    const unchangedMs = this.#lastActivity.unchangedMs(this.#clock.steadyMs());
+    return idleStateOf(members, this.#network, topology.heartbeats, unchangedMs);
   }
 
   /** Moves towards `targetMs` without yielding to the event loop, and gives up if that takes too long. */
@@ -170,26 +162,26 @@ export class IdleTime {
     this.expireOnTime(wasOnTime);
   }
 
-  #look(targetMs: number, skips: boolean): void {
+  #skipToCheckpoint(targetMs: number, skips: boolean): void {
     const clock = this.#clock;
     this.#noteActivity();
     const nowMs = clock.nowMs();
-    const quietMs = clock.steadyMs() - this.#quietSinceMs;
+    const unchangedMs = this.#lastActivity.unchangedMs(clock.steadyMs());
     const isCheckpoint = clock.runMs % CHECKPOINT_MS === 0;
-    const maySkip = skips && quietMs >= MARGIN_MS && this.#lastCheckpointMs(targetMs) - MARGIN_MS > nowMs;
+    const maySkip = skips && unchangedMs >= MARGIN_MS && this.#lastCheckpointMs(targetMs) - MARGIN_MS > nowMs;
     if (!isCheckpoint && !maySkip) return;
-    const rest = restOf(this.#kit.members, this.#network, this.#kit.topology.heartbeats, quietMs);
-    if (rest === null) return;
-    const checkpointMs = this.#lastCheckpointMs(Math.min(targetMs, clock.nextEventMs - 1, rest.untilMs - 1));
-    const expiresMany = rest.nodes.some(
+    const idle = this.#state();
+    if (idle === null) return;
+    const checkpointMs = this.#lastCheckpointMs(Math.min(targetMs, clock.nextEventMs - 1, idle.untilMs - 1));
+    const expiresMany = idle.nodes.some(
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
-    const durationMs = checkpointMs - (rest.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS) - nowMs;
+    const durationMs = checkpointMs - (idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS) - nowMs;
     if (isCheckpoint && checkpointMs <= nowMs) {
-      this.#restartHeartbeats(rest.nodes);
-    } else if (maySkip && rest.isSkippable && durationMs > 0) {
+      this.#restartHeartbeats(idle.nodes);
+    } else if (maySkip && idle.isSkippable && durationMs > 0) {
       clock.skip(durationMs);
-      passIdly(rest.nodes, durationMs);
+      passIdly(idle.nodes, durationMs);
       this.#skippedMs += durationMs;
     }
   }
@@ -205,10 +197,9 @@ export class IdleTime {
     this.#network.wakeCrons();
   }
 
-  /** Client traffic, a change of faults, or a message that a fault or a recording counts. */
-  #noteActivity(): void {
+  /** @returns true if there was any since the last call. */
+  #noteActivity(): boolean {
     const activity = this.#pump.traffic + this.#network.notable + this.#network.changes;
-    if (activity !== this.#activity) this.#quietSinceMs = this.#clock.steadyMs();
-    this.#activity = activity;
+    return this.#lastActivity.look(activity, this.#clock.steadyMs());
   }
 }

@@ -39,7 +39,7 @@ export const clockOwners = new WeakMap<RealTimePump, ClockOwner>();
 export class TimeControl implements BackendTime {
   /** Real time for which clients are waited for, unless the test says how long. */
   readonly patienceMs: number = 5000;
-  /** Knows which stretches of time may be left out; null: every heartbeat is lived through. */
+  /** Skips idle time; null: every heartbeat runs. */
   idleTime: IdleTime | null = null;
   /** A turn of the event loop in other processes and threads, whose clients go along. */
   readonly turnsElsewhere = new Set<() => Promise<void>>();
@@ -61,7 +61,7 @@ export class TimeControl implements BackendTime {
   /**
    * Moves virtual time forward, firing every timer on the way.
    * @param timers go along in step.
-   * @param skipsIdle heartbeats of long stretches in which nothing else happens are left out.
+   * @param skipsIdle idle time is skipped.
    * @throws RedisTestClusterError INVALID_ARGUMENT when that is after the end of time.
    */
   async advanceBy(durationMs: number, timers: SteppedTimers | null = null, skipsIdle = false): Promise<void> {

@@ -1,23 +1,21 @@
 /**
  * Idle time of a Sentinel group. Without network faults its heartbeats repeat exactly, so skipping them needs no checkpoints, and
- * works while nodes are down, up to the next timeout. Under faults testkit/time/idle-time.ts skips after a quiet minute.
+ * works while nodes are down, up to the next timeout. Under faults testkit/time/idle-time.ts skips after a minute without a change.
  */
-import { isIdle, nextDeadlineMs, noticesExpiry, passIdly } from '../../../server/node/lifecycle/idle.js';
+import { isIdle, passIdly } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import { HELLO_CHANNEL } from '../../../server/replication/primary-side.js';
-import { idleUntilMs, lastInfoRoundMs } from '../../../server/sentinel/idle.js';
+import { lastInfoRoundMs, sentinelIdleUntilMs } from '../../../server/sentinel/idle.js';
 import { type Sentinel, sentinelOf } from '../../../server/sentinel/sentinel.js';
 import { globMatches } from '../../../server/structures/glob.js';
 import type { Core } from '../../testkit/core.js';
+import { idleUntilMs, MARGIN_MS, MIN_SKIP_MS } from '../../testkit/time/idle-state.js';
+import { LastChange } from '../../testkit/time/last-change.js';
 import type { Heartbeats } from '../../testkit/topology.js';
 
 const SECOND_MS = 1000;
-/** Runs after a change and before the end of an advance: time for a round of heartbeats, acknowledgements and the AOF's fsync. */
-const MARGIN_MS = 2000;
 /** No divisor of a second, so that retries do not always meet the same heartbeat in flight. */
 const RETRY_MS = 130;
-/** Less is not worth suspending the Sentinels for. */
-const SHORTEST_SUSPENSION_MS = 200;
 /** The longest suspension. Clients and the event loop wait meanwhile. */
 const LONGEST_SUSPENSION_MS = 30_000;
 /** A condition may depend on the time alone. */
@@ -25,23 +23,11 @@ const ASK_MS = 100;
 
 type Answer = boolean | Promise<boolean>;
 
-interface Stretch {
+interface Skip {
   /** The running nodes. */
   readonly nodes: readonly Node[];
   readonly sentinels: readonly Sentinel[];
   readonly durationMs: number;
-}
-
-/** When a growing count was last seen to grow, on the steady clock. */
-class LastChange {
-  #count = -1;
-  #atMs = 0;
-
-  quietMs(count: number, steadyMs: number): number {
-    if (count !== this.#count) this.#atMs = steadyMs;
-    this.#count = count;
-    return steadyMs - this.#atMs;
-  }
 }
 
 export class SentinelHeartbeats implements Heartbeats {
@@ -66,7 +52,7 @@ export class SentinelHeartbeats implements Heartbeats {
     let changes = this.#changes;
     for (const { process } of this.#kit.members)
       if (process.isRunning) changes += process.node.config.changes;
-    return idleUntilOf(node, this.#lastChange.quietMs(changes, this.#kit.pump.clock.steadyMs()));
+    return idleUntilOf(node, this.#lastChange.unchangedMs(this.#kit.pump.clock.steadyMs(), changes));
   }
 
   restart(): void {
@@ -77,23 +63,23 @@ export class SentinelHeartbeats implements Heartbeats {
     const { clock } = this.#kit.pump;
     if (!this.#repeatsExactly) return null;
     const reportsAttempts = clock.steadyMs() - this.#attemptAtMs <= SECOND_MS;
-    const stretch = this.#findStretch(targetMs - MARGIN_MS, reportsAttempts);
-    if (stretch === null) return 0;
+    const skip = this.#planSkip(targetMs - MARGIN_MS, reportsAttempts);
+    if (skip === null) return 0;
     if (reportsAttempts) {
-      this.#whileSuspended(stretch, (endMs) => clock.advanceTo(endMs));
+      this.#whileSuspended(skip, (endMs) => clock.advanceTo(endMs));
     } else {
-      clock.skip(stretch.durationMs);
-      passIdly(stretch.nodes, stretch.durationMs);
+      clock.skip(skip.durationMs);
+      passIdly(skip.nodes, skip.durationMs);
     }
-    return stretch.durationMs;
+    return skip.durationMs;
   }
 
   runUntil(condition: () => Answer, targetMs: number): Answer {
     const { pump } = this.#kit;
     const { clock } = pump;
-    const stretch = this.#repeatsExactly ? this.#findStretch(targetMs - MARGIN_MS, true) : null;
-    if (stretch === null) return false;
-    return this.#whileSuspended(stretch, (endMs) => {
+    const skip = this.#repeatsExactly ? this.#planSkip(targetMs - MARGIN_MS, true) : null;
+    if (skip === null) return false;
+    return this.#whileSuspended(skip, (endMs) => {
       const before = this.#changes + pump.traffic;
       while (clock.nowMs() < endMs && !pump.isStopped && this.#changes + pump.traffic === before) {
         pump.jumpTo(Math.min(endMs, clock.nowMs() + ASK_MS, clock.nextDueAtMs() ?? endMs));
@@ -121,33 +107,32 @@ export class SentinelHeartbeats implements Heartbeats {
    * The time from now on in which there are only heartbeats; null if there is too little.
    * @param suspends the data nodes will run meanwhile. Otherwise it is whole seconds, so that all crons keep their phases.
    */
-  #findStretch(limitMs: number, suspends: boolean): Stretch | null {
+  #planSkip(limitMs: number, suspends: boolean): Skip | null {
     const { pump, members } = this.#kit;
     const { clock } = pump;
     const steadyMs = clock.steadyMs();
-    const quietMs = this.#lastChangeOrCommand.quietMs(this.#changes + pump.traffic, steadyMs);
-    if (quietMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
+    const unchangedMs = this.#lastChangeOrCommand.unchangedMs(steadyMs, this.#changes + pump.traffic);
+    if (unchangedMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
     this.#retryAtMs = steadyMs + RETRY_MS;
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
     // A primary would replicate hellos between its other commands.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
-    const countsExpiry = nodes.some(noticesExpiry);
-    let endMs = Math.min(limitMs, clock.nextEventMs);
+    const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>
+      isIdle(node) ? idleUntilOf(node, unchangedMs) : null,
+    );
+    if (untilMs === null) return null;
+    let endMs = Math.min(limitMs, clock.nextEventMs, untilMs);
     if (suspends) endMs = Math.min(endMs, clock.nowMs() + LONGEST_SUSPENSION_MS);
-    for (const node of nodes) {
-      const untilMs = isIdle(node) ? idleUntilOf(node, quietMs) : null;
-      if (untilMs === null) return null;
-      endMs = Math.min(endMs, untilMs, nextDeadlineMs(node, countsExpiry));
-    }
     const sentinels = nodes.filter(({ sentinel }) => sentinel !== null).map(sentinelOf);
-    const gapMs = Math.min(endMs, ...sentinels.map((one) => lastInfoRoundMs(one, endMs))) - 1 - clock.nowMs();
-    const durationMs = suspends ? gapMs : gapMs - (gapMs % SECOND_MS);
-    this.#retryAtMs = steadyMs + Math.max(gapMs + 1, RETRY_MS);
-    return durationMs < SHORTEST_SUSPENSION_MS ? null : { nodes, sentinels, durationMs };
+    const idleMs =
+      Math.min(endMs, ...sentinels.map((one) => lastInfoRoundMs(one, endMs))) - 1 - clock.nowMs();
+    const durationMs = suspends ? idleMs : idleMs - (idleMs % SECOND_MS);
+    this.#retryAtMs = steadyMs + Math.max(idleMs + 1, RETRY_MS);
+    return durationMs < MIN_SKIP_MS ? null : { nodes, sentinels, durationMs };
   }
 
-  /** Leaves out only the Sentinels' heartbeats while `run` moves the clock, at most to the end of the stretch. */
-  #whileSuspended<Result>({ nodes, sentinels, durationMs }: Stretch, run: (endMs: number) => Result): Result {
+  /** Leaves out only the Sentinels' heartbeats while `run` moves the clock, at most to the end of the skip. */
+  #whileSuspended<Result>({ nodes, sentinels, durationMs }: Skip, run: (endMs: number) => Result): Result {
     const { clock } = this.#kit.pump;
     const startMs = clock.steadyMs();
     for (const sentinel of sentinels) {
@@ -168,10 +153,10 @@ export class SentinelHeartbeats implements Heartbeats {
   }
 }
 
-function idleUntilOf(node: Node, quietMs: number): number | null {
+function idleUntilOf(node: Node, unchangedMs: number): number | null {
   // During CLIENT PAUSE the next hello blocks its link, and the PINGs behind it.
   if (node.pause.active !== null) return null;
-  if (node.sentinel !== null) return idleUntilMs(sentinelOf(node), quietMs);
+  if (node.sentinel !== null) return sentinelIdleUntilMs(sentinelOf(node), unchangedMs);
   return showsHeartbeats(node) ? null : Number.POSITIVE_INFINITY;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Whether the nodes are at rest: they exchange heartbeats, and nothing will follow from those.
+ * Whether the nodes are idle, and until when: they exchange heartbeats, and nothing will follow from those.
  *
  * Without network faults their state proves it. With a partition, a paused node or a cluster that is down it does not, and the
- * nodes count as at rest once nothing has happened for several node timeouts.
+ * nodes count as idle once nothing has happened for several node timeouts.
  */
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
@@ -13,13 +13,21 @@ import type { Network } from '../../../server/virtual-network/network.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Heartbeats } from '../topology.js';
 
-/** The quiet time that stands in for a proof: at least this long, and this many node timeouts or replication ping periods. */
-const QUIET_MS = 30_000;
-const QUIET_PERIODS = 4;
-/** A fault may drop a failure report forever. It is awaited for this many quiet times. */
+/**
+ * Runs after a change and at the end of an advance. Acknowledgements, the AOF's fsync and the rates in INFO each take up to a second
+ * and can follow each other, so less would leave one of them undone. More only costs time.
+ */
+export const MARGIN_MS = 2000;
+/** A shorter time costs less to run than to prove idle. */
+export const MIN_SKIP_MS = 200;
+
+/** The time without a change that stands in for a proof: at least this long, and this many node timeouts or replication ping periods. */
+const MIN_UNCHANGED_MS = 30_000;
+const UNCHANGED_PERIODS = 4;
+/** A fault may drop a failure report forever. It is awaited for this many of those times. */
 const REPORT_PATIENCE = 10;
 
-export interface Rest {
+export interface IdleState {
   /** The running nodes. */
   readonly nodes: readonly Node[];
   /** The first time at which one of them has more to do than heartbeats; may be infinite, or in the past. */
@@ -31,15 +39,15 @@ export interface Rest {
 }
 
 /**
- * @param quietMs virtual time since the last event, client command or change of faults.
- * @returns null when they are not at rest.
+ * @param unchangedMs virtual time since the last event, client command or change of faults.
+ * @returns null when they are not idle.
  */
-export function restOf(
+export function idleStateOf(
   members: readonly TestNode[],
   network: Network,
   heartbeats: Heartbeats | null,
-  quietMs: number,
-): Rest | null {
+  unchangedMs: number,
+): IdleState | null {
   const nodes: Node[] = [];
   const states = new Map<string, ClusterState>();
   let isFaultless = network.isFaultless;
@@ -53,24 +61,26 @@ export function restOf(
     nodes.push(node);
     if (node.cluster !== null) states.set(node.cluster.state.myself.id, node.cluster.state);
   }
-  const neededMs = neededQuietMs(nodes);
-  const isQuiet = quietMs >= neededMs;
-  if (!isFaultless && !isQuiet) return null;
+  const neededMs = neededUnchangedMs(nodes);
+  const isAssumed = unchangedMs >= neededMs;
+  if (!isFaultless && !isAssumed) return null;
   const isCluster = states.size > 0;
-  if (isCluster && quietMs < REPORT_PATIENCE * neededMs && awaitsFailureReports(states)) return null;
+  if (isCluster && unchangedMs < REPORT_PATIENCE * neededMs && awaitsFailureReports(states)) return null;
   const isProven = isFaultless && (!isCluster || haveConverged(states)) && replicateSteadily(nodes);
-  if ((!isProven && !isQuiet) || knowsOutsiders(members, states)) return null;
-  const untilMs = firstDeadlineMs(nodes, heartbeats, network.clock.nowMs());
+  if ((!isProven && !isAssumed) || knowsOutsiders(members, states)) return null;
+  const untilMs = idleUntilMs(nodes, network.clock.nowMs(), (node) =>
+    heartbeats === null ? Number.POSITIVE_INFINITY : heartbeats.idleUntilMs(node),
+  );
   if (untilMs === null) return null;
   const isSkippable =
-    (isQuiet || !network.hasFrameListeners) &&
+    (isAssumed || !network.hasFrameListeners) &&
     nodes.every(isIdle) &&
     haveBothEnds(nodes) &&
     (isProven || !nodes.some((node) => hasSilentLink(node, neededMs / 2)));
   return { nodes, untilMs, isProven, isSkippable };
 }
 
-function neededQuietMs(nodes: readonly Node[]): number {
+function neededUnchangedMs(nodes: readonly Node[]): number {
   let periodMs = 0;
   for (const {
     cluster,
@@ -79,24 +89,25 @@ function neededQuietMs(nodes: readonly Node[]): number {
     periodMs = Math.max(periodMs, values['repl-ping-replica-period'] * 1000);
     if (cluster !== null) periodMs = Math.max(periodMs, values['cluster-node-timeout']);
   }
-  return Math.max(QUIET_MS, QUIET_PERIODS * periodMs);
+  return Math.max(MIN_UNCHANGED_MS, UNCHANGED_PERIODS * periodMs);
 }
 
-/** On the shared clock; null when a handshake, a failover or a slot migration is in progress. */
-function firstDeadlineMs(
+/**
+ * The rule for every skip: it ends before the first deadline of any node.
+ * @param protocolUntilMs a node's next deadline in the protocol of its topology, by its own clock; null when it is busy now.
+ * @returns a time on the shared clock; null when a handshake, a failover or a slot migration is in progress.
+ */
+export function idleUntilMs(
   nodes: readonly Node[],
-  heartbeats: Heartbeats | null,
   nowMs: number,
+  protocolUntilMs: (node: Node) => number | null,
 ): number | null {
   const countsExpiry = nodes.some(noticesExpiry);
   let firstMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {
-    const idleUntilMs = heartbeats === null ? Number.POSITIVE_INFINITY : heartbeats.idleUntilMs(node);
-    if (idleUntilMs === null) return null;
-    firstMs = Math.min(
-      firstMs,
-      Math.min(idleUntilMs, nextDeadlineMs(node, countsExpiry)) - node.nowMs() + nowMs,
-    );
+    const untilMs = protocolUntilMs(node);
+    if (untilMs === null) return null;
+    firstMs = Math.min(firstMs, Math.min(untilMs, nextDeadlineMs(node, countsExpiry)) - node.nowMs() + nowMs);
   }
   return firstMs;
 }
