@@ -45,7 +45,7 @@ const cases: [error: Expected, ...command: string[]][] = [
   [errors.invalidExpireTime('set'), 'SET', 'k', 'v', 'EX', '0'],
   [errors.invalidExpireTime('expire'), 'EXPIRE', 'string', '9223372036854775807'],
   [errors.wrongArity('get'), 'GET'],
-  [errors.wrongSubcommandArity('config', 'get'), 'CONFIG', 'GET'],
+  [errors.wrongArity('config|get'), 'CONFIG', 'GET'],
   [errors.wrongArity('config'), 'CONFIG'],
   [errors.unknownSubcommand('config', 'NoSuch'), 'config', 'NoSuch', 'x'],
   [errors.unknownSubcommand('CONFIG', `x\0${'y'.repeat(10)}`), 'CONFIG', `x\0${'y'.repeat(10)}`],
@@ -133,7 +133,7 @@ describeParity('error texts of redis-server', () => {
     subscriber.send('SUBSCRIBE', 'channel');
     await subscriber.nextPush();
     const reply = await subscriber.raw('CONFIG', 'GET', 'port');
-    expect(reply.toString()).toBe(encodeReply(errors.notAllowedWhileSubscribed('config|get'), 2));
+    expect(reply.toString()).toBe(encodeReply(errors.notForSubscribers('config|get'), 2));
   });
 
   it('of a server that has too little memory, too few replicas or is a replica itself', async () => {

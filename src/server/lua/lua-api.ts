@@ -27,7 +27,6 @@ export interface LuaApi {
   lua_type(state: Pointer, index: number): number;
   lua_isnumber(state: Pointer, index: number): number;
   lua_iscfunction(state: Pointer, index: number): number;
-  lua_rawequal(state: Pointer, first: number, second: number): number;
   lua_toboolean(state: Pointer, index: number): number;
   lua_tonumber(state: Pointer, index: number): number;
   lua_tointeger(state: Pointer, index: number): number;
@@ -48,7 +47,6 @@ export interface LuaApi {
   lua_createtable(state: Pointer, arraySize: number, recordSize: number): void;
 
   lua_gettable(state: Pointer, index: number): void;
-  lua_settable(state: Pointer, index: number): void;
   lua_rawget(state: Pointer, index: number): void;
   lua_rawset(state: Pointer, index: number): void;
   lua_rawgeti(state: Pointer, index: number, position: number): void;
@@ -56,10 +54,7 @@ export interface LuaApi {
   lua_getfield(state: Pointer, index: number, name: Pointer): void;
   lua_setfield(state: Pointer, index: number, name: Pointer): void;
   lua_next(state: Pointer, index: number): number;
-  lua_getmetatable(state: Pointer, index: number): number;
   lua_setmetatable(state: Pointer, index: number): number;
-  lua_getfenv(state: Pointer, index: number): void;
-  lua_setfenv(state: Pointer, index: number): number;
 
   luaL_loadbuffer(state: Pointer, bytes: Pointer, length: number, name: Pointer): number;
   lua_call(state: Pointer, argumentCount: number, resultCount: number): void;

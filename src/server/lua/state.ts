@@ -228,10 +228,6 @@ export class LuaState {
     return this.#api.lua_objlen(this.thread, index);
   }
 
-  rawEqual(first: number, second: number): boolean {
-    return this.#api.lua_rawequal(this.thread, first, second) !== 0;
-  }
-
   /** A coroutine, for resume() and `thread`; 0 for other values. */
   toThread(index: number): number {
     return this.#api.lua_tothread(this.thread, index);
@@ -264,14 +260,6 @@ export class LuaState {
     this.#api.lua_gettable(this.thread, index);
   }
 
-  setTable(index: number): void {
-    this.#api.lua_settable(this.thread, index);
-  }
-
-  rawGet(index: number): void {
-    this.#api.lua_rawget(this.thread, index);
-  }
-
   rawSet(index: number): void {
     this.#api.lua_rawset(this.thread, index);
   }
@@ -294,23 +282,6 @@ export class LuaState {
   /** Pops a key and pushes the next pair. @returns false at the end: nothing is pushed. */
   next(index: number): boolean {
     return this.#api.lua_next(this.thread, index) !== 0;
-  }
-
-  /** @returns false: there is none, and nothing is pushed. */
-  getMetatable(index: number): boolean {
-    return this.#api.lua_getmetatable(this.thread, index) !== 0;
-  }
-
-  setMetatable(index: number): void {
-    this.#api.lua_setmetatable(this.thread, index);
-  }
-
-  getEnvironment(index: number): void {
-    this.#api.lua_getfenv(this.thread, index);
-  }
-
-  setEnvironment(index: number): void {
-    this.#api.lua_setfenv(this.thread, index);
   }
 
   // References to values, kept in the registry

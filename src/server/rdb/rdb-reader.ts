@@ -42,10 +42,6 @@ export class RdbReader {
     return this.#buffer.latin1Slice(start, start + count);
   }
 
-  uint32LE(): number {
-    return this.#buffer.readUInt32LE(this.#advance(4));
-  }
-
   int32LE(): number {
     return this.#buffer.readInt32LE(this.#advance(4));
   }

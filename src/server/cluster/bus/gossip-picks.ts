@@ -52,8 +52,8 @@ export class GossipPicks implements Gossip {
   }
 
   /**
-   * A node with these rows hears it. Of most nodes it learns no more than when somebody heard of them, until `latestMs`.
-   * @param onEntry of any other node.
+   * Applies this gossip to a node's table. For most entries only the pong time changes, to at most `latestMs`.
+   * @param onEntry called for each other entry.
    */
   hear(rows: NodeRows, latestMs: number, onEntry: (entry: GossipEntry) => void): void {
     const { pongReceivedMs } = rows;

@@ -49,7 +49,7 @@ const ESCAPED = byByte({ '"': 0x22, '\\': 0x5c, '/': 0x2f, b: 8, t: 9, n: 10, f:
 /** Slots of Lua's stack for each table that is open: itself, and a value, with a key in an object. */
 const OBJECT_SLOTS = 3;
 const ARRAY_SLOTS = 2;
-/** While an array gets its mark. */
+/** Further slots for the metatable that marks a table as a JSON array, and for its one field. */
 const MARK_SLOTS = 2;
 
 /** A table that is being filled; they form a list, for nesting may go deeper than calls can. */

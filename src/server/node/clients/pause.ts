@@ -70,11 +70,6 @@ export class PauseState implements PauseControl {
     return { reason: REASONS[purpose], mode, leftMs: untilMs - this.#clock.nowMs() };
   }
 
-  /** True while expiry, eviction and additions to the replication stream are held back as well. */
-  get holdsDataset(): boolean {
-    return this.active !== null;
-  }
-
   /** Unlike `active`, it includes pauses whose timer is due but has not run. */
   get #strictest(): 'write' | 'all' | null {
     if (this.#pauses.size === 0) return null;

@@ -134,11 +134,6 @@ export function wrongArity(fullName: ByteString): ErrorReply {
   return new ErrorReply(`ERR wrong number of arguments for '${fullName}' command`);
 }
 
-/** As `wrongArity` of `container|subcommand`; both in lower case. */
-export function wrongSubcommandArity(container: ByteString, subcommand: ByteString): ErrorReply {
-  return wrongArity(`${container}|${subcommand}`);
-}
-
 export function invalidExpireTime(fullName: ByteString): ErrorReply {
   return new ErrorReply(`ERR invalid expire time in '${fullName}' command`);
 }
@@ -152,13 +147,6 @@ export function outOfRangeBetween(min: number | bigint, max: number | bigint): E
 export function execAborted(reason: ErrorReply): ErrorReply {
   const text = reason.code === 'ERR' ? reason.text.slice('ERR '.length) : reason.text;
   return new ErrorReply(`EXECABORT Transaction discarded because of: ${text}`);
-}
-
-/** A RESP2 client with subscriptions sent another command. */
-export function notAllowedWhileSubscribed(fullName: ByteString): ErrorReply {
-  return new ErrorReply(
-    `ERR Can't execute '${fullName}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
-  );
 }
 
 export function syntaxErrorInHello(option: ByteString): ErrorReply {
