@@ -66,7 +66,7 @@ export const startOptions = () => ({
   startTime: optional(time(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
   seed: nullish(integer(0), 'Seed of all randomness.'),
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
-  formed: nullish(flag(), 'With --no-formed, the nodes start without knowing each other.'),
+  formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),
   tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
   version: nullish(version(), `The release to emulate. Default ${DEFAULT_VERSION}.`),
   modules: nullish(

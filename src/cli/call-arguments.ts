@@ -7,7 +7,7 @@ import { fromTexts, isJson } from '../api/text-value.js';
 import { parseSignedDuration } from '../base/duration.js';
 import { decodeText, parseJson } from '../base/json.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
-import { type Arguments, flagOf, isSwitch, showStray } from './flags.js';
+import { type Arguments, flagOf, flagWithValue, showStray } from './flags.js';
 
 /** A number and a unit, for each of five units. */
 const DURATION_WORDS = 10;
@@ -31,9 +31,7 @@ export function ownFlags(endpoint?: Endpoint): Entries {
 
 export function usageOf(command: string, { entries }: Endpoint): string {
   const parts = ordered(entries).map(([name, schema]) =>
-    isOptional(schema)
-      ? `[${flagOf(name)}${isSwitch(schema) ? '' : ' ...'}]`
-      : `<${name}${isList(schema) ? '...' : ''}>`,
+    isOptional(schema) ? `[${flagWithValue(name, schema)}]` : `<${name}${isList(schema) ? '...' : ''}>`,
   );
   return ['redis-test-cluster', command, ...parts].join(' ');
 }

@@ -1,7 +1,7 @@
 /** Splits command-line arguments into words and flags, guided by the schemas of the flags. */
 
 import { type Entries, notesOf, type Schema } from '../api/schema.js';
-import { formsOf } from '../api/structure.js';
+import { formsOf, wordsOf } from '../api/structure.js';
 import { didYouMean, show } from '../base/arguments.js';
 import { isSecretName, REDACTED } from '../base/secrets.js';
 import { CommandLineError } from './command-line-error.js';
@@ -77,6 +77,42 @@ export function showStray(word: string, args: readonly string[]): string {
 
 export function camelCase(name: string): string {
   return name.replace(/[-_]([a-z])/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** For values whose type says too little. */
+const VALUE_NAMES: Readonly<Record<string, string>> = {
+  accept: 'list',
+  at: 'address',
+  config: 'name=value',
+  engine: 'program',
+  env: 'name',
+  exec: 'command',
+  faults: 'list',
+  files: 'path',
+  host: 'host',
+  mapAddresses: 'list',
+  name: 'name',
+  port: 'port',
+  report: 'folder',
+  sentinelConfig: 'name=value',
+  sentinelPort: 'port',
+};
+
+/** A flag as help texts show it, such as `--masters <n>`. */
+export function flagWithValue(name: string, schema: Schema): string {
+  // It is on by default.
+  if (name === 'formed') return '--no-formed';
+  return isSwitch(schema) ? flagOf(name) : `${flagOf(name)} <${VALUE_NAMES[name] ?? valueNameOf(schema)}>`;
+}
+
+function valueNameOf(schema: Schema): string {
+  const forms = formsOf(schema);
+  const kind = forms.map((form) => notesOf(form).kind).find((each) => each !== undefined);
+  if (kind !== undefined) return kind.replace('signed-', '');
+  if (wordsOf(schema).length > 0) return 'choice';
+  if (forms.some(({ type }) => type === 'number')) return 'n';
+  if (forms.some(({ item }) => item !== undefined)) return 'list';
+  return forms.some(({ type }) => type === 'string') ? 'text' : 'json';
 }
 
 export function flagOf(name: string): string {

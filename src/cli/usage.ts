@@ -4,9 +4,10 @@ import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../api/endpoints.js';
 import { type Entries, type Kind, notesOf, type Schema } from '../api/schema.js';
 import { formsOf, isLocal, isOptional, wordsOf } from '../api/structure.js';
 import { ownFlags, usageOf } from './call-arguments.js';
-import { flagOf, isSwitch } from './flags.js';
+import { flagWithValue, isSwitch } from './flags.js';
 import { startFlags } from './start-arguments.js';
 
+const LABEL_WIDTH = 24;
 const NODE = "a node's port, host:port or id";
 /** Where a value is typed differently on the command line than in JavaScript. */
 const AS_TYPED: Partial<Record<Kind, string>> = {
@@ -41,7 +42,7 @@ ${table(startFlags(), false)}
 
 Options of every method:
 ${table(ownFlags(), false)}
-  --help               Describe the method and its options.
+  --help                   Describe the method and its options.
 `;
 }
 
@@ -61,9 +62,11 @@ export function table(entries: Entries, showsTypes: boolean): string {
   const rows = Object.entries(entries).map(([name, schema]) => {
     const hasChoices = wordsOf(schema).length > 0 || name === 'version';
     const values = (showsTypes || hasChoices) && !isSwitch(schema) ? `Takes ${valuesOf(schema)}.` : '';
-    const lines = `${notesOf(schema).about ?? ''} ${values}`.match(/\S.{0,80}(?= |$)/g) ?? [];
-    const label = isOptional(schema) ? `${flagOf(name)}${isSwitch(schema) ? '' : ' ...'}` : `<${name}>`;
-    return `  ${label.padEnd(20)} ${lines.join(`\n${' '.repeat(23)}`).trimEnd()}`;
+    const lines = `${notesOf(schema).about ?? ''} ${values}`.match(/\S.{0,76}(?= |$)/g) ?? [];
+    const label = isOptional(schema) ? flagWithValue(name, schema) : `<${name}>`;
+    const newLine = `\n${' '.repeat(LABEL_WIDTH + 3)}`;
+    const start = label.length > LABEL_WIDTH ? label + newLine : label.padEnd(LABEL_WIDTH + 1);
+    return `  ${start}${lines.join(newLine)}`.trimEnd();
   });
   return rows.join('\n');
 }

@@ -236,7 +236,9 @@ describe('subcommands', () => {
       description: expect.stringContaining(`127.0.0.1:${first} cannot reach the others`),
     });
     expect(await ask('verbs')).toContain('  advance            Moves virtual time forward');
-    expect(await ask('failover', '--help')).toContain('redis-test-cluster failover <target> [--mode ...]');
+    expect(await ask('failover', '--help')).toContain(
+      'redis-test-cluster failover <target> [--mode <choice>]',
+    );
     expect(await runProgram(['fly'], env)).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("there is no 'fly'"),
