@@ -1,5 +1,5 @@
 /** The positions of the nodes around the slot ring, and which of them a line separates. */
-import type { NodePicture } from '../kit/report/picture.js';
+import type { UiNode } from '../kit/report/ui-state.js';
 
 const SLOTS = 16_384;
 
@@ -9,7 +9,7 @@ export interface Point {
 }
 
 export interface PlacedNode extends Point {
-  readonly node: NodePicture;
+  readonly node: UiNode;
   /** Radius of its mark. */
   readonly size: number;
   /** Angle on the ring, radians; 0 = up, clockwise. */
@@ -34,9 +34,9 @@ export function angleOf(slot: number): number {
 }
 
 /** Masters in the order of their slots, each with its replicas behind it. */
-export function placeNodes(nodes: readonly NodePicture[]): readonly PlacedNode[] {
+export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
   if (nodes.some(({ role }) => role === 'sentinel')) return placeGroup(nodes);
-  const groups = new Map<string, NodePicture[]>();
+  const groups = new Map<string, UiNode[]>();
   const masters = nodes.filter(({ role, master }) => role === 'master' || master === null);
   masters.sort((one, other) => firstSlot(one) - firstSlot(other));
   for (const master of masters) groups.set(master.name, [master]);
@@ -71,14 +71,14 @@ export function placeNodes(nodes: readonly NodePicture[]): readonly PlacedNode[]
 }
 
 /** Data nodes at the top and Sentinels at the bottom. None moves in a failover, so that the arrows show what changed. */
-function placeGroup(nodes: readonly NodePicture[]): readonly PlacedNode[] {
+function placeGroup(nodes: readonly UiNode[]): readonly PlacedNode[] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   const data = nodes.filter(({ role }) => role !== 'sentinel');
   // The first primary stands in the middle of its replicas.
   data.splice(Math.floor(data.length / 2), 0, ...data.splice(0, 1));
   const step = Math.min(WIDEST_STEP, (2 * Math.PI) / (nodes.length + 2));
   const size = Math.max(4, Math.min(18, 500 / nodes.length));
-  const row = (members: readonly NodePicture[], middle: number, direction: number): PlacedNode[] =>
+  const row = (members: readonly UiNode[], middle: number, direction: number): PlacedNode[] =>
     members.map((node, place) => {
       const angle = middle + direction * (place - (members.length - 1) / 2) * step;
       return { node, angle, size, ...at(angle, NEAR) };
@@ -86,7 +86,7 @@ function placeGroup(nodes: readonly NodePicture[]): readonly PlacedNode[] {
   return [...row(data, 0, 1), ...row(sentinels, Math.PI, -1)];
 }
 
-function firstSlot({ slots }: NodePicture): number {
+function firstSlot({ slots }: UiNode): number {
   return slots[0]?.[0] ?? SLOTS;
 }
 

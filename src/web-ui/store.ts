@@ -3,8 +3,8 @@
 import { computed, signal } from '@preact/signals';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { ApiEvent } from '../kit/report/api-event.js';
-import type { NodePicture, Picture } from '../kit/report/picture.js';
-import { type PictureChanges, withChanges } from '../kit/report/picture-changes.js';
+import type { UiNode, UiState } from '../kit/report/ui-state.js';
+import { type UiStateChanges, withChanges } from '../kit/report/ui-state-changes.js';
 import type { Source } from './source.js';
 
 export interface Notice {
@@ -30,7 +30,7 @@ const REFRESH_DELAY_MS = 60;
 const LARGEST_SHARE = 0.2;
 
 export const source = signal<Source | null>(null);
-export const picture = signal<Picture | null>(null);
+export const picture = signal<UiState | null>(null);
 export const events = signal<readonly ApiEvent[]>([]);
 /** The name of the selected node. */
 export const selected = signal<string | null>(null);
@@ -42,7 +42,7 @@ export const move = signal<SlotMove | null>(null);
 export const isAlive = computed(() => source.value?.isAlive === true);
 export const topology = computed(() => TOPOLOGIES[picture.value?.topology ?? 'cluster']);
 export const isStandalone = computed(() => !topology.value.hasClusterMode);
-export const selectedNode = computed<NodePicture | null>(
+export const selectedNode = computed<UiNode | null>(
   () => picture.value?.nodes.find(({ name }) => name === selected.value) ?? null,
 );
 /** Zero of the timeline. */
@@ -80,7 +80,7 @@ export async function refresh(): Promise<void> {
       refreshesAgain = false;
       await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
       const beginMs = performance.now();
-      const changes = await source.value?.call<PictureChanges>('pictureChanges', { since: pictureNumber });
+      const changes = await source.value?.call<UiStateChanges>('pictureChanges', { since: pictureNumber });
       if (changes !== undefined) {
         pictureNumber = changes.number;
         picture.value = withChanges(picture.value, changes);

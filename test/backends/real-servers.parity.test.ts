@@ -16,7 +16,7 @@ import {
 import type { ServerDisk } from '../../src/kit/backends/process/server-disk.js';
 import { ServerGuard } from '../../src/kit/backends/process/server-guard.js';
 import { ApiSession } from '../../src/kit/control/http/api-session.js';
-import type { Picture } from '../../src/kit/report/picture.js';
+import type { UiState } from '../../src/kit/report/ui-state.js';
 import { firstLine, startProgram } from '../cli/program.js';
 import { needs, program } from '../support/needs.js';
 import { failure, isListening } from '../testkit/testkit.js';
@@ -42,7 +42,7 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     const node = cluster.nodeForSlot(0);
     await node.command('SET', key, 'value');
     await node.command('MULTI');
-    const picture = (await new ApiSession(cluster).call('picture', {})) as Picture;
+    const picture = (await new ApiSession(cluster).call('picture', {})) as UiState;
     expect(await node.command('EXEC')).toEqual([]);
     expect([picture.keys.total, picture.nodes[0]?.keys]).toEqual([1, 1]);
   });
@@ -56,7 +56,7 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     const move = await cluster.migrateSlot({ slot: 0, to: second as never });
     expect(move.movedKeys).toEqual([key]);
     expect(await redis.get(key)).toBe('value');
-    const picture = (await new ApiSession(cluster).call('picture', {})) as Picture;
+    const picture = (await new ApiSession(cluster).call('picture', {})) as UiState;
     expect(picture.keys).toMatchObject({ total: 1, fullest: [[0, 1]] });
     expect(picture.commands.map(({ text }) => text)).toContain(`SET ${key} value`);
     expect(picture.nodes.filter(({ isLinked }) => isLinked)).toHaveLength(3);

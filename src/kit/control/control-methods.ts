@@ -2,9 +2,9 @@
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
-import { pictureOf, viewOf } from '../report/picture.js';
-import { changesOf } from '../report/picture-changes.js';
 import { writeReport } from '../report/reported.js';
+import { uiStateOf, viewOf } from '../report/ui-state.js';
+import { changesOf } from '../report/ui-state-changes.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
@@ -88,9 +88,9 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   'node.command': ({ cluster, signal }, params) => runCommand(cluster, 'command', params, signal),
   'node.commandBuffer': ({ cluster, signal }, params) => runCommand(cluster, 'commandBuffer', params, signal),
   writeReport: ({ cluster }, { failure }) => writeReport(cluster, failure),
-  picture: ({ cluster, handles }) => pictureOf(cluster, handles),
+  picture: ({ cluster, handles }) => uiStateOf(cluster, handles),
   pictureChanges: async ({ cluster, handles }, { since = 0 }) =>
-    changesOf(cluster, await pictureOf(cluster, handles), since),
+    changesOf(cluster, await uiStateOf(cluster, handles), since),
   view: ({ cluster }, { of }) => viewOf(cluster, of),
 };
 

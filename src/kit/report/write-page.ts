@@ -2,12 +2,14 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { escaped } from '../../base/arguments.js';
 import { redactText } from '../../base/secrets.js';
 import { packageFile } from '../../loading/package-files.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type ApiEvent, apiEvent } from './api-event.js';
 import { writePageFile } from './page-file.js';
-import { type Picture, pictureOf } from './picture.js';
+import { type UiState, uiStateOf } from './ui-state.js';
 
 /** The data embedded in a report. */
 export interface Recorded {
@@ -20,7 +22,7 @@ export interface Recorded {
   readonly whyNoPlayground?: string;
   /** The first entries of lostWrites(), and how many it has. */
   readonly lostWrites?: { readonly count: number; readonly first: readonly ShownLoss[] };
-  readonly picture: Picture;
+  readonly picture: UiState;
   readonly events: readonly ApiEvent[];
 }
 
@@ -49,11 +51,12 @@ export async function writePage(
   const target = resolve(folder);
   mkdirSync(target, { recursive: true });
   const recorded: Recorded = {
-    failure: redactText(failure),
+    // Test runners colour their messages.
+    failure: redactText(stripVTControlCharacters(failure)).replace(/[^\n\r\t]+/g, escaped),
     repeat: repeat ?? cluster.parts.events.repeatLine,
     ...(run === undefined ? {} : playgroundFor(target, run)),
     ...lostWritesOf(cluster),
-    picture: await pictureOf(cluster, numbering, MAX_COMMANDS),
+    picture: await uiStateOf(cluster, numbering, MAX_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
   };
   return writePageFile(target, 'failure', cluster.seed, recorded);
@@ -62,7 +65,7 @@ export async function writePage(
 function lostWritesOf({ parts }: Deployment): Pick<Recorded, 'lostWrites'> {
   const lost = parts.clients.lostWrites();
   const first = lost.slice(0, MAX_LOST_WRITES).map(({ command, args, why }) => {
-    const text = redactText([command, ...args].join(' '));
+    const text = escaped(redactText([command, ...args].join(' ')));
     return { text: text.length > LONGEST_WRITE ? `${text.slice(0, LONGEST_WRITE)}...` : text, why };
   });
   return lost.length === 0 ? {} : { lostWrites: { count: lost.length, first } };

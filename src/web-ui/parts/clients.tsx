@@ -1,7 +1,7 @@
 /** The connected clients and their last commands. */
 
 import type { JSX } from 'preact';
-import type { CommandPicture } from '../../kit/report/picture.js';
+import type { UiCommand } from '../../kit/report/ui-state.js';
 import { picture, shortName } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { Scroll } from './scroll.js';
@@ -61,7 +61,7 @@ function Commands(): JSX.Element | null {
 }
 
 /** A command and its reply. */
-export function Exchange({ text, reply, error }: CommandPicture): JSX.Element {
+export function Exchange({ text, reply, error }: UiCommand): JSX.Element {
   return (
     <>
       <code>{text}</code>

@@ -1,7 +1,7 @@
 /** The top of a report: the failure, what was wrong with the nodes at that time, and how to reproduce it. */
 import type { JSX } from 'preact';
 import { counted, listed } from '../../base/words.js';
-import type { Picture } from '../../kit/report/picture.js';
+import type { UiState } from '../../kit/report/ui-state.js';
 import type { Recorded } from '../../kit/report/write-page.js';
 import { Exchange } from './clients.js';
 import { Scroll } from './scroll.js';
@@ -86,7 +86,7 @@ function Circumstances({
   commands,
   problem,
   headline,
-}: Picture & { readonly headline: string }): JSX.Element {
+}: UiState & { readonly headline: string }): JSX.Element {
   const down = nodes.filter(({ state }) => state !== 'running');
   const errors = commands.filter(
     ({ error, text }) => error !== null && error !== 'MOVED' && error !== 'ASK' && !PROBE.test(text),

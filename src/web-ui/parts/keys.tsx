@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { slotForKey } from '../../../fixtures/keys.js';
-import type { NodePicture } from '../../kit/report/picture.js';
+import type { UiNode } from '../../kit/report/ui-state.js';
 import { act, isAlive, move, picture, type SlotMove, shortName, source } from '../store.js';
 import { Choice } from './timeline.js';
 
@@ -56,7 +56,7 @@ export function Keys(): JSX.Element {
   );
 }
 
-function ownerOf(slot: number): NodePicture | undefined {
+function ownerOf(slot: number): UiNode | undefined {
   return picture.value?.nodes.find(({ slots }) =>
     slots.some(([first, last]) => slot >= first && slot <= last),
   );

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { NodePicture, SeenNode } from '../../kit/report/picture.js';
+import type { SeenNode, UiNode } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import {
   act,
@@ -91,23 +91,23 @@ function Fact({
   );
 }
 
-export function roleText({ role, master }: NodePicture): string {
+export function roleText({ role, master }: UiNode): string {
   return { master: 'master', sentinel: 'Sentinel', replica: `replica of ${shortName(master)}` }[role];
 }
 
-export function slotsText({ slots }: NodePicture): string {
+export function slotsText({ slots }: UiNode): string {
   if (slots.length === 0) return 'none';
   const shown = slots.slice(0, 6).map(([first, last]) => (first === last ? `${first}` : `${first}–${last}`));
   return `${shown.join(', ')}${slots.length > 6 ? `, and ${slots.length - 6} more ranges` : ''}`;
 }
 
 /** A standalone server has one primary, so only a replica to promote is named. */
-function failoverTarget({ name, role }: NodePicture): object {
+function failoverTarget({ name, role }: UiNode): object {
   const parameter = topology.value.failoverTarget;
   return parameter === null || (parameter === 'to' && role !== 'replica') ? {} : { [parameter]: name };
 }
 
-function Controls({ node }: { readonly node: NodePicture }): JSX.Element {
+function Controls({ node }: { readonly node: UiNode }): JSX.Element {
   const mode = useSignal(topology.value.failoverModes[0]);
   const from = useSignal('');
   const call =
@@ -173,7 +173,7 @@ function Controls({ node }: { readonly node: NodePicture }): JSX.Element {
 }
 
 /** This node's view of the others. */
-function View({ node }: { readonly node: NodePicture }): JSX.Element {
+function View({ node }: { readonly node: UiNode }): JSX.Element {
   const seen = useSignal<readonly SeenNode[]>([]);
   const isOpen = useSignal(false);
   const moment = isOpen.value ? picture.value : null;

@@ -1,7 +1,7 @@
 /** All nodes as a table: the text alternative to the ring. */
 
 import type { JSX } from 'preact';
-import type { NodePicture } from '../../kit/report/picture.js';
+import type { UiNode } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import { isStandalone, picture, selected, shortName } from '../store.js';
 import { roleText, slotsText } from './node-card.js';
@@ -38,7 +38,7 @@ export function NodesTable(): JSX.Element {
 }
 
 /** Renders again only when the node has changed. */
-function Row({ node }: { readonly node: NodePicture }): JSX.Element {
+function Row({ node }: { readonly node: UiNode }): JSX.Element {
   return (
     <tr
       class={node.state === 'running' ? '' : 'bad'}

@@ -1,13 +1,13 @@
 /** Network partitions in the diagram: a wall around the smaller side, or crossed-out links if other nodes reach both sides. */
 import type { JSX } from 'preact';
-import type { Picture } from '../../kit/report/picture.js';
+import type { UiState } from '../../kit/report/ui-state.js';
 import type { PartitionSides } from '../../kit/testkit/faults/link-faults.js';
 import { arc, at, CENTRE, MAX_IN_A_ROW, type PlacedNode, RING } from '../layout.js';
 
 const MAX_LINKS = 12;
 const WALL = { inner: RING.outer + 8, outer: 304, widestMargin: 0.2 };
 
-export function partitionsOf({ faults }: Picture): PartitionSides[] {
+export function partitionsOf({ faults }: UiState): PartitionSides[] {
   return faults.flatMap(({ partition }) => partition ?? []);
 }
 

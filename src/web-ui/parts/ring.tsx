@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
 import { counted } from '../../base/words.js';
-import type { NodePicture, Picture } from '../../kit/report/picture.js';
+import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import { CENTRE, type PlacedNode, type Point, partedBy, placeNodes } from '../layout.js';
 import { act, isAlive, isStandalone, picture, selected, shortName } from '../store.js';
@@ -118,7 +118,7 @@ export function Ring(): JSX.Element | null {
 /** The notable nodes first, then as many masters as fit. */
 function withRoomForName(
   placed: readonly PlacedNode[],
-  isNotable: (node: NodePicture) => boolean,
+  isNotable: (node: UiNode) => boolean,
 ): ReadonlySet<PlacedNode> {
   const chosen: PlacedNode[] = [];
   const masters = placed.filter(({ node }) => node.role === 'master');
@@ -181,7 +181,7 @@ function Messages({
   now,
   placed,
 }: {
-  readonly now: Picture;
+  readonly now: UiState;
   readonly placed: readonly PlacedNode[];
 }): JSX.Element {
   const byName = new Map(placed.map((place) => [place.node.name, place]));
@@ -303,11 +303,11 @@ function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCu
   );
 }
 
-export function describe(node: NodePicture): string {
+export function describe(node: UiNode): string {
   return `${node.name}, ${roleText(node)}, ${node.state}`;
 }
 
-function Middle({ now }: { readonly now: Picture }): JSX.Element {
+function Middle({ now }: { readonly now: UiState }): JSX.Element {
   const masters = now.nodes.filter(({ role, state }) => role === 'master' && state !== 'stopped').length;
   const down = now.nodes.filter(({ state }) => state === 'stopped').length;
   const lines = [

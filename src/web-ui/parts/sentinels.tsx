@@ -1,8 +1,8 @@
 /** What each Sentinel believes: as lines in the diagram, and as a table. */
 import type { JSX } from 'preact';
 import { counted, listed } from '../../base/words.js';
-import type { NodePicture, Picture } from '../../kit/report/picture.js';
-import type { SentinelPicture } from '../../kit/report/sentinel-picture.js';
+import type { UiSentinel } from '../../kit/report/ui-sentinels.js';
+import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import type { PlacedNode } from '../layout.js';
 import { picture, selected, shortName } from '../store.js';
 import { Scroll } from './scroll.js';
@@ -10,7 +10,7 @@ import { Scroll } from './scroll.js';
 export const OLD_PRIMARY = 'old primary';
 const MAX_LISTED = 6;
 
-const OPINIONS: Readonly<Record<SentinelPicture['opinion'], string>> = {
+const OPINIONS: Readonly<Record<UiSentinel['opinion'], string>> = {
   up: 'up',
   silent: 'not connected',
   sdown: 'sdown (its own view)',
@@ -28,7 +28,7 @@ const FAILOVER_STATES: Readonly<Record<string, string>> = {
 };
 
 /** What a Sentinel is doing. */
-function activityOf({ state, sentinel }: NodePicture): string {
+function activityOf({ state, sentinel }: UiNode): string {
   if (state !== 'running') return state === 'paused' ? 'paused: its view is stale' : state;
   if (sentinel === undefined) return 'does not monitor the primary';
   if (sentinel.isTilted) return 'TILT: only observes';
@@ -36,12 +36,12 @@ function activityOf({ state, sentinel }: NodePicture): string {
   return failoverState === null ? 'monitors' : (FAILOVER_STATES[failoverState] ?? failoverState);
 }
 
-export function opinionOf({ opinion }: SentinelPicture): string {
+export function opinionOf({ opinion }: UiSentinel): string {
   return OPINIONS[opinion];
 }
 
 /** The second line of a node's label in the diagram. */
-export function captionOf({ name, role, state, sentinel }: NodePicture, { group, nodes }: Picture): string {
+export function captionOf({ name, role, state, sentinel }: UiNode, { group, nodes }: UiState): string {
   if (role === 'replica') return 'replica';
   if (name === group?.primary) return 'primary';
   if (role === 'master')
@@ -124,7 +124,7 @@ export function SentinelsTable(): JSX.Element | null {
   );
 }
 
-function Row({ node }: { readonly node: NodePicture }): JSX.Element {
+function Row({ node }: { readonly node: UiNode }): JSX.Element {
   const { name, state, sentinel } = node;
   return (
     <tr class={state === 'running' ? '' : 'bad'}>

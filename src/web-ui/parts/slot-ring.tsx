@@ -1,6 +1,6 @@
 /** The 16384 slots as a ring, coloured by owner, with a bar for the keys in each range. */
 import type { JSX } from 'preact';
-import type { NodePicture, Picture } from '../../kit/report/picture.js';
+import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import { angleOf, arc, at, CENTRE, RING } from '../layout.js';
 import { selected, shortName } from '../store.js';
@@ -8,7 +8,7 @@ import { selected, shortName } from '../store.js';
 /** The smallest arc that has room for a name, in radians. */
 const SHORTEST_NAMED = 0.35;
 
-export function Slots({ now }: { readonly now: Picture }): JSX.Element {
+export function Slots({ now }: { readonly now: UiState }): JSX.Element {
   const most = Math.max(1, ...now.keys.byPart);
   const part = (2 * Math.PI) / now.keys.byPart.length;
   const claims = claimsOf(now.nodes);
@@ -39,7 +39,7 @@ export function Slots({ now }: { readonly now: Picture }): JSX.Element {
 }
 
 interface Claim {
-  readonly node: NodePicture;
+  readonly node: UiNode;
   readonly first: number;
   readonly last: number;
   /** The number of masters that claim these slots (several in a split brain), and the index of this one. */
@@ -47,7 +47,7 @@ interface Claim {
   readonly rank: number;
 }
 
-function claimsOf(nodes: readonly NodePicture[]): readonly Claim[] {
+function claimsOf(nodes: readonly UiNode[]): readonly Claim[] {
   const claims = nodes.flatMap((node) => node.slots.map(([first, last]) => ({ node, first, last })));
   return claims.map((claim) => {
     const rivals = claims.filter(({ first, last }) => first <= claim.last && claim.first <= last);

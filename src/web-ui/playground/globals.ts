@@ -35,5 +35,7 @@ Object.assign(globalThis, {
     versions: {},
     nextTick: queueMicrotask.bind(globalThis),
     on: () => undefined,
+    // Warnings name options, which the playground does not have.
+    emitWarning: () => undefined,
   },
 });

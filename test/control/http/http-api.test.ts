@@ -5,8 +5,8 @@ import { ENDPOINT_NAMES } from '../../../src/api/endpoints.js';
 import { shortName } from '../../../src/api/method.js';
 import { METHODS } from '../../../src/api/methods/index.js';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
-import type { Picture } from '../../../src/kit/report/picture.js';
-import { type PictureChanges, withChanges } from '../../../src/kit/report/picture-changes.js';
+import type { UiState } from '../../../src/kit/report/ui-state.js';
+import { type UiStateChanges, withChanges } from '../../../src/kit/report/ui-state-changes.js';
 import { START_TIME } from '../../testkit/testkit.js';
 import { type ControlClient, openStill } from './control-client.js';
 
@@ -53,7 +53,7 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
   [
     'picture',
     async ({ call, cluster }) => {
-      const picture = await call<Picture>('picture');
+      const picture = await call<UiState>('picture');
       expect(picture).toMatchObject({
         seed: 1,
         nowMs: START_TIME,
@@ -68,11 +68,11 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
   [
     'pictureChanges',
     async ({ call, cluster }) => {
-      const whole = await call<PictureChanges>('pictureChanges');
+      const whole = await call<UiStateChanges>('pictureChanges');
       expect(withChanges(null, whole)).toEqual(await call('picture'));
       const [node] = cluster.nodes as [Cluster['nodes'][0]];
       await node.command('SET', keyForNode(node), 'value');
-      const changes = await call<PictureChanges>('pictureChanges', { since: whole.number });
+      const changes = await call<UiStateChanges>('pictureChanges', { since: whole.number });
       expect(changes.nodes.map(({ name }) => name)).toContain(node.name);
       expect(changes.nodes.length).toBeLessThan(cluster.nodes.length);
       expect(changes).not.toHaveProperty('names');

@@ -17,15 +17,10 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
 import { stateOf } from '../topologies/cluster/cluster-state-of.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
-import { countKeys, type KeysPicture, keysPicture } from './keys-picture.js';
-import {
-  type GroupPicture,
-  groupPicture,
-  type SentinelPicture,
-  sentinelPicture,
-} from './sentinel-picture.js';
+import { countKeys, type UiKeys, uiKeysOf } from './ui-keys.js';
+import { type UiGroup, type UiSentinel, uiGroupOf, uiSentinelOf } from './ui-sentinels.js';
 
-export interface Picture {
+export interface UiState {
   readonly topology: TopologyKind;
   readonly seed: number;
   /** The release that the first node behaves as. */
@@ -38,23 +33,23 @@ export interface Picture {
   /** Why the cluster is not ok; null if it is. */
   readonly problem: string | null;
   /** Sentinels come after the data nodes. */
-  readonly nodes: readonly NodePicture[];
+  readonly nodes: readonly UiNode[];
   /** Only with Sentinels. */
-  readonly group?: GroupPicture;
-  readonly clients: readonly ClientPicture[];
+  readonly group?: UiGroup;
+  readonly clients: readonly UiClient[];
   readonly clientCount: number;
   /** The latest commands of clients, newest first. */
-  readonly commands: readonly CommandPicture[];
-  readonly faults: readonly FaultPicture[];
-  readonly messages: readonly MessagePicture[];
+  readonly commands: readonly UiCommand[];
+  readonly faults: readonly UiFault[];
+  readonly messages: readonly UiMessage[];
   readonly messageCount: number;
-  readonly keys: KeysPicture;
+  readonly keys: UiKeys;
 }
 
-export interface NodePicture extends Omit<NodeSummary, 'slots' | 'role'> {
+export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   readonly role: NodeSummary['role'] | 'sentinel';
   /** What a Sentinel that has not stopped believes. */
-  readonly sentinel?: SentinelPicture;
+  readonly sentinel?: UiSentinel;
   readonly slots: SlotRanges;
   readonly configEpoch: number;
   readonly currentEpoch: number;
@@ -76,18 +71,18 @@ export interface NodePicture extends Omit<NodeSummary, 'slots' | 'role'> {
   readonly sees: string;
 }
 
-export interface ClientPicture {
+export interface UiClient {
   readonly node: string;
   readonly id: number;
   readonly name: string;
   readonly address: string;
-  /** With its arguments, as in CommandPicture. */
+  /** With its arguments, as in UiCommand. */
   readonly lastCommand: string;
   readonly idleMs: number;
   readonly isBlocked: boolean;
 }
 
-export interface CommandPicture {
+export interface UiCommand {
   /** Virtual time, Unix milliseconds. */
   readonly atMs: number;
   readonly node: string;
@@ -101,14 +96,14 @@ export interface CommandPicture {
   readonly error: string | null;
 }
 
-export interface FaultPicture {
+export interface UiFault {
   readonly handle: number;
   readonly description: string;
   readonly hits: number;
   readonly partition: PartitionSides | null;
 }
 
-export interface MessagePicture {
+export interface UiMessage {
   readonly number: number;
   readonly type: string;
   readonly from: string | null;
@@ -132,11 +127,11 @@ const LONGEST_WORD = 100;
 const MAX_MESSAGES = 200;
 
 /** @param mostCommands of clients, over all nodes. */
-export async function pictureOf(
+export async function uiStateOf(
   cluster: Deployment,
   handles: Numbering,
   mostCommands = MAX_COMMANDS,
-): Promise<Picture> {
+): Promise<UiState> {
   const { topology } = cluster.parts;
   const group = TOPOLOGIES[topology.kind].hasSentinels ? (topology as SentinelTopology) : null;
   const nodes = [...cluster.nodes, ...(group?.sentinels ?? [])];
@@ -154,14 +149,14 @@ export async function pictureOf(
     isFlowing: cluster.parts.pump.mode !== 'manual',
     problem: cluster.problem('ok'),
     nodes: nodes.map((node, index) => {
-      const sentinel = group && sentinelPicture(group, node);
+      const sentinel = group && uiSentinelOf(group, node);
       return {
-        ...nodePicture(node, views[index] ?? '', keys[index]?.total ?? 0),
+        ...uiNodeOf(node, views[index] ?? '', keys[index]?.total ?? 0),
         ...(sentinel && { sentinel }),
       };
     }),
-    ...(group && { group: groupPicture(group) }),
-    clients: clients.slice(0, MAX_CLIENTS).map((session) => clientPicture(cluster, session)),
+    ...(group && { group: uiGroupOf(group) }),
+    clients: clients.slice(0, MAX_CLIENTS).map((session) => uiClientOf(cluster, session)),
     clientCount: clients.length,
     commands: commandsOf(cluster, nodes, mostCommands),
     faults: cluster.faults.map((fault) => ({
@@ -175,7 +170,7 @@ export async function pictureOf(
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
     }),
     messageCount: messages.length,
-    keys: keysPicture(keys.filter((_, index) => nodes[index]?.role === 'master')),
+    keys: uiKeysOf(keys.filter((_, index) => nodes[index]?.role === 'master')),
   };
 }
 
@@ -212,7 +207,7 @@ function flagsOf(seen: ClusterNode): string[] {
   return flags;
 }
 
-function nodePicture(node: TestNode, sees: string, keys: number): NodePicture {
+function uiNodeOf(node: TestNode, sees: string, keys: number): UiNode {
   const state = stateOf(node);
   const running = node.isRunning ? node.instance.node : null;
   const master = node.master?.isRunning === true ? node.master.instance.node : null;
@@ -241,7 +236,7 @@ function movingOf({ slots }: ClusterState): string[] {
   ];
 }
 
-/** See NodePicture.sees. */
+/** See UiNode.sees. */
 function viewsOf(nodes: readonly TestNode[]): readonly string[] {
   const places = new Map(nodes.map(({ id }, place) => [id, place]));
   // One row per node, with its views in the order of `nodes`.
@@ -297,7 +292,7 @@ function clientsOf(node: TestNode): ClientOfNode[] {
     .map((session) => ({ node, session }));
 }
 
-function clientPicture(cluster: Deployment, { node, session }: ClientOfNode): ClientPicture {
+function uiClientOf(cluster: Deployment, { node, session }: ClientOfNode): UiClient {
   const last = cluster.parts.clients.latestOf(node).findLast((command) => command.session === session);
   return {
     node: node.name,
@@ -314,7 +309,7 @@ function nameOf(session: Session): string {
   return Buffer.from(session.name, 'latin1').toString('utf8');
 }
 
-function commandsOf({ parts }: Deployment, nodes: readonly TestNode[], most: number): CommandPicture[] {
+function commandsOf({ parts }: Deployment, nodes: readonly TestNode[], most: number): UiCommand[] {
   return nodes
     .flatMap((node) => parts.clients.latestOf(node).map((command) => ({ node, command })))
     .reverse()

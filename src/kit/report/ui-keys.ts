@@ -3,7 +3,7 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { SLOT_COUNT } from '../../server/cluster/constants.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 
-export interface KeysPicture {
+export interface UiKeys {
   readonly total: number;
   /** Keys in each 128th of the slots. */
   readonly byPart: readonly number[];
@@ -39,7 +39,7 @@ export async function countKeys({ isRunning, instance, role, slots }: TestNode):
   return { total, bySlot };
 }
 
-export function keysPicture(masters: readonly NodeKeys[]): KeysPicture {
+export function uiKeysOf(masters: readonly NodeKeys[]): UiKeys {
   const counts = masters.flatMap(({ bySlot }) => [...bySlot]);
   const byPart = new Array<number>(PARTS).fill(0);
   for (const [slot, keys] of counts) {

@@ -1,15 +1,15 @@
 /** The changes in the web UI's state since a client's last request. In a large cluster, few nodes change. */
 import type { Deployment } from '../topologies/deployment.js';
-import type { NodePicture, Picture } from './picture.js';
+import type { UiNode, UiState } from './ui-state.js';
 
 /** Omitted parts are unchanged. */
-export interface PictureChanges extends Partial<Omit<Picture, 'nodes'>> {
+export interface UiStateChanges extends Partial<Omit<UiState, 'nodes'>> {
   /** Pass it as `since` in the next request. */
   readonly number: number;
   /** All nodes by name, in their order; left out while these are the same. */
   readonly names?: readonly string[];
   /** Those that changed. */
-  readonly nodes: readonly NodePicture[];
+  readonly nodes: readonly UiNode[];
 }
 
 /** The prefix of a node's key among the parts. */
@@ -26,7 +26,7 @@ class ChangeTracker {
   readonly #parts = new Map<string, Part>();
   #number = 0;
 
-  changesIn({ nodes, ...others }: Picture, since: number): PictureChanges {
+  changesIn({ nodes, ...others }: UiState, since: number): UiStateChanges {
     this.#number++;
     const isNew = (name: string, value: unknown): boolean => {
       const json = JSON.stringify(value);
@@ -52,7 +52,7 @@ class ChangeTracker {
 const trackers = new WeakMap<Deployment, ChangeTracker>();
 
 /** @param since the number of the last result, or 0. */
-export function changesOf(cluster: Deployment, picture: Picture, since: number): PictureChanges {
+export function changesOf(cluster: Deployment, picture: UiState, since: number): UiStateChanges {
   const tracker = trackers.get(cluster) ?? new ChangeTracker();
   trackers.set(cluster, tracker);
   return tracker.changesIn(picture, since);
@@ -60,10 +60,10 @@ export function changesOf(cluster: Deployment, picture: Picture, since: number):
 
 /** Applies the changes to the previous state. */
 export function withChanges(
-  known: Picture | null,
-  { number: _, names, nodes, ...others }: PictureChanges,
-): Picture {
+  known: UiState | null,
+  { number: _, names, nodes, ...others }: UiStateChanges,
+): UiState {
   const byName = new Map([...(known?.nodes ?? []), ...nodes].map((node) => [node.name, node]));
   const order = names ?? known?.nodes.map(({ name }) => name) ?? [];
-  return { ...(known as Picture), ...others, nodes: order.map((name) => byName.get(name) as NodePicture) };
+  return { ...(known as UiState), ...others, nodes: order.map((name) => byName.get(name) as UiNode) };
 }

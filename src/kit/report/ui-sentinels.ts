@@ -3,7 +3,7 @@ import type { SentinelView } from '../backends/backend.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 
-export interface GroupPicture {
+export interface UiGroup {
   readonly name: string;
   /** The node that was promoted last. */
   readonly primary: string;
@@ -11,7 +11,7 @@ export interface GroupPicture {
   readonly downAfterMs: number;
 }
 
-export interface SentinelPicture extends Pick<SentinelView, 'configEpoch' | 'failoverState' | 'isTilted'> {
+export interface UiSentinel extends Pick<SentinelView, 'configEpoch' | 'failoverState' | 'isTilted'> {
   /** The node that it gives to clients. */
   readonly primary: string | null;
   /** Of that node. `silent`: the connection is lost, but down-after-milliseconds has not passed. */
@@ -20,12 +20,12 @@ export interface SentinelPicture extends Pick<SentinelView, 'configEpoch' | 'fai
   readonly down: readonly string[];
 }
 
-export function groupPicture({ shape, primary }: SentinelTopology): GroupPicture {
+export function uiGroupOf({ shape, primary }: SentinelTopology): UiGroup {
   return { name: shape.name, primary: primary.name, quorum: shape.quorum, downAfterMs: shape.downAfterMs };
 }
 
 /** @returns undefined for a data node, and for a Sentinel that is stopped or does not monitor the group. */
-export function sentinelPicture(topology: SentinelTopology, node: TestNode): SentinelPicture | undefined {
+export function uiSentinelOf(topology: SentinelTopology, node: TestNode): UiSentinel | undefined {
   const view = topology.dataNodes.includes(node) ? undefined : topology.viewOf(node);
   if (view === undefined) return undefined;
   const primary = topology.namedBy(node);
