@@ -20,6 +20,7 @@ import type { DeniedReason } from './acl/permission.js';
 import type { FunctionsPort } from './functions-port.js';
 import type { MigrationLinks } from './generic/migration-link.js';
 import type { KnownCommand, KnownCommands } from './known-command.js';
+import type { ModulesPort } from './modules-port.js';
 import type { MonitorPort, PubSubPort, TrackingPort } from './push-ports.js';
 import type { ScriptingPort } from './scripting-port.js';
 import type { HotKeys } from './server/hot-keys.js';
@@ -227,6 +228,7 @@ export interface NodeContext {
   readonly scripting?: ScriptingPort<CommandContext> | null;
   /** Function libraries. */
   readonly functions?: FunctionsPort<CommandContext> | null;
+  readonly modules: ModulesPort<NodeContext>;
   readonly migrationLinks: MigrationLinks;
   readonly memory: MemoryPort;
   readonly rates: Rates;

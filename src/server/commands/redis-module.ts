@@ -2,7 +2,18 @@
 import type { ConfigurableModule } from '../config/directives.js';
 import type { ModuleType } from '../keyspace/values/module-value.js';
 import type { CommandGroupTable } from './command.js';
+import type { NodeContext } from './context.js';
 import type { KnownModule } from './known-module.js';
+import type { Definition } from './modules-port.js';
+
+/** Reads what `ModulePart.definitions` has saved. */
+export interface ModuleDefinitions {
+  /** The command that takes a definition as its arguments, calls `restore`, and is replicated. */
+  readonly restoreCommand: string;
+  problemWith(node: NodeContext, definition: Definition): string | null;
+  /** Applies it to this node alone, unless it has it already. The keys follow. */
+  restore(node: NodeContext, definition: Definition): void;
+}
 
 /** The part that is loaded with the first command or value of the module. */
 export interface ModuleCode {
@@ -11,6 +22,7 @@ export interface ModuleCode {
   readonly types: readonly ModuleType[];
   /** For COMMAND DOCS, by lower-case command name, in the notation of arguments/notation.ts. */
   readonly argumentDocs: Readonly<Record<string, string>>;
+  readonly definitions?: ModuleDefinitions;
 }
 
 export interface RedisModule extends KnownModule, ConfigurableModule {

@@ -15,7 +15,7 @@ import {
 } from './access-times.js';
 import { ExpiryTable } from './expiry-table.js';
 import type { HiddenSlots } from './hidden-slots.js';
-import type { KeyspaceHost } from './host.js';
+import type { KeyspaceHost, KeyspaceObserver } from './host.js';
 import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
@@ -39,6 +39,7 @@ export interface DatabaseOwner {
   readonly noTouch: boolean;
   readonly ownExpiries: OwnExpiries;
   readonly hidden: HiddenSlots;
+  readonly observer: KeyspaceObserver | null;
   dirty: number;
   hits: number;
   misses: number;
@@ -200,6 +201,7 @@ export class Database implements WatchedData {
     this.replaceValue(key, value);
     if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
     else this.#expiry.delete(key);
+    this.#owner.observer?.onKeyChanged(this.index, key);
   }
 
   /** Removes a key with its expiry. The caller signals the change. @returns false when there was none. */
@@ -274,6 +276,18 @@ export class Database implements WatchedData {
    * @param byNode the node changed it, not a client: the key expired, or its slot was lost.
    */
   signalModified(key: ByteString, changes = 1, byNode = false): void {
+    this.#signal(key, changes, byNode);
+    this.#owner.observer?.onKeyChanged(this.index, key);
+  }
+
+  /** As `signalModified`, for both keys of a RENAME. */
+  signalRenamed(from: ByteString, to: ByteString): void {
+    this.#signal(from, 0, false);
+    this.#signal(to, 1, false);
+    this.#owner.observer?.onKeyRenamed(this.index, from, to);
+  }
+
+  #signal(key: ByteString, changes: number, byNode: boolean): void {
     const owner = this.#owner;
     owner.dirty += changes;
     // A bare string was measured when it was stored; other values change in place.

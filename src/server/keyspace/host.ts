@@ -23,6 +23,15 @@ export type NotificationClass =
 /** Why the node itself deletes a key: decides between DEL and UNLINK (lazyfree-lazy-expire, -eviction, -server-del). */
 export type DeletionReason = 'expire' | 'eviction' | 'slot';
 
+/** How a module follows the keys, such as to index them. It is told after the change. */
+export interface KeyspaceObserver {
+  /** The key was written, loaded or deleted, by a command, expiry, eviction or a slot migration. */
+  onKeyChanged(dbIndex: number, key: ByteString): void;
+  onKeyRenamed(dbIndex: number, from: ByteString, to: ByteString): void;
+  /** @param dbIndex null: every database. */
+  onFlushed(dbIndex: number | null): void;
+}
+
 export interface KeyspaceHost {
   readonly random: Random;
   /** Unix ms, constant while the node handles one command or transaction. */

@@ -4,7 +4,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { AccessPolicy } from './access-times.js';
 import { Database, type DatabaseOwner } from './database.js';
 import { HiddenSlots } from './hidden-slots.js';
-import type { KeyspaceHost } from './host.js';
+import type { KeyspaceHost, KeyspaceObserver } from './host.js';
 import { OwnExpiries } from './own-expiries.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import { type Watcher, WatchRegistry } from './watch-registry.js';
@@ -27,6 +27,7 @@ export class Keyspace implements DatabaseOwner {
   expiredFields = 0;
   /** INFO evicted_keys. */
   evicted = 0;
+  observer: KeyspaceObserver | null = null;
   readonly ownExpiries = new OwnExpiries();
   readonly hidden = new HiddenSlots();
   /** Where the next active expire cycle begins, so that one database cannot starve the others. */
@@ -98,6 +99,7 @@ export class Keyspace implements DatabaseOwner {
       removed += database.size;
       database.clear();
     }
+    this.observer?.onFlushed(dbIndex);
     return removed;
   }
 

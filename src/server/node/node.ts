@@ -54,6 +54,7 @@ import { EventLoop } from './lifecycle/event-loop.js';
 import { NodeStart } from './lifecycle/node-start.js';
 import { ServerCron } from './lifecycle/server-cron.js';
 import { Shutdown } from './lifecycle/shutdown.js';
+import { NodeModules } from './modules/node-modules.js';
 import { KeyspaceEvents } from './notifications/keyspace-events.js';
 import { Monitors } from './notifications/monitors.js';
 import { PubSub } from './notifications/pub-sub.js';
@@ -120,6 +121,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   hotKeys: HotKeys | null = null;
   readonly scripting: Scripts | null;
   readonly functions: Functions | null;
+  readonly modules: NodeModules;
   readonly debugSwitches = new NodeDebugSwitches(this);
   readonly configFile: ConfigFile | null;
   readonly sessions = new Map<number, ClientSession>();
@@ -163,6 +165,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.commands =
       options.sentinel?.commandsOf(options.version, renamedCommands) ??
       commandTableOf(options.version, renamedCommands, options.modules);
+    this.modules = new NodeModules(this, host);
     this.acl = createAccessControl(this, host);
     this.stats = createNodeStats(host.clock.nowMs());
     this.pause = new PauseState(host.clock, () => {
@@ -296,6 +299,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.sentinel?.stop();
     for (const session of [...this.sessions.values()]) session.close('shutdown');
     this.migrationLinks.closeAll();
+    this.modules.stop();
     this.scripting?.close();
     this.functions?.close();
     this.#host.emit({ kind: 'stopped' });

@@ -120,6 +120,7 @@ export class AofRewriter {
     const parts: ByteString[] = [];
     if (config['aof-timestamp-enabled'])
       parts.push(timestampAnnotation(Math.floor(this.#host.clock.nowMs() / 1000)));
+    for (const argv of this.#host.moduleCommands()) requestPieces(argv, parts);
     for (const argv of rewriteCommands(keyspace.databases, version, this.#host.functions()))
       requestPieces(argv, parts);
     return piecesToBytes(parts);

@@ -83,6 +83,8 @@ export interface PersistenceHost {
   emptyDataset(): void;
   /** Code of the function libraries. */
   functions(): Iterable<ByteString>;
+  /** Commands that recreate what modules keep outside of keys. */
+  moduleCommands(): Iterable<readonly ByteString[]>;
   /** Runs a command of the AOF, without checks, replies, statistics or propagation. @returns false when there is no such command. */
   replay(argv: readonly ByteString[]): boolean;
   /** Adopts the snapshot's replication id and offset, for a partial resync. */

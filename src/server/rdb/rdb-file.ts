@@ -50,6 +50,12 @@ export const OPCODE = {
 /** AUX field of Valkey 8 in snapshots for replicas: see cluster/slots/open-slots-text.ts. */
 export const AUX_OPEN_SLOTS = 'cluster-slot-states';
 
+/**
+ * The module id of auxiliary data that holds commands, such as FT.CREATE: the type name `rtc-defns`, encoding version 0. The
+ * formats of Redis's own modules are not public, so a real server cannot load it.
+ */
+export const DEFINITIONS_ID = 0xaed73e75e7e7b000n;
+
 /** The point in the replication stream at which a snapshot was made. */
 export interface ReplicationPoint {
   readonly streamDbIndex: number;

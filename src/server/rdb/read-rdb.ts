@@ -6,6 +6,7 @@ import { parseSafeInteger } from '../resp/integer.js';
 import { crc64 } from './crc64.js';
 import type { SlotImportRecord } from './rdb-file.js';
 import {
+  DEFINITIONS_ID,
   FIRST_VERSION_WITH_CHECKSUM,
   isForeignType,
   isReadable,
@@ -48,6 +49,8 @@ export interface RdbSink {
   ): boolean;
   /** Code of a function library. */
   onFunction?(code: ByteString): void;
+  /** A command that recreates something which a module keeps outside of keys. */
+  onDefinition?(argv: readonly ByteString[]): void;
 }
 
 export interface ReadRdbOptions {
@@ -131,8 +134,11 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
       }
       case OPCODE.functionPreview:
         throw new RdbFormatError('Pre-release function format not supported.');
-      case OPCODE.moduleAux:
-        throw new RdbFormatError("The RDB file contains AUX module data I can't load: no matching module");
+      case OPCODE.moduleAux: {
+        const argv = readDefinition(reader);
+        sink.onDefinition?.(argv);
+        break;
+      }
       default: {
         const key = reader.string();
         const value = readValue(opcode, reader, options.limits);
@@ -170,6 +176,18 @@ function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }:
   if (!isReadable(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))
     throw new RdbFormatError(`Can't handle RDB format version ${version}`);
   return version;
+}
+
+function readDefinition(reader: RdbReader): ByteString[] {
+  if (reader.remaining < 9 || reader.length64() !== DEFINITIONS_ID)
+    throw new RdbFormatError("The RDB file contains AUX module data I can't load: no matching module");
+  const after = (...kinds: number[]): RdbReader => {
+    if (kinds.some((kind) => reader.byte() !== kind)) throw new RdbFormatError('Broken module data');
+    return reader;
+  };
+  const argv = Array.from({ length: after(2, 1, 2).count(2) }, () => after(5).string());
+  after(0);
+  return argv;
 }
 
 function readSlotImport(reader: RdbReader): SlotImportRecord {

@@ -4,7 +4,7 @@ import type { StoredValue } from '../keyspace/values/stored-value.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { CRC64_START } from './crc64.js';
 import type { SlotImportRecord } from './rdb-file.js';
-import { AUX_OPEN_SLOTS, OPCODE, type ReplicationPoint, signatureOf } from './rdb-file.js';
+import { AUX_OPEN_SLOTS, DEFINITIONS_ID, OPCODE, type ReplicationPoint, signatureOf } from './rdb-file.js';
 import { RdbWriter } from './rdb-writer.js';
 import { writableValue } from './value-codecs.js';
 
@@ -39,6 +39,8 @@ export interface WriteRdbOptions {
   readonly slotImports?: readonly SlotImportRecord[];
   /** Code of the function libraries. */
   readonly functions?: Iterable<ByteString>;
+  /** Commands that recreate what modules keep outside of keys. */
+  readonly definitions?: readonly (readonly ByteString[])[];
   /** What eviction goes by is kept with each key; absent: neither (maxmemory-policy). */
   readonly use?: 'idle' | 'frequency' | undefined;
   /** Directives rdbcompression and rdbchecksum; both yes by default. */
@@ -54,6 +56,17 @@ export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRd
   for (const code of options.functions ?? []) {
     writer.byte(OPCODE.function);
     writer.string(code);
+  }
+  for (const argv of options.definitions ?? []) {
+    writer.byte(OPCODE.moduleAux);
+    writer.length64(DEFINITIONS_ID);
+    // Typed fields, as of any module, so that other tools can skip them: when (before the keys), the count, the strings, the end.
+    for (const field of [2, 1, 2, argv.length]) writer.len(field);
+    for (const argument of argv) {
+      writer.len(5);
+      writer.string(argument);
+    }
+    writer.len(0);
   }
   for (const { name, ranges } of options.slotImports ?? []) {
     writer.byte(OPCODE.slotImport);

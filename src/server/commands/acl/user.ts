@@ -3,6 +3,9 @@ import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { sha256 } from '../../structures/sha256.js';
 import { Selector } from './selector.js';
 
+/** The name under which the nodes of a cluster log in to each other. No ACL user can have it, because of the space. */
+export const INTERNAL_USER = 'internal connection';
+
 export const DEFAULT_USER = 'default';
 
 export class User {

@@ -14,7 +14,7 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, MapReply, type NoReply, OK, type Reply } from '../../resp/reply.js';
 import { logIn } from '../acl/refusals.js';
-import { DEFAULT_USER } from '../acl/user.js';
+import { DEFAULT_USER, INTERNAL_USER } from '../acl/user.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { describeModule } from '../server/modules.js';
@@ -37,6 +37,11 @@ export const auth = {
     if (argv.length > 3) return SYNTAX_ERROR;
     if (argv.length === 2 && context.node.acl.defaultUser.noPassword) return AUTH_WITHOUT_PASSWORD;
     const [userName, password] = argv.length === 2 ? [DEFAULT_USER, argv[1]!] : [argv[1]!, argv[2]!];
+    // Only a link inside this process is not intercepted.
+    if (userName === INTERNAL_USER && context.session.isIntercepted === false) {
+      Object.assign(context.session, { user: null, authenticated: true });
+      return OK;
+    }
     return logIn(context, argv, userName, password) ?? OK;
   },
 } as const satisfies Command;

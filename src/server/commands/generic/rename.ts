@@ -24,8 +24,7 @@ function renameKey(context: CommandContext, argv: readonly ByteString[], replace
   db.set(to, value);
   if (expiresAtMs !== null) db.setExpiry(to, expiresAtMs);
   db.delete(from);
-  db.signalModified(from, 0);
-  db.signalModified(to);
+  db.signalRenamed(from, to);
   context.notify('g', 'rename_from', from);
   context.notify('g', 'rename_to', to);
   if (replaced !== undefined) {

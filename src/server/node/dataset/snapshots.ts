@@ -3,6 +3,7 @@
 import { openSlotsText, takeOpenSlots } from '../../cluster/index.js';
 import type { ValkeyMigrations } from '../../cluster/slot-migration/valkey-migrations.js';
 import type { NodeContext } from '../../commands/context.js';
+import type { Definition } from '../../commands/modules-port.js';
 import { valueLimitsOf } from '../../commands/value-limits.js';
 import type { ExpiredKey, LoadedRdb, LoadRdbOptions, RdbToWrite } from '../../persistence/ports.js';
 import { AUX_OPEN_SLOTS, type ReplicationPoint } from '../../rdb/rdb-file.js';
@@ -13,6 +14,7 @@ import { releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { SnapshotRequest } from '../../replication/ports.js';
 import type { CommandInterceptor } from '../clients/command-interceptor.js';
+import type { NodeModules } from '../modules/node-modules.js';
 import type { Functions } from '../scripts/functions.js';
 
 const dropsExpiredFields = since({ valkey: '9.1.0' });
@@ -21,6 +23,7 @@ export interface SnapshotContext extends NodeContext {
   /** The role in the cluster, which may be set before replication starts. */
   readonly isReplica: boolean;
   readonly functions: Functions | null;
+  readonly modules: NodeModules;
   readonly interceptor?: CommandInterceptor | null;
 }
 
@@ -74,6 +77,7 @@ export class Snapshots {
           return true;
         },
         onFunction: (code) => functions?.loadFromRdb(code),
+        onDefinition: (definition) => this.#restore(definition),
       });
       const openSlots = info.aux.get(AUX_OPEN_SLOTS);
       if (cluster !== null && openSlots !== undefined) takeOpenSlots(cluster.state, openSlots);
@@ -115,9 +119,18 @@ export class Snapshots {
         return true;
       },
       onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
+      onDefinition: (definition) => this.#restore(definition),
     });
     this.#migrations?.onLoaded(info.slotImports);
     return { ...info, keys: info.keys - expired.length, expired, expiredFields };
+  }
+
+  #restore(definition: Definition): void {
+    const { modules } = this.#context;
+    const problem = modules.problemWith(definition);
+    if (problem !== null)
+      throw new RdbFormatError(`The RDB file contains AUX module data I can't load: ${problem}`);
+    modules.restore(definition);
   }
 
   #write(what: {
@@ -137,6 +150,7 @@ export class Snapshots {
       usedMemoryBytes: 0,
       replication: what.replication,
       functions: what.excludeFunctions ? [] : (functions?.codes ?? []),
+      definitions: what.excludeData ? [] : this.#context.modules.definitions,
       isAofBase: what.isAofBase,
       openSlots: what.openSlots ?? null,
       slotImports: what.isForOlder === true || what.excludeData ? [] : (this.#migrations?.imports ?? []),

@@ -14,6 +14,7 @@ import { TOO_LONG_HERE } from '../../resp/errors/index.js';
 import { ClientSession, type SessionOwner } from '../clients/client-session.js';
 import type { Snapshots } from '../dataset/snapshots.js';
 import type { Executor } from '../execution/execution.js';
+import type { NodeModules } from '../modules/node-modules.js';
 import type { NodeHost } from '../ports.js';
 import type { Functions } from '../scripts/functions.js';
 
@@ -26,6 +27,7 @@ interface PersistenceOwner {
   readonly replication: Replication;
   readonly executor: Executor;
   readonly functions: Functions | null;
+  readonly modules: NodeModules;
   readonly isReplica: boolean;
   replaying: boolean;
   adoptReplicationPoint(point: ReplicationPoint): void;
@@ -61,6 +63,7 @@ export function createPersistenceHost(
       node.functions?.flush();
     },
     functions: () => node.functions?.codes ?? [],
+    moduleCommands: () => node.modules.restoreCommands(),
     replay(argv: readonly ByteString[]): boolean {
       const command = node.commands.resolve(argv);
       if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) return false;

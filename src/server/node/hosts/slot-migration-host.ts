@@ -22,6 +22,7 @@ import { ClientSession, type SessionOwner } from '../clients/client-session.js';
 import type { PauseState } from '../clients/pause.js';
 import type { Executor } from '../execution/execution.js';
 import type { Propagation } from '../execution/propagation.js';
+import type { NodeModules } from '../modules/node-modules.js';
 import type { LogLevel, NodeHost } from '../ports.js';
 
 interface MigratingNode {
@@ -37,6 +38,7 @@ interface MigratingNode {
   readonly pause: PauseState;
   readonly memory: { makeRoom(): boolean };
   readonly functions: { dump(): ByteString } | null;
+  readonly modules: NodeModules;
   readonly isInScript: boolean;
   readonly loading: boolean;
   readonly replaying: boolean;
@@ -63,6 +65,7 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
       const databases = slotsAlone(node, ranges);
       if (inValkey(node.version)) return yield* rewriteCommands(databases, node.version);
       if (node.functions !== null) yield ['FUNCTION', 'RESTORE', node.functions.dump(), 'REPLACE'];
+      yield* node.modules.restoreCommands();
       yield* migrationCommands(databases, node.version);
     },
     trim(ranges) {

@@ -85,6 +85,7 @@ const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node
   sentinel: ({ sentinel }) => sentinel === null,
   stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
   acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
+  modules: ({ modules }) => !modules.hasState,
   slowLog: ({ slowLog }) => slowLog.length === 0,
   commandLogs: ({ commandLogs }) => Object.values(commandLogs).every(({ length }) => length === 0),
   latency: ({ config }) => config.values['latency-monitor-threshold'] === 0,

@@ -1,0 +1,103 @@
+/** Lets a module's command ask other nodes and wait for their replies, over connections that link faults apply to. */
+import type { ClusterNode } from '../cluster/membership/cluster-node.js';
+import type { CommandContext, NodeContext } from '../commands/context.js';
+import type { ByteString } from '../resp/byte-string.js';
+import { ErrorReply, NO_REPLY, type Reply } from '../resp/reply.js';
+import { encodeReply, type Protocol } from '../resp/reply-encoder.js';
+import type { Timer } from '../time/clock.js';
+import { type Answer, decodeAnswer, ShardLinks } from './shard-links.js';
+
+/** Plain data, so a module can keep a list that outlives the cluster's view. */
+export interface Shard {
+  readonly id: string;
+  readonly ip: string;
+  readonly port: number;
+}
+
+export interface ShardRequest {
+  readonly shards: readonly Shard[];
+  /** The command for a shard. Its handler has to reply at once, for that node alone. The asking node runs it directly. */
+  commandFor(shard: Shard): readonly ByteString[];
+  /** In which the shards reply. Only RESP3 keeps maps and doubles apart from arrays and strings. */
+  readonly protocol: Protocol;
+  /** 0: none. */
+  readonly timeoutMs: number;
+  /**
+   * Called after each answer, every 100 ms, and at the timeout, when it has to return a reply.
+   * @param answers in the order of `shards`; undefined where none has arrived.
+   * @returns the client's reply, or undefined to wait on.
+   */
+  decide(answers: readonly (Answer | undefined)[], isTimeUp: boolean): Reply | undefined;
+}
+
+const CHECK_INTERVAL_MS = 100;
+const NO_ANSWER = new ErrorReply('ERR a shard did not reply');
+
+export function shardOf({ config }: NodeContext, { id, ip, port, tlsPort }: ClusterNode): Shard {
+  return { id, ip, port: config.values['tls-replication'] ? tlsPort : port };
+}
+
+/** The masters that have slots in this node's view. */
+export function slotOwners({ cluster }: NodeContext): ClusterNode[] {
+  return cluster?.state.nodes.list.filter(({ isMaster, slots }) => isMaster && slots.count > 0) ?? [];
+}
+
+/** Check `context.mayBlock` first, and return what this returns. */
+export function askShards(context: CommandContext, request: ShardRequest): Reply {
+  const { node, session } = context;
+  const { shards, protocol, timeoutMs } = request;
+  const myId = node.cluster?.state.myself.id;
+  const answers = shards.map((shard) =>
+    shard.id === myId ? askMyself(context, request.commandFor(shard), protocol) : undefined,
+  );
+  if (!answers.includes(undefined)) return request.decide(answers, true) ?? NO_ANSWER;
+
+  let timer: Timer | undefined;
+  let isWaiting = true;
+  const check = (): void => {
+    if (!isWaiting) return;
+    const reply = request.decide(answers, false);
+    if (reply !== undefined) session.unblock(reply);
+  };
+  const checkAfter = (delayMs: number): void => {
+    timer?.cancel();
+    timer = node.clock.scheduleAfter(delayMs, () => {
+      checkAfter(CHECK_INTERVAL_MS);
+      check();
+    });
+  };
+  const links = node.modules.part(ShardLinks);
+  const cancels = shards.map((shard, index) => {
+    if (shard.id === myId) return null;
+    const cancel = links.send(shard, protocol, request.commandFor(shard), (answer) => {
+      answers[index] = answer;
+      check();
+    });
+    if (cancel === null) answers[index] = { lost: 'refused' };
+    return cancel;
+  });
+  checkAfter(answers.includes(undefined) ? CHECK_INTERVAL_MS : 0);
+  session.block({
+    kind: 'module',
+    timeoutAtMs: timeoutMs === 0 ? 0 : context.nowMs + timeoutMs,
+    onTimeout: () => request.decide(answers, true) ?? NO_ANSWER,
+    release() {
+      isWaiting = false;
+      timer?.cancel();
+      for (const cancel of cancels) cancel?.();
+    },
+  });
+  return NO_REPLY;
+}
+
+/** The reply goes through the codec, so that it has the same form as those of the others. */
+function askMyself(context: CommandContext, argv: readonly ByteString[], protocol: Protocol): Answer {
+  const { node, session } = context;
+  const command = node.commands.original.resolve(argv);
+  if (command === undefined) throw new Error(`there is no command ${argv[0]}`);
+  const ownProtocol = session.protocol;
+  session.protocol = protocol;
+  const reply = context.call({ command, argv });
+  session.protocol = ownProtocol;
+  return decodeAnswer(encodeReply(reply, protocol, node.version));
+}

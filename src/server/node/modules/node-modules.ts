@@ -1,0 +1,65 @@
+/** The state that modules keep on one node, and its way into and out of files, replicas and snapshots. */
+import type { NodeContext } from '../../commands/context.js';
+import { hasCommand } from '../../commands/known-module.js';
+import type { Definition, ModulePart, ModulesPort } from '../../commands/modules-port.js';
+import type { ModuleDefinitions, RedisModule } from '../../commands/redis-module.js';
+import type { CommandTable } from '../../commands/table.js';
+import type { ByteStream, ByteStreamHandlers } from '../../replication/ports.js';
+import type { NodeHost } from '../ports.js';
+
+type Owner = Omit<NodeContext, 'commands'> & { readonly commands: CommandTable };
+
+export class NodeModules implements ModulesPort<NodeContext> {
+  readonly #node: Owner;
+  readonly #host: NodeHost;
+  readonly #parts = new Map<object, ModulePart>();
+
+  constructor(node: Owner, host: NodeHost) {
+    this.#node = node;
+    this.#host = host;
+  }
+
+  get hasState(): boolean {
+    return this.#parts.size > 0;
+  }
+
+  part<Part extends ModulePart>(kind: new (node: NodeContext) => Part): Part {
+    if (!this.#parts.has(kind)) this.#parts.set(kind, new kind(this.#node));
+    return this.#parts.get(kind) as Part;
+  }
+
+  connect(ip: string, port: number, handlers: ByteStreamHandlers): ByteStream | null {
+    return this.#host.connectStream(ip, port, handlers);
+  }
+
+  get definitions(): Definition[] {
+    return [...this.#parts.values()].flatMap((part) => part.definitions?.() ?? []);
+  }
+
+  /** Commands that apply the definitions to one node, for an AOF, a replica or the target of a slot migration. */
+  restoreCommands(definitions = this.definitions): Definition[] {
+    return definitions.map((definition) => [this.#readerOf(definition)?.restoreCommand ?? '', ...definition]);
+  }
+
+  /** Why this node cannot apply the definition; null if it can. */
+  problemWith(definition: Definition): string | null {
+    const reader = this.#readerOf(definition);
+    return reader === undefined
+      ? `${definition[0]} needs a module that is not loaded; set the option modules`
+      : reader.problemWith(this.#node, definition);
+  }
+
+  /** Call `problemWith` first. */
+  restore(definition: Definition): void {
+    this.#readerOf(definition)?.restore(this.#node, definition);
+  }
+
+  stop(): void {
+    for (const part of this.#parts.values()) part.stop?.();
+  }
+
+  #readerOf([name = '']: Definition): ModuleDefinitions | undefined {
+    const modules: readonly RedisModule[] = this.#node.commands.modules;
+    return modules.find((module) => hasCommand(module, name))?.load().definitions;
+  }
+}
