@@ -6,7 +6,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { isIPv6, Socket } from 'node:net';
 import { constants } from 'node:os';
 import { nextTurn } from '../../server/io/natives.js';
-import { canonicalHost, type NameTable, type Outcome } from '../testkit/names/name-table.js';
+import { canonicalHost, type Elsewhere, type NameTable, type Outcome } from '../testkit/names/name-table.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { current } from './context.js';
 import { lookupError, patchLookups, realLookup } from './named-lookups.js';
@@ -67,7 +67,7 @@ export function patchNames(patches: Patches): void {
     const outcome = outcomeOf(options);
     if (outcome !== undefined && isReal(outcome)) return real.apply(self, args);
     const node = nodeOf(outcome);
-    const { host, port } = node ?? options;
+    const { host, port } = node?.address ?? options;
     const shortcut = tables()
       .map(({ redirects }) => redirects?.tlsAt(canonicalHost(String(host ?? '')), Number(port)))
       .find((one) => one !== undefined);
@@ -93,9 +93,10 @@ function isReal(outcome: Outcome): outcome is Extract<Outcome, { realHost: strin
 }
 
 /** The node that accepts the connection, if one does. */
-function nodeOf(outcome: Outcome | undefined): TestNode | undefined {
+function nodeOf(outcome: Outcome | undefined): TestNode | Elsewhere | undefined {
   const route = typeof outcome === 'object' && 'route' in outcome ? outcome.route : undefined;
-  return typeof route === 'object' && route.isRunning && route.ports.admitsClients ? route : undefined;
+  if (typeof route !== 'object') return undefined;
+  return !('ports' in route) || (route.isRunning && route.ports.admitsClients) ? route : undefined;
 }
 
 function connect(

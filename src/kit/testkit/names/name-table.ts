@@ -8,8 +8,13 @@ import type { TestNode } from '../nodes/test-node.js';
 /** The result of a lookup. With 'hangs' there is none. */
 export type Answer = { readonly address: string } | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' } | 'hangs';
 
+/** The real address of a node in another process. */
+export interface Elsewhere {
+  readonly address: { readonly host: string; readonly port: number };
+}
+
 /** Where a connection ends. With 'swallowed' it is neither accepted nor refused. */
-export type Route = TestNode | 'refused' | 'swallowed';
+export type Route = TestNode | Elsewhere | 'refused' | 'swallowed';
 
 /** What becomes of a connection to a host and port. */
 export type Outcome =
