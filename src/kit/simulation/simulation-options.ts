@@ -28,7 +28,7 @@ import { hasSecrets } from '../start/repeat-line.js';
  * - `pause`: pauses and resumes a node. `suspend`: pauses all nodes for a few seconds.
  * - `partition`: partitions the network, in one or both directions. `reconnect`: breaks a node's connections.
  * - `failover`: sends CLUSTER FAILOVER, also with FORCE or TAKEOVER.
- * - `migrate`: migrates slots. `config`: changes directives.
+ * - `migrate`, or `migration` as in `explore()`: migrates slots. `config`: changes directives.
  * - `delay`, `drop`: delays or drops cluster bus messages.
  * - `clock`: sets a node's clock forward or back. `identity`: restarts a node without its nodes.conf.
  */
@@ -72,7 +72,7 @@ export interface SimulateOptions {
   /** How often the default workload starts or ends a fault. Default 14. */
   readonly steps?: number;
   /** The faults to draw from. Default: all except `clock` and `identity`, which can need an operator's repair. */
-  readonly faults?: readonly FaultKind[];
+  readonly faults?: readonly (FaultKind | 'migration')[];
   /** cluster-node-timeout, default '2s'. */
   readonly nodeTimeout?: Duration;
   /** Virtual time within which the cluster must converge after the last fault. Default '120s'. */
@@ -127,7 +127,7 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   masters: countOrRange(integer(3, 50)),
   replicas: countOrRange(integer(0, 10)),
   steps: nullish(integer(0, 100_000)),
-  faults: nullish(nonEmpty(oneOf(...FAULT_KINDS))),
+  faults: nullish(nonEmpty(oneOf(...FAULT_KINDS, 'migration'))),
   nodeTimeout: nullish(duration()),
   bound: nullish(duration()),
   cluster: nullish(v.strictObject(startOptions())),
@@ -143,7 +143,7 @@ export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan
   const shared = {
     hasWorkload,
     steps: options.steps ?? 14,
-    faults: options.faults ?? USUAL_FAULTS,
+    faults: options.faults?.map((kind) => (kind === 'migration' ? 'migrate' : kind)) ?? USUAL_FAULTS,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
     boundMs: toMilliseconds(options.bound ?? '120s', 'bound'),
     cluster: options.cluster ?? {},

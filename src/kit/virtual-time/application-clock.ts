@@ -86,6 +86,12 @@ export class ApplicationClock {
     };
   }
 
+  /** Sets the date to that of the nodes, as a time service does. Timers and the monotonic time do not move. */
+  catchUp(): void {
+    this.#lagMs = 0;
+    if (this.#nodes !== null) this.#still.dateMs = this.#nodes.nowMs();
+  }
+
   get #baseMs(): number {
     return this.isRunning ? (this.#nodes?.steadyMs() ?? 0) + this.#offsetMs : this.#still.monotonicMs;
   }

@@ -79,6 +79,18 @@ export function openNodeSocket<Socket extends object>(open: () => Socket): Socke
   return socket;
 }
 
+/** The timers of this package. They can be started in the async context of the user's code. */
+const ownTimers = new WeakSet<object>();
+
+export function isOwnTimer(timer: object): boolean {
+  return timer === holder || ownTimers.has(timer);
+}
+
+/** The real clearTimeout(), for a timer that an async hook has seen. */
+export function clearRealTimer(timer: object): void {
+  nativeClearTimeout(timer as ReturnType<typeof nativeSetTimeout>);
+}
+
 /** A real timer that does not keep the process alive. */
 export function startRealTimer(delayMs: number, run: () => void): RealTimer {
   return outsideVirtualTime(() => startClientTimer(delayMs, run));
@@ -88,6 +100,7 @@ export function startRealTimer(delayMs: number, run: () => void): RealTimer {
 export function startClientTimer(delayMs: number, run: () => void): RealTimer {
   const timer = nativeSetTimeout(run, delayMs);
   timer.unref?.();
+  ownTimers.add(Object(timer));
   return { cancel: () => nativeClearTimeout(timer) };
 }
 
@@ -133,6 +146,7 @@ export function startCurrentTimer(delayMs: number, run: () => void): RealTimer {
   const { setTimeout: start, clearTimeout: clear } = globalThis;
   const timer = start(run, delayMs);
   (timer as { unref?(): void }).unref?.();
+  ownTimers.add(Object(timer));
   return { cancel: () => clear(timer) };
 }
 

@@ -54,6 +54,16 @@ export interface ExecutionHost {
   onInternalError(error: unknown, command: string): void;
 }
 
+/**
+ * Called before each command runs, also inside scripts and transactions. `client` is the one that sent the outermost command.
+ * @returns a function to call afterwards.
+ */
+export type CallObserver = (
+  client: Session,
+  db: Database,
+  call: QueuedCommand,
+) => ((hasChanged: boolean) => void) | undefined;
+
 /** Commands that expire keys which the caller did not name. Those deletions are not wrapped in MULTI. */
 const TOUCHING_ARBITRARY_KEYS = new Set(['randomkey', 'scan']);
 
@@ -81,6 +91,7 @@ export class Executor {
   event: ByteString | null = null;
   /** The command is being retried after it blocked. */
   isRetry = false;
+  observer: CallObserver | null = null;
 
   constructor(host: ExecutionHost) {
     this.#host = host;
@@ -208,6 +219,7 @@ export class Executor {
     const host = this.#host;
     const { keyspace, stats } = host.context;
     const context = new ExecutionContext(host, this, session, command, this.#executionNowMs);
+    const afterCall = this.observer?.(this.runsFor ?? session, context.db, { command, argv });
     const dirtyBefore = keyspace.dirty;
     keyspace.noTouch = session.noTouch;
     let reply: Reply;
@@ -223,6 +235,7 @@ export class Executor {
       reply = new ErrorReply(`ERR internal error: ${error instanceof Error ? error.message : String(error)}`);
     }
     const changed = keyspace.dirty !== dirtyBefore;
+    afterCall?.(changed);
     const isWaiting = reply === NO_REPLY && session.blocked !== null;
     const counters = this.#countersOf(command.fullName);
     if (countsBeginning(host.context.version) ? !this.isRetry : !isWaiting) {
