@@ -25,6 +25,9 @@ describeWithBrowser('the playground', ['scripts/build/pages.js page playground']
     await page.getByLabel('Node', { exact: true }).selectOption('127.0.0.1:7002');
     await page.getByLabel('Command').press('Enter');
     await page.locator('.shell pre', { hasText: '(integer) 42' }).waitFor();
+    await page.getByLabel('Command').fill('JSON.SET a $ 1');
+    await page.getByLabel('Command').press('Enter');
+    await page.locator('.shell pre', { hasText: "ERR unknown command 'JSON.SET'" }).waitFor();
   });
 
   it('replays a failed simulate() run from the button in its report', async () => {

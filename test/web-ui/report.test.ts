@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../src/hooks/vitest.js';
-import { simulate } from '../../src/index.js';
+import { simulate, writeReport } from '../../src/index.js';
 import { startStill } from '../testkit/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
@@ -42,6 +42,13 @@ describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
     await page.getByText('PING "<img src=x onerror=alert(2)>"').waitFor();
     expect(await page.locator('img').count()).toBe(0);
     expect(await page.getByRole('button', { name: 'Advance' }).count()).toBe(0);
+  });
+
+  it("drops a runner's colour codes, and writes out other control characters", async () => {
+    const cluster = await startCluster({ masters: 1, replicas: 0, report: folder });
+    const file = await writeReport(cluster, 'expected \x1b[31mred\x1b[39m to ring\x07');
+    const page = await openPage(pathToFileURL(file ?? '').href, { offline: true });
+    expect(await page.getByText('expected').first().textContent()).toMatch(/^expected red to ring\\\w+7$/);
   });
 
   const ofTest = join(folder, 'of-a-test');

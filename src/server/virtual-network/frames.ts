@@ -1,4 +1,5 @@
 /** The frames that travel between hosts, and the rules that hold, delay or drop them. */
+import { HELLO_CHANNEL } from '../replication/primary-side.js';
 
 /** Who sends or receives: a node's process, by a name that survives its restarts. */
 export type HostId = string;
@@ -20,6 +21,14 @@ export interface FrameInfo {
   readonly bytes: number;
   /** Of a reply to a client: by this rules know it. */
   readonly mark?: object | undefined;
+}
+
+/** Holds the hellos of thirty Sentinels. */
+const MAX_HELLO_FRAME_BYTES = 8192;
+
+export function isSentinelHello({ traffic, payload, bytes }: FrameInfo): boolean {
+  if (traffic !== 'replication' || bytes > MAX_HELLO_FRAME_BYTES) return false;
+  return typeof payload === 'string' && payload.includes(HELLO_CHANNEL);
 }
 
 /** What happens to a frame. `hold` keeps it, and all that follows on its direction, until the rules change: a cut cable on which TCP keeps trying. */

@@ -1,6 +1,12 @@
 /** One direction of a connection on which rules hold or delay something: frames wait here in the order they were sent, as on TCP, where nothing overtakes. */
 import type { Clock, Timer } from '../time/clock.js';
-import type { CombinedVerdict, DelayingRule, FrameInfo, Rule } from './frames.js';
+import {
+  type CombinedVerdict,
+  type DelayingRule,
+  type FrameInfo,
+  isSentinelHello,
+  type Rule,
+} from './frames.js';
 
 /** What a lane needs from the network. */
 export interface LaneNetwork {
@@ -29,6 +35,7 @@ export class Lane {
   readonly #deliver: (frame: FrameInfo) => void;
   readonly #entries: Entry[] = [];
   #timer: Timer | null = null;
+  #waitsForHeartbeat = false;
   #draining = false;
 
   constructor(network: LaneNetwork, deliver: (frame: FrameInfo) => void) {
@@ -111,6 +118,16 @@ export class Lane {
     }
   }
 
+  /** When the last frame arrives, if the lane waits for a heartbeat; otherwise 0. */
+  get heartbeatsArriveAtMs(): number {
+    return this.#timer !== null && this.#waitsForHeartbeat ? (this.#entries.at(-1)?.dueAtMs ?? 0) : 0;
+  }
+
+  /** Idle time was skipped, and the clock has postponed the heartbeats. */
+  onSkipped(durationMs: number): void {
+    if (this.#timer !== null && this.#waitsForHeartbeat) this.shiftTime(durationMs);
+  }
+
   /** What waits here never arrives. */
   clear(): void {
     this.#entries.length = 0;
@@ -189,10 +206,16 @@ export class Lane {
     this.#timer?.cancel();
     this.#timer = null;
     if (dueAtMs === null) return;
-    this.#timer = this.#network.clock.schedule(dueAtMs, () => {
+    const { clock } = this.#network;
+    const run = (): void => {
       this.#timer = null;
       this.#drain();
-    });
+    };
+    // With a lag of a second or more, some hello is always in flight. As an event it would end every skip of idle time.
+    this.#waitsForHeartbeat = isSentinelHello((this.#entries[0] as Entry).frame);
+    this.#timer = this.#waitsForHeartbeat
+      ? clock.scheduleHeartbeat(dueAtMs, run)
+      : clock.schedule(dueAtMs, run);
   }
 }
 

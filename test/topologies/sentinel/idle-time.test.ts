@@ -111,6 +111,23 @@ describe('idle time of a Sentinel group', () => {
     expect(primary.master).toBe(group.primary);
   });
 
+  it.each(['300ms', '2s', '25s'])('is skipped while a replica lags by %s, and the lag stays', async (lag) => {
+    await using group = await startSentinel({ clock: 'manual', seed: 1 });
+    const [primary, replica] = group.nodes as [TestNode, TestNode];
+    replica.lag(lag);
+    await group.advance('1d');
+    expect(await commandsOn(primary)).toBeLessThan(2000);
+
+    await primary.command('SET', 'key', 'value');
+    await group.advance('250ms');
+    expect(await replica.command('GET', 'key')).toBeNull();
+    await group.advance(lag);
+    expect(await replica.command('GET', 'key')).toBe('value');
+    expect(await primary.command('INFO', 'stats')).toMatch(/sync_partial_ok:0\s/);
+    group.heal();
+    await group.waitFor('in-sync');
+  });
+
   it("overflows the backlog with the Sentinels' hellos, so that a replica needs a full resync afterwards", async () => {
     await using group = await startSentinel({ clock: 'manual', seed: 1 });
     const [primary, replica] = group.nodes as [TestNode, TestNode];

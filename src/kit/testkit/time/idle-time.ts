@@ -176,11 +176,16 @@ export class IdleTime {
     const expiresMany = idle.nodes.some(
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
-    const durationMs = checkpointMs - (idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS) - nowMs;
+    let marginMs = idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS;
+    // The skipped hellos overtake those in flight. Until these arrive, a replica's offset means another place in the stream.
+    for (const lane of this.#network.waitingLanes)
+      marginMs = Math.max(marginMs, Math.ceil((lane.heartbeatsArriveAtMs - nowMs) / LOOK_MS) * LOOK_MS);
+    const durationMs = checkpointMs - marginMs - nowMs;
     if (isCheckpoint && checkpointMs <= nowMs) {
       this.#restartHeartbeats(idle.nodes);
     } else if (maySkip && idle.isSkippable && durationMs > 0) {
       clock.skip(durationMs);
+      for (const lane of this.#network.waitingLanes) lane.onSkipped(durationMs);
       passIdly(idle.nodes, durationMs);
       this.#skippedMs += durationMs;
     }
