@@ -96,7 +96,7 @@ function isReal(outcome: Outcome): outcome is Extract<Outcome, { realHost: strin
 function nodeOf(outcome: Outcome | undefined): TestNode | Elsewhere | undefined {
   const route = typeof outcome === 'object' && 'route' in outcome ? outcome.route : undefined;
   if (typeof route !== 'object') return undefined;
-  return !('ports' in route) || (route.isRunning && route.ports.admitsClients) ? route : undefined;
+  return route.ports === undefined || (route.isRunning && route.ports.admitsClients) ? route : undefined;
 }
 
 function connect(

@@ -10,6 +10,7 @@ export type Answer = { readonly address: string } | { readonly error: 'ENOTFOUND
 
 /** The real address of a node in another process. */
 export interface Elsewhere {
+  readonly ports?: undefined;
   readonly address: { readonly host: string; readonly port: number };
 }
 
