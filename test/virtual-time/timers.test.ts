@@ -211,14 +211,17 @@ describe('code outside inVirtualTime()', () => {
   });
 
   it('finds the original functions afterwards, also after a failure', async () => {
-    const originals = () => [
+    const clocks = () => [
       ...[Date, Date.now, Date.prototype.constructor, performance.now, process.hrtime, process.hrtime.bigint],
-      ...[Math.random, crypto.randomUUID, Socket.prototype.connect, tls.connect],
-      AsyncResource.prototype.runInAsyncScope,
+      ...[Math.random, crypto.randomUUID, Intl.DateTimeFormat.prototype.formatToParts],
     ];
-    const before = originals();
-    const error = new Error('mine');
-    await expect((await server()).inVirtualTime(() => Promise.reject(error))).rejects.toBe(error);
-    expect(originals().filter((value, index) => value !== before[index])).toEqual([]);
+    // Clients that reconnect between two calls need these.
+    const sockets = () => [Socket.prototype.connect, tls.connect, AsyncResource.prototype.runInAsyncScope];
+    const [clocksBefore, socketsBefore] = [clocks(), sockets()];
+    const [redis, error] = [await server(), new Error('mine')];
+    await expect(redis.inVirtualTime(() => Promise.reject(error))).rejects.toBe(error);
+    expect(clocks().filter((value, index) => value !== clocksBefore[index])).toEqual([]);
+    await redis.stop();
+    expect(sockets().filter((value, index) => value !== socketsBefore[index])).toEqual([]);
   });
 });

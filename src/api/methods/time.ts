@@ -82,6 +82,8 @@ export const TIME_METHODS = {
         oneOf('real-time', 'replies-only', 'databases', 'always-real-time'),
         'What an open socket to another peer means.',
       ),
+      roundTrip: optional(duration(), 'Virtual time from a command to its reply. Default 0.'),
+      seed: optional(integer(0), 'The seed of the random values inside.'),
     }),
     result: () => v.unknown(),
     needs: ['virtual-time'],

@@ -51,6 +51,16 @@ export interface VirtualTimeOptions {
   readonly maxHold?: Duration;
   /** What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`. */
   readonly outsidePeers?: OutsidePeers;
+  /**
+   * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Set it if
+   * the code expects two timestamps around a command to differ. Default 0.
+   */
+  readonly roundTrip?: Duration;
+  /**
+   * The seed of `Math.random()`, UUIDs and the other random values inside. A failed call prints it. Default: derived from the seed
+   * of the nodes. If they were started without one, it also differs after each `reset()`.
+   */
+  readonly seed?: number;
 }
 
 /**

@@ -67,7 +67,15 @@ async function launchOnce<Handle extends Deployment>(
   let handle: Handle | undefined;
   try {
     handle = await how.form(
-      { seed, startTimeMs, repeatLine: () => repeatLine(how.topology, options), log, backend, reportFolder },
+      {
+        seed,
+        isSeedGiven: options.given.seed !== undefined,
+        startTimeMs,
+        repeatLine: () => repeatLine(how.topology, options),
+        log,
+        backend,
+        reportFolder,
+      },
       readyAtMs,
     );
     const { time, life, clients } = handle.parts;

@@ -13,6 +13,8 @@ import type { Topology } from './topology.js';
 
 export interface Foundation {
   readonly seed: number;
+  /** The option `seed` was set, so the user expects the same run each time. */
+  readonly isSeedGiven?: boolean;
   /** The call that starts the same nodes again; absent for nodes that we did not start. */
   readonly repeatLine?: () => string;
   /** The option `startTime`; absent or null if the nodes start at the present time. */

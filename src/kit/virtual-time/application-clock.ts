@@ -5,10 +5,31 @@ import type { VirtualClock } from '../../server/time/virtual-clock.js';
 /** A loop that waits by reading the clock gets one millisecond for this many reads, which is about real speed. */
 const READS_PER_MS = 10_000;
 
+/**
+ * A loop that does work between its reads would need too long for that. After this many reads in one turn of the event loop, and
+ * this much real time, the clock follows real time until the turn ends. Such a run does not repeat exactly, so both are generous.
+ */
+const MIN_READS = 32;
+const PATIENCE_MS = 400;
+/** How much slower than real time the count may make the clock. */
+const SLOWDOWN = 20;
+/** The patience once it has run out, when the run is no longer repeatable anyway. */
+const SHORT_PATIENCE_MS = 2;
+/** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
+const FIXED_START_MS = 86_400_000;
+
+/** Two readings of one moment. */
+interface RealTimeOrigin {
+  readonly realMs: number;
+  readonly monotonicMs: number;
+}
+
 /** performance.now() never goes back from one scope to the next. */
 let latestMonotonicMs = 0;
 
 export class ApplicationClock {
+  /** Its monotonic time is the same in every run. */
+  isFixed = false;
   #nodes: VirtualClock | null = null;
   /** The monotonic time minus the nodes' steady time. */
   #offsetMs = 0;
@@ -18,8 +39,13 @@ export class ApplicationClock {
   #still = { monotonicMs: 0, dateMs: 0 };
   #freezes = 0;
   #reads = 0;
-  /** The monotonic time that a busy loop has reached. The nodes have yet to follow. */
+  /** The monotonic time that a busy loop or real time has reached. The nodes have yet to follow. */
   #reachedMs = 0;
+  #followed: RealTimeOrigin | null = null;
+  /** It follows real time only for a busy loop. */
+  #isLooping = false;
+  #loopStartMs = 0;
+  #patienceMs = PATIENCE_MS;
 
   /** The clock of timers and of performance.now(), in whole milliseconds. */
   get monotonicMs(): number {
@@ -57,11 +83,47 @@ export class ApplicationClock {
   /** The event loop has turned, so no loop is waiting for the clock. */
   onTurn(): void {
     this.#reads = 0;
+    if (this.#isLooping) this.leaveRealTime();
   }
 
-  /** @param continues true: timers are pending, so the monotonic time goes on from where it stopped. */
-  attach(nodes: VirtualClock, continues: boolean): void {
-    const startMs = continues ? this.monotonicMs : Math.max(Math.ceil(realMonotonicMs()), latestMonotonicMs);
+  get followsRealTime(): boolean {
+    return this.#followed !== null;
+  }
+
+  /** Lets real time pass within a turn of the event loop too, so that a timer that is set after a long import is not early. */
+  followRealTime(): void {
+    this.#followed ??= { realMs: realMonotonicMs(), monotonicMs: this.monotonicMs };
+    this.catchUp();
+  }
+
+  leaveRealTime(): void {
+    this.catchUp();
+    this.#followed = null;
+    this.#isLooping = false;
+  }
+
+  /** Moves to the real time, if it follows that. */
+  catchUp(): void {
+    if (this.#followed === null) return;
+    const { realMs, monotonicMs } = this.#followed;
+    this.#reachedMs = Math.max(this.#reachedMs, monotonicMs + Math.floor(realMonotonicMs() - realMs));
+  }
+
+  /**
+   * @param continues true: timers are pending, so the monotonic time goes on from where it stopped.
+   * @param fixedStartMs the date from which the monotonic time counts; null: it goes on from the real one.
+   */
+  attach(nodes: VirtualClock, continues: boolean, fixedStartMs: number | null): void {
+    let startMs = this.monotonicMs;
+    if (!continues) {
+      this.isFixed = fixedStartMs !== null;
+      startMs =
+        fixedStartMs === null
+          ? Math.max(Math.ceil(realMonotonicMs()), latestMonotonicMs)
+          : FIXED_START_MS + Math.max(0, nodes.nowMs() - fixedStartMs);
+    }
+    this.#reachedMs = 0;
+    this.#patienceMs = PATIENCE_MS;
     this.#offsetMs = startMs - nodes.steadyMs();
     this.#lagMs = 0;
     this.#freezes = 0;
@@ -69,6 +131,7 @@ export class ApplicationClock {
   }
 
   detach(): void {
+    this.leaveRealTime();
     this.#holdStill();
     this.#nodes = null;
     latestMonotonicMs = Math.max(latestMonotonicMs, this.monotonicMs);
@@ -101,6 +164,19 @@ export class ApplicationClock {
   }
 
   #countRead(): void {
-    if (++this.#reads % READS_PER_MS === 0) this.#reachedMs = this.monotonicMs + 1;
+    const reads = ++this.#reads;
+    if (this.#followed !== null) this.catchUp();
+    else if (reads % READS_PER_MS === 0) this.#reachedMs = this.monotonicMs + 1;
+    else if (reads % MIN_READS === 0) this.#watchLoop(reads);
+  }
+
+  #watchLoop(reads: number): void {
+    const nowMs = realMonotonicMs();
+    if (reads === MIN_READS) this.#loopStartMs = nowMs;
+    // A loop that only reads keeps up by the count, and stays repeatable.
+    if (nowMs - this.#loopStartMs < this.#patienceMs + (SLOWDOWN * reads) / READS_PER_MS) return;
+    this.#patienceMs = SHORT_PATIENCE_MS;
+    this.#isLooping = true;
+    this.followRealTime();
   }
 }

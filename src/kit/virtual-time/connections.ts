@@ -4,7 +4,7 @@
  */
 import { isIPv6, Socket } from 'node:net';
 import { constants } from 'node:os';
-import { nextTurn } from '../../server/io/natives.js';
+import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
 import {
   driveSocket,
@@ -13,9 +13,11 @@ import {
   markConnecting,
   restartIdleTimeout,
   type SocketDriver,
+  wasUnreferenced,
   withAddressesOf,
 } from './node-internals.js';
 import { SavedContext } from './saved-context.js';
+import type { Transit } from './transit.js';
 
 /** What the buffers of the operating system take before a writer has to wait for the reader. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
@@ -37,26 +39,35 @@ interface Owner {
 }
 
 export class Connections {
+  readonly transit: Transit;
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
-  readonly #ready = new Set<End>();
+  /** The ends that have something to receive, and when the first of it was sent. What follows travels with it. */
+  readonly #ready = new Map<End, number>();
   readonly #open = new Set<Socket>();
   #nextId = 0;
   readonly #owner: Owner = {
     later: (context, run) => context.runInAsyncScope(() => this.#inside(() => nextTurn(run))),
     onReady: (end) => {
-      this.#ready.add(end);
+      if (!this.#ready.has(end)) this.#ready.set(end, this.transit.nowUs);
       this.#onReady();
     },
   };
 
-  constructor(inside: (run: () => void) => void, onReady: () => void) {
+  constructor(inside: (run: () => void) => void, onReady: () => void, transit: Transit) {
+    this.transit = transit;
     this.#inside = inside;
     this.#onReady = onReady;
   }
 
   get hasPending(): boolean {
     return this.#ready.size > 0;
+  }
+
+  /** Call it only with something pending. */
+  get msToNextArrival(): number {
+    const [sentUs = 0] = this.#ready.values();
+    return this.transit.msToArrival(sentUs);
   }
 
   /** The connections that a node has accepted and not closed. */
@@ -68,17 +79,23 @@ export class Connections {
   connect(socket: Socket, destination: Destination): void {
     const client = new End(socket, this.#nextId++, this.#owner);
     markConnecting(socket);
+    client.holdProcess(!wasUnreferenced(socket));
     client.beforeData = () => this.#accept(client, destination);
     this.#owner.onReady(client);
   }
 
   /**
-   * Delivers, in the next turn, everything that has been sent.
+   * Delivers, in the next turn, everything that has arrived.
    * @param inFixedOrder by connection instead of by arrival, which real work may have shuffled.
    */
   exchange(inFixedOrder: boolean): void {
-    const ends = [...this.#ready];
-    this.#ready.clear();
+    const ends: End[] = [];
+    for (const [end, sentUs] of this.#ready) {
+      if (this.transit.msToArrival(sentUs) > 0) break;
+      this.transit.onArrival(sentUs);
+      this.#ready.delete(end);
+      ends.push(end);
+    }
     if (inFixedOrder) ends.sort((one, other) => one.id - other.id);
     for (const end of ends) end.deliver();
   }
@@ -131,6 +148,7 @@ class End implements SocketDriver {
   #isClosed = false;
   /** Completes a write of the peer that did not fit into the buffer. */
   #onDrained: (() => void) | null = null;
+  #releaseProcess: (() => void) | null = null;
 
   constructor(socket: Socket, id: number, owner: Owner) {
     this.socket = socket;
@@ -143,6 +161,20 @@ class End implements SocketDriver {
     this.#peer = client;
     client.#peer = this;
     client.#early?.();
+  }
+
+  /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
+  holdProcess(holds: boolean): void {
+    if (!holds) {
+      this.#releaseProcess?.();
+      this.#releaseProcess = null;
+    } else if (this.#releaseProcess === null && !this.#isClosed && !this.#hasEnded) {
+      void holdProcessFor(
+        new Promise<void>((release) => {
+          this.#releaseProcess = release;
+        }),
+      );
+    }
   }
 
   read(): void {
@@ -177,6 +209,7 @@ class End implements SocketDriver {
   /** As with TCP, closing with unread data resets the connection. */
   close(isReset: boolean, done: () => void): void {
     this.#isClosed = true;
+    this.holdProcess(false);
     if (this.#peer !== null) this.#peer.#onEnding(isReset || this.#queuedBytes > 0 ? 'reset' : 'end');
     this.#take();
     this.#owner.later(this.#context, done);
@@ -191,6 +224,7 @@ class End implements SocketDriver {
     this.beforeData = null;
     if (beforeData !== null) later(beforeData);
     const ending = this.#ending;
+    if (ending !== null) this.holdProcess(false);
     if (!this.#isReading && ending !== 'reset') return;
     const bytes = this.#take();
     this.#ending = null;

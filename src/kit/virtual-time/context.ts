@@ -1,4 +1,4 @@
-/** Tells whether the running code is inside virtual time. Its hooks are active only while some application is. */
+/** Tells whether the running code is inside virtual time. Its hooks are enabled only while some application is active or lingers. */
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { setVirtualTimeExit } from '../../server/io/natives.js';
@@ -17,6 +17,8 @@ import type { Timers } from './timers.js';
 export interface ApplicationParts {
   readonly isActive: boolean;
   readonly adoptsConnections: boolean;
+  readonly isAmbient: boolean;
+  readonly isLingering: boolean;
   activity: number;
   readonly clock: ApplicationClock;
   readonly random: SeededRandomness;
@@ -32,7 +34,10 @@ export interface ApplicationParts {
   refuse(reason: string): void;
 }
 
-const storage = new AsyncLocalStorage<ApplicationParts | undefined>();
+/** Null: outside, also in a whole file. */
+const storage = new AsyncLocalStorage<ApplicationParts | null>();
+/** The applications of whole files. Code that is neither inside another one nor explicitly outside belongs to the last. */
+export const ambients: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */
 export const active = new Set<ApplicationParts>();
 /** The ports of channels that were created inside. A listener ref()s its port, which says nothing about another thread. */
@@ -42,7 +47,25 @@ let caller: ApplicationParts | undefined;
 
 export function current(): ApplicationParts | undefined {
   const application = storage.getStore();
-  return application?.isActive === true ? application : undefined;
+  if (application === null) return undefined;
+  return application?.isActive === true ? application : ambients.at(-1);
+}
+
+/** Between two scopes: the application that started the running code. */
+export function lingering(): ApplicationParts | undefined {
+  const application = storage.getStore();
+  return application?.isLingering === true ? application : undefined;
+}
+
+/** Puts the rest of the running callback inside. */
+export function enterCallback(application: ApplicationParts): void {
+  storage.enterWith(application);
+}
+
+/** Runs work that has a clock of its own outside the scope of a whole file, whose clock runs at real speed meanwhile. */
+export function leaveFileScope<Result>(run: () => Promise<Result>): Promise<Result> {
+  const file = current();
+  return file?.isAmbient === true ? file.work.waitForOtherClock(outside(run), 'another clock') : run();
 }
 
 export function inside<Result>(application: ApplicationParts, run: () => Result): Result {
@@ -53,26 +76,28 @@ function outside<Result>(run: () => Result): Result {
   const before = caller;
   caller = undefined;
   try {
-    return storage.run(undefined, run);
+    return storage.run(null, run);
   } finally {
     caller = before;
   }
 }
 
-const callbacks: HookCallbacks & { trackPromises: boolean } = {
-  trackPromises: false,
-  init(id, type, _trigger, resource) {
-    if (type === 'PROMISE' || type === 'TickObject') return;
-    const application = type === 'Timeout' ? (caller ?? current()) : current();
-    if (application === undefined) return;
-    if (type === 'Timeout' || type === 'Immediate') application.activity++;
-    if (type === 'Timeout') application.timers.adopt(resource);
-    else if (type === 'MESSAGEPORT') ownPorts.add(resource);
-    else if (type === 'HTTP2STREAM') process.nextTick(onHttp2Stream, application, resource);
-    else if (type !== 'Immediate' && !(resource instanceof AsyncResource))
-      application.work.add(id, type, resource);
-  },
-};
+function onInit(id: number, type: string, _trigger: number, resource: object): void {
+  if (type === 'PROMISE' || type === 'TickObject') return;
+  const application = type === 'Timeout' ? (caller ?? current()) : current();
+  if (application === undefined) {
+    if (type === 'Timeout') lingering()?.timers.adoptLater(resource, onInit);
+    return;
+  }
+  if (type === 'Timeout' || type === 'Immediate') application.activity++;
+  if (type === 'Timeout') application.timers.adopt(resource, onInit);
+  else if (type === 'MESSAGEPORT') ownPorts.add(resource);
+  else if (type === 'HTTP2STREAM') process.nextTick(onHttp2Stream, application, resource);
+  else if (type !== 'Immediate' && !(resource instanceof AsyncResource))
+    application.work.add(id, type, resource);
+}
+
+const callbacks: HookCallbacks & { trackPromises: boolean } = { trackPromises: false, init: onInit };
 
 /** HTTP/2 writes to its socket in native code. */
 function onHttp2Stream(application: ApplicationParts, stream: object): void {

@@ -2,49 +2,75 @@
  * Moves the clock when everything inside is waiting. Each round lets the application run until it is quiet, then does the first
  * of these that applies: wait for real work, deliver bytes and fire timers, end a wait of the test, move the clock.
  */
-import { nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
-import type { Kit } from '../testkit/kit.js';
+import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
 import type { Application } from './application.js';
 import { inside } from './context.js';
+import type { NodeClocks } from './node-clocks.js';
 import type { Work } from './real-work.js';
-import type { Waits } from './waits.js';
 
-/** Turns of the event loop without a new callback before the clock moves. The second one runs the callbacks of closed handles. */
+/**
+ * Turns of the event loop without a new callback before the clock moves. The second one runs the callbacks of closed handles: with
+ * 1, a timer can overtake a 'close' event. Each further turn only makes every jump slower.
+ */
 const QUIET_TURNS = 2;
-/** A round ends after this many turns even if the application keeps scheduling callbacks. */
+/**
+ * A round ends after this many turns even if the application keeps scheduling callbacks. With half, replies arrive in the middle of
+ * a chain of setImmediate() calls, which splits automatic pipelines. With double, a client beside a loop that never rests is half as fast.
+ */
 const MAX_TURNS = 8;
-/** Rounds that take no time. After them, code that polls without sleeping sees time pass at about the speed of loopback. */
+/**
+ * Rounds that take no time: 1,000 commands in a row. With half, more tests that fill a server see their clock move. With double,
+ * code that polls without sleeping spins twice as long before time starts to pass for it.
+ */
 const FREE_ROUNDS = 2000;
+/**
+ * After those, a round trip takes 0.1 ms, as on loopback. With half, a long series of commands outlives TTLs that it would not in
+ * real time. With double, a loop that polls for a second costs twice the CPU.
+ */
 const ROUNDS_PER_MS = 20;
-/** The test's waits end after this many rounds beside such code. */
+/**
+ * The test's waits end after this many rounds beside such code. With half, advance() returns in the middle of a reaction of 50
+ * round trips, such as a cluster client reconnecting. With double, each step of waitFor() beside a busy client costs twice the CPU.
+ */
 const RESTLESS_ROUNDS = 200;
-/** Instants of the nodes after which the event loop gets a turn. */
-const MAX_INSTANTS = 2000;
-/** Real time in which something that cannot be seen from here may still wake an application that seems stuck. */
+/**
+ * Real time in which something that cannot be seen from here may still wake an application that seems stuck. With half, such work
+ * fails sooner on a loaded machine. With double, Mocha's timeout of 2 s comes before our report.
+ */
 const GRACE_MS = 1000;
+/**
+ * The first step while no timer is pending. Steps double, so that a hang is noticed early and a long TTL is still reached soon.
+ * Half or double changes the number of steps by one, and the time at which a hang is reported.
+ */
+const FIRST_PROBE_MS = 1000;
 
 export interface DriverOptions {
   /** Real time for which real work stops the clock. After it, time flows at real speed. */
   readonly maxHoldMs: number;
   /** Peers outside send nothing but replies. */
   readonly onlyReplies: boolean;
+  readonly roundTripMs: number;
+  /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
+  readonly isWholeFile: boolean;
 }
 
 export interface DriverHost {
   readonly options: DriverOptions;
   readonly isOpen: boolean;
-  /** Virtual time until the first timeout of an action; null: only the test's waits may move the clock. */
+  /** Virtual time until the first timeout; null: only the test's waits may move the clock. */
   readonly msToTimeout: number | null;
+  /** The clock must not jump, whatever the application does. */
+  readonly wantsRealSpeed: boolean;
   /** Called when all is quiet, before the clock moves. @returns true if it has ended an action. */
   check(): boolean;
+  onAdvanced(durationMs: number): void;
   onStuck(): void;
   onRealSpeed(reason: string, realMs: number): void;
 }
 
 export class Driver {
-  readonly #kit: Kit;
+  readonly #nodes: NodeClocks;
   readonly #application: Application;
-  readonly #waits: Waits;
   readonly #host: DriverHost;
   /** Since the application was last quiet. */
   #rounds = 0;
@@ -52,19 +78,17 @@ export class Driver {
   #heldSinceMs: number | null = null;
   #stuckSinceMs: number | null = null;
   #flow: { readonly realMs: number; readonly steadyMs: number } | null = null;
-  /** The next step while no timer is pending. It doubles, so that a hang is noticed early and a long TTL is still reached soon. */
-  #probeMs = 1000;
+  #probeMs = FIRST_PROBE_MS;
 
-  constructor(kit: Kit, application: Application, waits: Waits, host: DriverHost) {
-    this.#kit = kit;
+  constructor(nodes: NodeClocks, application: Application, host: DriverHost) {
+    this.#nodes = nodes;
     this.#application = application;
-    this.#waits = waits;
     this.#host = host;
   }
 
-  /** Resolves when the host has closed. */
+  /** Resolves when the host has closed. While it has nothing to do, it does not keep the process alive. */
   run(): Promise<void> {
-    const { pump } = this.#kit;
+    const nodes = this.#nodes;
     const application = this.#application;
     let quiet = 0;
     let turns = 0;
@@ -73,7 +97,7 @@ export class Driver {
     return new Promise((resolve, reject) => {
       const awaitTurn = (): void => {
         nextTurn(onTurn);
-        before = application.activity + pump.traffic;
+        before = application.activity + nodes.traffic;
       };
       const onTurn = (): void => {
         if (!this.#host.isOpen) {
@@ -81,7 +105,7 @@ export class Driver {
           return;
         }
         application.clock.onTurn();
-        quiet = before === application.activity + pump.traffic ? quiet + 1 : 0;
+        quiet = before === application.activity + nodes.traffic ? quiet + 1 : 0;
         if (quiet === 0) this.#stuckSinceMs = null;
         if (quiet === 0 && ++turns < MAX_TURNS) {
           awaitTurn();
@@ -91,7 +115,7 @@ export class Driver {
         try {
           const outcome = this.#round(quiet);
           if (outcome !== 'again') quiet = 0;
-          if (outcome === 'sleep') startRealTimer(1, () => inside(application, awaitTurn));
+          if (outcome === 'sleep') this.#sleep(awaitTurn);
           else awaitTurn();
         } catch (error) {
           reject(error);
@@ -101,29 +125,63 @@ export class Driver {
     });
   }
 
+  #sleep(wake: () => void): void {
+    const nap = new Promise<void>((end) => {
+      startRealTimer(1, () => {
+        inside(this.#application, wake);
+        end();
+      });
+    });
+    if (this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY) void holdProcessFor(nap);
+  }
+
   #round(quiet: number): 'again' | 'acted' | 'sleep' {
-    const { clock, connections, sockets, timers } = this.#application;
-    const { work, peers } = sockets.inspect(this.#host.options.onlyReplies);
+    const { clock, sockets, timers } = this.#application;
+    const { onlyReplies, isWholeFile } = this.#host.options;
+    const { work, peers } = sockets.inspect(onlyReplies);
     work.push(...this.#application.work.pending);
+    // Their timers are real, so stopping ours would change the order of events.
+    const holding = isWholeFile ? work.filter(({ hasOwnClock }) => hasOwnClock !== true) : work;
     // What has just ended may have closed a handle or written to a socket, so the quiet turns start again.
-    const hasEnded = work.length === 0 && this.#heldSinceMs !== null;
-    const isHeld = this.#holds(work);
-    if (isHeld || (work.length === 0 && peers.length === 0)) this.#flow = null;
-    else this.#flowAtRealSpeed(work[0]?.what ?? `an open connection to ${peers[0]}`);
-    if (isHeld && work.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
+    const hasEnded = holding.length === 0 && this.#heldSinceMs !== null;
+    const { wantsRealSpeed } = this.#host;
+    const isHeld = !wantsRealSpeed && this.#holds(holding);
+    if (wantsRealSpeed) this.#heldSinceMs = null;
+    if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
+    else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : reasonOf(work, peers));
+    if (isHeld && holding.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
 
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
+    this.#passTransitTime();
     const hasFired = clock.isRunning && timers.fireDue();
-    const hasDelivered = connections.hasPending;
-    if (hasDelivered) connections.exchange(this.#application.work.takeHasRun());
+    const hasDelivered = this.#deliver();
     if (hasFired || hasDelivered || hasEnded || quiet === 0) {
       this.#onBusyRound(isHeld);
       return 'acted';
     }
     if (quiet < QUIET_TURNS) return 'again';
     this.#rounds = 0;
-    if (this.#waits.endDue() || this.#host.check()) return 'acted';
+    if (this.#nodes.endDueWaits() || this.#host.check()) return 'acted';
     return isHeld ? 'sleep' : this.#jump();
+  }
+
+  /** Bytes take no time where the clock must not move: at real speed, and at the end of a wait, which they must not overshoot. */
+  #passTransitTime(): void {
+    const { clock, connections } = this.#application;
+    if (!connections.hasPending) return;
+    const { roundTripMs } = this.#host.options;
+    const takesTime = roundTripMs > 0 && this.#flow === null && clock.isRunning && this.#msToLimit() > 0;
+    connections.transit.roundTripMs = takesTime ? roundTripMs : 0;
+    const durationMs = takesTime ? Math.min(connections.msToNextArrival, this.#allowedMs()) : 0;
+    if (durationMs > 0) this.#advance(durationMs);
+  }
+
+  /** @returns whether bytes were delivered or are still on their way. */
+  #deliver(): boolean {
+    const { connections, work } = this.#application;
+    if (!connections.hasPending) return false;
+    connections.exchange(work.takeHasRun());
+    return true;
   }
 
   #holds(work: readonly Work[]): boolean {
@@ -135,17 +193,27 @@ export class Driver {
     return realNowMs() - this.#heldSinceMs < this.#host.options.maxHoldMs;
   }
 
-  #flowAtRealSpeed(reason: string): void {
-    this.#flow ??= { realMs: realNowMs(), steadyMs: this.#kit.pump.clock.steadyMs() };
-    this.#host.onRealSpeed(reason, realNowMs() - this.#flow.realMs);
+  /** @param reason undefined: real speed is intended. */
+  #flowAtRealSpeed(reason: string | undefined): void {
+    const { clock } = this.#application;
+    // A flow that was ended within a turn starts anew.
+    if (this.#host.options.isWholeFile && !clock.followsRealTime) this.#flow = null;
+    this.#flow ??= { realMs: realNowMs(), steadyMs: this.#nodes.steadyMs };
+    if (this.#host.options.isWholeFile) clock.followRealTime();
+    if (reason !== undefined) this.#host.onRealSpeed(reason, realNowMs() - this.#flow.realMs);
+  }
+
+  #endFlow(): void {
+    this.#flow = null;
+    this.#application.clock.leaveRealTime();
   }
 
   #onBusyRound(isHeld: boolean): void {
-    this.#probeMs = 1000;
+    this.#probeMs = FIRST_PROBE_MS;
     const rounds = ++this.#rounds;
     const isPolling = rounds > FREE_ROUNDS;
     if (rounds % (isPolling ? ROUNDS_PER_MS : RESTLESS_ROUNDS) !== 0) return;
-    if (this.#waits.endDue() || this.#host.check() || isHeld) return;
+    if (this.#nodes.endDueWaits() || this.#host.check() || isHeld) return;
     if (this.#flow !== null) this.#advance(this.#allowedMs());
     else if (isPolling) this.#advance(Math.min(1, this.#allowedMs()));
   }
@@ -154,7 +222,7 @@ export class Driver {
     let durationMs = this.#allowedMs();
     if (durationMs === 0) return 'sleep';
     if (this.#flow === null && this.#msToNextWakeUp() === Number.POSITIVE_INFINITY) {
-      if (this.#kit.isStopped || this.#kit.time.idle.hasNothingAhead()) return this.#onStuck();
+      if (this.#nodes.hasNothingAhead()) return this.#onStuck();
       durationMs = Math.min(durationMs, this.#probeMs);
       if (this.#advance(durationMs)) this.#probeMs *= 2;
     } else {
@@ -171,38 +239,37 @@ export class Driver {
 
   #msToNextWakeUp(): number {
     const { clock, timers } = this.#application;
-    return Math.min(this.#waits.msToNext, clock.isRunning ? timers.msToNext : Number.POSITIVE_INFINITY);
+    return Math.min(this.#nodes.msToNextWait, clock.isRunning ? timers.msToNext : Number.POSITIVE_INFINITY);
+  }
+
+  /** Until the first wait ends or the first timeout comes. */
+  #msToLimit(): number {
+    const { msToTimeout } = this.#host;
+    const { msToNextWait } = this.#nodes;
+    if (msToTimeout !== null) return Math.min(msToTimeout, msToNextWait);
+    return msToNextWait === Number.POSITIVE_INFINITY ? 0 : msToNextWait;
   }
 
   /** How far the clock may move now. */
   #allowedMs(): number {
-    const { msToTimeout } = this.#host;
-    if (msToTimeout === null && this.#waits.msToNext === Number.POSITIVE_INFINITY) return 0;
-    const allowedMs = Math.min(this.#msToNextWakeUp(), msToTimeout ?? Number.POSITIVE_INFINITY);
+    const allowedMs = Math.min(this.#msToNextWakeUp(), this.#msToLimit());
     if (this.#flow === null) return allowedMs;
     const realMs = Math.floor(realNowMs() - this.#flow.realMs);
-    return Math.max(0, Math.min(allowedMs, this.#flow.steadyMs + realMs - this.#kit.pump.clock.steadyMs()));
+    return Math.max(0, Math.min(allowedMs, this.#flow.steadyMs + realMs - this.#nodes.steadyMs));
   }
 
   /** Runs the nodes until something happens that the application could notice. @returns whether all of the time has passed. */
   #advance(durationMs: number): boolean {
-    const { pump, log, time } = this.#kit;
-    const { clock } = pump;
-    const endMs = clock.steadyMs() + durationMs;
-    const noticed = (): number => pump.traffic + log.total + this.#application.activity;
-    const before = noticed();
-    const { pace } = this.#waits;
-    if (pump.isStopped) clock.moveTo(clock.nowMs() + durationMs);
-    pump.jump(() => {
-      for (let instants = 0; instants < MAX_INSTANTS && clock.steadyMs() < endMs; instants++) {
-        const targetMs = clock.nowMs() + endMs - clock.steadyMs();
-        if (pace === 'instant') clock.advanceTo(Math.min(targetMs, clock.nextDueAtMs() ?? targetMs));
-        else if (pace === 'heartbeat') time.idle.step(targetMs, false);
-        else time.idle.stepBetweenCommands(targetMs);
-        if (pace === 'instant' || noticed() !== before) break;
-      }
-    });
-    this.#waits.onInstant();
-    return clock.steadyMs() >= endMs;
+    const startMs = this.#nodes.steadyMs;
+    this.#nodes.advance(durationMs, this.#application);
+    const passedMs = this.#nodes.steadyMs - startMs;
+    this.#host.onAdvanced(passedMs);
+    return passedMs >= durationMs;
   }
+}
+
+/** @returns undefined if real speed is intended. */
+function reasonOf(work: readonly Work[], peers: readonly string[]): string | undefined {
+  if (work.some(({ isIntended }) => isIntended)) return undefined;
+  return work[0]?.what ?? `an open connection to ${peers[0]}`;
 }

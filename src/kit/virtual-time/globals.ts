@@ -1,64 +1,33 @@
-/** Clocks, random numbers and WebAssembly as code inside virtual time sees them. Code outside gets the originals. */
+/** Random numbers and WebAssembly as code inside virtual time sees them. Code outside gets the originals. */
 import { runInThisContext } from 'node:vm';
 import { type ApplicationParts, current } from './context.js';
 import type { Patches, Wrapper } from './patches.js';
 
-type Inside = (
+export type Inside = (
   application: ApplicationParts,
   args: unknown[],
   real: (...args: unknown[]) => unknown,
 ) => unknown;
 
-function whenInside(inside: Inside): Wrapper {
+export function whenInside(inside: Inside): Wrapper {
   return (real, self, args) => {
     const application = current();
     return application === undefined ? real.apply(self, args) : inside(application, args, real.bind(self));
   };
 }
 
-export function patchClocks(patches: Patches): void {
-  const wrap = (owner: object, name: string, inside: Inside): void =>
-    patches.wrap(owner, name, whenInside(inside));
-  const RealDate = Date;
-  wrap(RealDate, 'now', ({ clock }) => clock.readDateMs());
-  const VirtualDate: DateConstructor = new Proxy(RealDate, {
-    construct(real, args, target) {
-      const clock = args.length === 0 ? current()?.clock : undefined;
-      return Reflect.construct(
-        real,
-        clock ? [clock.readDateMs()] : args,
-        target === VirtualDate ? real : target,
-      );
-    },
-    apply: () => new VirtualDate().toString(),
-  });
-  patches.set(globalThis, 'Date', VirtualDate);
-  patches.set(RealDate.prototype, 'constructor', VirtualDate);
-
-  const { timeOrigin } = performance;
-  // process.hrtime() counts from another origin than performance.now().
-  const hrtimeOriginMs = Math.ceil(Number(process.hrtime.bigint()) / 1e6 - performance.now());
-  wrap(performance, 'now', ({ clock }) => clock.readMonotonicMs());
-  patches.define(performance, 'timeOrigin', { get: () => current()?.clock.originMs ?? timeOrigin });
-  wrap(process, 'uptime', ({ clock }) => clock.readMonotonicMs() / 1000);
-  wrap(
-    process.hrtime,
-    'bigint',
-    ({ clock }) => BigInt(hrtimeOriginMs + clock.readMonotonicMs()) * 1_000_000n,
-  );
-  wrap(process, 'hrtime', ({ clock }, [since]) => {
-    const [sinceSeconds, sinceNs] = (since ?? [0, 0]) as [number, number];
-    const ms = hrtimeOriginMs + clock.readMonotonicMs();
-    const [seconds, ns] = [Math.floor(ms / 1000) - sinceSeconds, (ms % 1000) * 1e6 - sinceNs];
-    return ns < 0 ? [seconds - 1, ns + 1e9] : [seconds, ns];
-  });
+/** A mock of vitest, Jest, node:test or sinon, or a function that was assigned by hand, which gives it no name. */
+export function isSpy(value: unknown): boolean {
+  if (typeof value !== 'function') return false;
+  return value.name === '' || ['mock', 'isSinonProxy'].some((mark) => Reflect.get(value, mark) !== undefined);
 }
 
-/** Each function calls the real one first, which checks the arguments. */
+/** Each function calls the real one first, which checks the arguments. A spy from before the call stays in place. */
 export function patchRandomness(patches: Patches): void {
   const crypto = process.getBuiltinModule('node:crypto');
-  const wrap = (owner: object, name: string, inside: Inside): void =>
-    patches.wrap(owner, name, whenInside(inside));
+  const wrap = (owner: object, name: string, inside: Inside): void => {
+    if (!isSpy(Reflect.get(owner, name))) patches.wrap(owner, name, whenInside(inside));
+  };
   const { randomFillSync } = crypto;
   const fillRange = ({ random }: ApplicationParts, args: unknown[]): unknown => {
     const [target, offset = 0, size] = args as [NodeJS.ArrayBufferView, number?, number?];
@@ -81,6 +50,7 @@ export function patchRandomness(patches: Patches): void {
   wrap(crypto, 'randomFill', withCallback(fillRange));
   wrap(crypto.webcrypto, 'getRandomValues', fillAll);
   for (const owner of [crypto, crypto.webcrypto]) wrap(owner, 'randomUUID', ({ random }) => random.uuid());
+  wrap(crypto, 'randomUUIDv7', ({ random, clock }) => random.timedUuid(clock.readDateMs()));
   wrap(
     crypto,
     'randomInt',

@@ -7,25 +7,23 @@ import type { PendingTimer } from './timers.js';
 const MAX_LINES = 10;
 const LONGEST_KEY = 80;
 /** Frames of Node.js and of the hooks in this folder, which come before the one that set the timer. */
-const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?(init|adopt|wrapped)\b|runInAsyncScope/;
+const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?wrapped\b|runInAsyncScope/;
 
-export function describePending(kit: Kit, application: Application): string {
+export function describePending(kits: readonly Kit[], application: Application): string {
   const { work, peers } = application.sockets.inspect(false);
   const real = [...application.work.pending, ...work].map(({ what }) => what);
   const outside =
-    kit.members.reduce((sum, node) => sum + node.connectionCount, 0) - application.connections.count;
+    kits.flatMap(({ members }) => members).reduce((sum, node) => sum + node.connectionCount, 0) -
+    application.connections.count;
+  const faults = kits.flatMap((kit) => kit.faults.active).map(({ description }) => description);
   return [
     section('pending timers', application.timers.pending.map(describeTimer)),
-    section('blocked commands', kit.isStopped ? [] : blockedCommands(kit)),
+    section(
+      'blocked commands',
+      kits.flatMap((kit) => (kit.isStopped ? [] : blockedCommands(kit))),
+    ),
     section('real work', [...real, ...peers.map((peer) => `an open connection to ${peer}`)]),
-    ...(kit.faults.active.length > 0
-      ? [
-          section(
-            'faults',
-            kit.faults.active.map(({ description }) => description),
-          ),
-        ]
-      : []),
+    ...(faults.length > 0 ? [section('faults', faults)] : []),
     ...(outside > 0
       ? [`${outside} connection(s) to the nodes were opened outside. Their clients run in real time.`]
       : []),

@@ -8,7 +8,7 @@ import { constants } from 'node:os';
 import { nextTurn } from '../../server/io/natives.js';
 import { canonicalHost, type Elsewhere, type NameTable, type Outcome } from '../testkit/names/name-table.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { current } from './context.js';
+import { current, lingering } from './context.js';
 import { lookupError, patchLookups, realLookup } from './named-lookups.js';
 import { connectArguments, markConnected, markConnecting, wireStateOf } from './node-internals.js';
 import { Patches } from './patches.js';
@@ -20,7 +20,7 @@ const everywhere = new Set<NameTable>();
 
 /** Those of the calling code. The first that knows a host decides. */
 function tables(): NameTable[] {
-  return [...(current()?.nameTables ?? []), ...everywhere];
+  return [...(current()?.nameTables ?? []), ...(lingering()?.nameTables ?? []), ...everywhere];
 }
 
 /** Applies a table to all code of this thread, inside virtual time or not. @returns what undoes that. */

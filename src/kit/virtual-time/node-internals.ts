@@ -47,11 +47,6 @@ export class DetachedTimeout {
     return this.#timeout._destroyed;
   }
 
-  /** False after finish() and release(), unless the timer has been detached again. */
-  get isDetached(): boolean {
-    return Object.hasOwn(this.#timeout, 'refresh');
-  }
-
   get repeats(): boolean {
     return this.#timeout._repeat !== null;
   }
@@ -85,6 +80,38 @@ export class DetachedTimeout {
 
   #schedule(): void {
     (Object.getPrototypeOf(this.#timeout) as TimeoutFields).refresh.call(this.#timeout);
+  }
+}
+
+/** A timer that stays with Node.js. */
+export class RunningTimeout {
+  readonly delayMs: number;
+  readonly #timeout: TimeoutFields;
+
+  constructor(resource: object) {
+    this.#timeout = resource as TimeoutFields;
+    this.delayMs = Math.trunc(this.#timeout._idleTimeout);
+  }
+
+  /** It has not fired or been cleared, and no application has taken it over. */
+  get isPending(): boolean {
+    return !this.#timeout._destroyed && !Object.hasOwn(this.#timeout, 'refresh');
+  }
+
+  beforeFiring(run: () => void): void {
+    const { _onTimeout: callback } = this.#timeout;
+    this.#timeout._onTimeout = (...args) => {
+      run();
+      callback.apply(this.#timeout, args);
+    };
+  }
+
+  /** Fires it early. */
+  fire(): void {
+    const { _onTimeout: callback, _timerArgs: args = [] } = this.#timeout;
+    if (!this.isPending) return;
+    this.#timeout.close();
+    callback.apply(this.#timeout, args);
   }
 }
 
@@ -140,6 +167,7 @@ export interface Endpoint {
 export interface SocketDriver {
   readonly bytesRead: number;
   readonly bytesWritten: number;
+  holdProcess(holds: boolean): void;
   read(): void;
   write(bytes: Buffer, done: () => void): void;
   end(): void;
@@ -157,6 +185,10 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
   const write = (bytes: Buffer, done: () => void): void => {
     fields._unrefTimer();
     driver.write(bytes, done);
+  };
+  const hold = (holds: boolean): Socket => {
+    driver.holdProcess(holds);
+    return socket;
   };
   const methods: Partial<Socket> = {
     _read: () => driver.read(),
@@ -179,8 +211,8 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
       isReset = true;
       return socket.destroy();
     },
-    ref: () => socket,
-    unref: () => socket,
+    ref: () => hold(true),
+    unref: () => hold(false),
   };
   Object.defineProperties(Object.assign(socket, methods), {
     pending: { configurable: true, get: () => socket.connecting },
@@ -192,6 +224,11 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
 /** Undoes driveSocket(). */
 function releaseSocket(socket: Socket): void {
   for (const name of DRIVEN.split(' ')) Reflect.deleteProperty(socket, name);
+}
+
+/** unref() on a socket without a handle waits for 'connect', and then calls the method of the prototype. */
+export function wasUnreferenced(socket: Socket): boolean {
+  return socket.listeners('connect').includes(net.Socket.prototype.unref);
 }
 
 export function markConnecting(socket: Socket): void {
@@ -207,7 +244,7 @@ export function restartIdleTimeout(socket: Socket): void {
   (socket as SocketFields)._unrefTimer();
 }
 
-/** Gives a TLS socket that `create` wraps around a driven socket the addresses of that socket. */
+/** Gives a TLS socket that `create` wraps around a driven socket the addresses and the ref() of that socket. */
 export function withAddressesOf<Result>(socket: Socket, create: () => Result): Result {
   const copy = (name: string) => (out: object) => {
     Object.assign(out, Reflect.get(socket, name).call(socket));
@@ -216,7 +253,12 @@ export function withAddressesOf<Result>(socket: Socket, create: () => Result): R
   const hook = createHook({
     init(_id, type, _trigger, handle) {
       if (type === 'JSSTREAM')
-        Object.assign(handle, { getpeername: copy('_getpeername'), getsockname: copy('_getsockname') });
+        Object.assign(handle, {
+          getpeername: copy('_getpeername'),
+          getsockname: copy('_getsockname'),
+          ref: () => socket.ref(),
+          unref: () => socket.unref(),
+        });
     },
   }).enable();
   try {
@@ -255,6 +297,31 @@ export function socketOfHttp2Request(streamHandle: object): Socket | null {
   return session === undefined || !('request' in session)
     ? null
     : ((hidden(session, 'socket') as Socket) ?? null);
+}
+
+/** The socket below a server's HTTP/1 request, HTTP/2 request or HTTP/2 stream. That of HTTP/2 is otherwise behind a proxy. */
+export function socketOfRequest(request: unknown): Socket | null {
+  const { stream = request, socket } = Object(request) as { stream?: unknown; socket?: Socket };
+  const { session } = Object(stream) as Partial<Http2Stream>;
+  const found = session === undefined ? socket : (hidden(session, 'socket') as Socket | undefined);
+  return found instanceof net.Socket ? found : null;
+}
+
+/** The method of a response that turns its headers into the text `_header`, and adds the real date if `sendDate` is set. */
+export const STORE_HEADER = '_storeHeader';
+
+/** @param store calls that method. */
+export function addDateHeader(response: object, date: string, store: () => void): void {
+  const fields = response as { sendDate: boolean; _header: string };
+  const { sendDate } = fields;
+  fields.sendDate = false;
+  try {
+    store();
+  } finally {
+    fields.sendDate = sendDate;
+  }
+  if (sendDate && !/\r\ndate:/i.test(fields._header))
+    fields._header = fields._header.replace(/\r\n(connection:|\r\n$)/i, `\r\nDate: ${date}$&`);
 }
 
 /** The argument for keepsProcessAlive() of a Worker, a ChildProcess or a MessagePort. */

@@ -15,6 +15,10 @@ export interface Work {
   readonly what: string;
   /** It ends without help from the nodes, so their replies can wait for it. Then its speed cannot change the order of events. */
   readonly isSelfContained: boolean;
+  /** It is a process or a thread, with timers of its own. */
+  readonly hasOwnClock?: boolean;
+  /** The time that it takes needs no warning. */
+  readonly isIntended?: boolean;
 }
 
 interface Tracked extends Work {
@@ -40,6 +44,9 @@ const HANDLES: Readonly<Record<string, string>> = {
 /** The types of Node.js itself. Any other comes from a native addon. */
 const OWN_TYPE = /^([A-Z0-9_]+|Microtask)$/;
 
+/** Every addon that is built with napi-rs creates this one when it is loaded, and may never call it. */
+const IDLE_ADDON_TYPE = 'CustomGC';
+
 /**
  * A call that fails synchronously, such as fs.stat() with an invalid path, leaves a request that never calls back. Node.js keeps
  * only started requests alive, so a garbage collection tells the two apart. It runs when a request is this old, twice as old, and so on.
@@ -54,12 +61,22 @@ export class RealWork {
   readonly #tracked = new Map<unknown, Tracked>();
   /** By async id. */
   readonly #requests = new Set<number>();
+  /** Those of native addons. */
+  readonly #addons = new Set<number>();
+  readonly #enterCallback: () => void;
   /** Enabled only while there are requests, because it runs after every callback of the process. */
   readonly #callbacks = createHook({
     trackPromises: false,
+    // From Node.js 24 on, the callback of an addon has no async context.
+    before: (id: number) => this.#addons.has(id) && this.#enterCallback(),
     after: (id: number) => this.#onCallback(id),
   } as object);
   #hasRun = false;
+
+  /** @param enterCallback puts the running callback inside. */
+  constructor(enterCallback: () => void) {
+    this.#enterCallback = enterCallback;
+  }
 
   /** Called for each new async resource. */
   add(id: number, type: string, resource: object): void {
@@ -71,18 +88,33 @@ export class RealWork {
       const isBusy = (): boolean => isAsyncCryptoJob(resource);
       this.#addRequest(id, { what: 'a crypto operation', isSelfContained: true, isBusy });
     } else if (handle !== undefined) {
-      this.#addHandle(id, { what: handle, isSelfContained: false }, resource, keepsProcessAlive);
+      this.#addHandle(
+        id,
+        { what: handle, isSelfContained: false, hasOwnClock: true },
+        resource,
+        keepsProcessAlive,
+      );
     } else if (type === 'ZLIB') {
       this.#hasRun = true;
       this.#addHandle(id, { what: 'compression', isSelfContained: true }, resource, isCompressing);
-    } else if (!OWN_TYPE.test(type)) {
+    } else if (!OWN_TYPE.test(type) && type !== IDLE_ADDON_TYPE) {
+      this.#addons.add(id);
       this.#addRequest(id, { what: `a native addon (${type})`, isSelfContained: false, isBusy: always });
     }
   }
 
   hold<Result>(promise: Result, what: string, isSelfContained = false): Promise<Awaited<Result>> {
+    return this.#during(promise, { what, isSelfContained });
+  }
+
+  /** Like hold(), but the clock of a whole file runs at real speed meanwhile. */
+  waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
+    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true, isIntended: true });
+  }
+
+  #during<Result>(promise: Result, work: Work): Promise<Awaited<Result>> {
     const key = {};
-    this.#tracked.set(key, { what, isSelfContained, isBusy: always });
+    this.#tracked.set(key, { ...work, isBusy: always });
     return Promise.resolve(promise).finally(() => this.#end(key));
   }
 
@@ -97,8 +129,8 @@ export class RealWork {
   }
 
   /** Holds the clock until `isBusy` first returns false. A later call with the same key replaces this one. */
-  holdWhile(key: object, what: string, isBusy: () => boolean): void {
-    this.#tracked.set(key, { what, isSelfContained: false, isBusy });
+  holdWhile(key: object, what: string, isBusy: () => boolean, hasOwnClock = false): void {
+    this.#tracked.set(key, { what, isSelfContained: false, hasOwnClock, isBusy });
   }
 
   get pending(): Work[] {
@@ -114,6 +146,11 @@ export class RealWork {
   /** Stops following requests, whose ends would be missed from now on. */
   forgetRequests(): void {
     for (const id of this.#requests) this.#remove(id);
+  }
+
+  /** What an addon creates while it is imported is a callback for later, not work. */
+  forgetAddons(): void {
+    for (const id of this.#addons) this.#remove(id);
   }
 
   /** It must come before any deref() of this turn, which keeps its target alive. */
@@ -151,6 +188,7 @@ export class RealWork {
 
   #remove(key: unknown): void {
     this.#tracked.delete(key);
+    this.#addons.delete(key as number);
     if (this.#requests.delete(key as number) && this.#requests.size === 0) this.#callbacks.disable();
   }
 }

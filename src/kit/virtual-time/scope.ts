@@ -1,36 +1,51 @@
-/** The time for which an application runs on the clock of one deployment. Calls that overlap share it. */
-import type { Socket } from 'node:net';
+/** The time for which an application runs on the clock of a deployment. Calls that overlap share it, and so does a whole file. */
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
-import { toMilliseconds } from '../../base/duration.js';
+import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { areTimersFaked, holdProcessFor, nodeSockets } from '../../server/io/natives.js';
+import { areTimersFaked, holdProcessFor } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
-import { Application } from './application.js';
-import type { Destination } from './connections.js';
+import { Application, type Host } from './application.js';
 import { current, inside } from './context.js';
+import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js';
 import { Driver, type DriverHost, type DriverOptions } from './driver.js';
 import { describePending } from './hang-report.js';
+import { NodeClocks } from './node-clocks.js';
 import { assertKnownRuntime } from './node-internals.js';
-import { Waits } from './waits.js';
+import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
 
 const CALL = 'inVirtualTime()';
 const GLIDE =
   'valkey-glide keeps its sockets and timers in native code, so they cannot run in virtual time. Use it with advance() and waitFor(), and close it before this call.';
 /** The default timeout, in addition to the longest timer and to all advances. */
-const SPARE_MS = 3_600_000;
-const MAX_HOLD_MS = 2000;
+export const SPARE_MS = 3_600_000;
+const DEFAULTS: DriverOptions = { maxHoldMs: 2000, onlyReplies: false, roundTripMs: 0, isWholeFile: false };
 /** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
 const WARN_AFTER_MS = 2500;
 
-export interface ScopeOptions extends Pick<VirtualTimeOptions, 'maxHold' | 'outsidePeers'> {
+/** Decides about the clock of a whole file while no action and no wait of a handle is running. */
+export interface Background {
+  readonly wantsRealSpeed: boolean;
+  readonly msToLimit: number;
+  onAdvanced(durationMs: number): void;
+  /** Called when all is quiet. @returns true if it has ended a test. */
+  check(): boolean;
+  onStuck(): void;
+}
+
+export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   /** Default: the one of the deployment, so that its clients can be used in its next scope. */
   readonly application?: Application;
+  /** Further deployments on the same clock. */
+  readonly others?: readonly Kit[];
+  readonly background?: Background;
 }
 
 interface Action {
   readonly startMs: number;
   /** Undefined: the default. */
   readonly timeoutMs: number | undefined;
+  /** They replace those of the scope while it runs. */
+  readonly options: ScopeOptions;
   fail(error: unknown): void;
 }
 
@@ -47,7 +62,13 @@ export async function inVirtualTime<Result>(
   const run = async (): Promise<Awaited<Result>> => {
     const scope = await Scope.open(kit, options);
     try {
-      return await scope.run(action, timeoutMs);
+      return await scope.run(action, timeoutMs, options);
+    } catch (error) {
+      // The error is the user's, who may compare it.
+      const hint = scope.isOutermostCall ? repeatHint(kit, scope.application.random) : null;
+      // biome-ignore lint/suspicious/noConsole: runners show it beside the failed test.
+      if (hint !== null) console.error(`${CALL} failed. ${hint}`);
+      throw error;
     } finally {
       scope.close();
       await scope.closed;
@@ -55,26 +76,31 @@ export async function inVirtualTime<Result>(
   };
   const outer = current();
   const isOther = outer !== undefined && outer !== scopes.get(kit)?.application;
-  return await (isOther ? outer.work.hold(run(), `${CALL} of another deployment`) : run());
+  return await (isOther ? outer.work.waitForOtherClock(run(), `${CALL} of another deployment`) : run());
 }
 
 export class Scope implements DriverHost {
   readonly application: Application;
-  readonly options: DriverOptions;
+  options: DriverOptions;
   /** While this returns true, only advance() and the other waits of the handle move the clock. */
   isBusy: () => boolean = () => false;
   /** After close(): resolves when the nodes serve a refused client again. */
   closed: Promise<void> | undefined;
   readonly #kit: Kit;
-  readonly #waits: Waits;
+  readonly #kits: readonly [Kit, ...Kit[]];
+  readonly #nodes: NodeClocks;
+  readonly #background: Background | undefined;
+  readonly #ownOptions: DriverOptions;
   readonly #actions = new Set<Action>();
-  readonly #returnClock: () => void;
+  readonly #returnClocks: () => void;
   readonly #rejections: { dispose(): void }[] = [];
   #users = 0;
   #checkedTraffic = -1;
+  #hasGlideClient = false;
 
   /** Each call needs one close(). @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE */
   static async open(kit: Kit, options: ScopeOptions = {}): Promise<Scope> {
+    const kits = [kit, ...(options.others ?? [])];
     assertKnownRuntime();
     if (kit.members.some(({ ports }) => !ports.hasSockets))
       throw new RedisTestClusterError(
@@ -87,73 +113,96 @@ export class Scope implements DriverHost {
         `${CALL}: fake timers are on, and would never fire. Turn them off: the real ones run in virtual time here.`,
       );
     // A client that is still connecting outside finishes first, so that its use inside is noticed.
-    if (!scopes.has(kit)) await kit.time.settle();
-    kit.assertRunning();
+    for (const one of kits) if (!scopes.has(one)) await one.time.settle();
+    for (const one of kits) one.assertRunning();
     if (hasGlideClient(kit)) throw new RedisTestClusterError('UNSUPPORTED', `${CALL}: ${GLIDE}`);
+    if (options.background !== undefined && kits.some((one) => scopes.has(one)))
+      throw new RedisTestClusterError('IN_USE', 'these nodes are already in virtual time');
     const scope = scopes.get(kit) ?? new Scope(kit, options);
+    if (options.seed !== undefined) scope.application.random = new SeededRandomness(options.seed);
     scope.#users++;
     return scope;
   }
 
-  private constructor(kit: Kit, { application, maxHold = MAX_HOLD_MS, outsidePeers }: ScopeOptions) {
+  private constructor(kit: Kit, options: ScopeOptions) {
+    const { application, others = [], background } = options;
     this.#kit = kit;
-    this.options = {
-      maxHoldMs: toMilliseconds(maxHold, 'maxHold'),
-      onlyReplies: outsidePeers === 'replies-only',
-    };
-    this.application = application ?? applications.get(kit) ?? new Application();
-    if (application === undefined) applications.set(kit, this.application);
-    this.#waits = new Waits(kit.pump);
-    const isFlowing = kit.pump.mode === 'flowing';
-    this.#returnClock = kit.time.handOver(this.#waits);
+    this.#kits = [kit, ...others];
+    this.#background = background;
+    this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile: background !== undefined }, options);
+    this.options = this.#ownOptions;
+    this.application = application ?? applicationOf(kit);
+    this.#nodes = new NodeClocks(this.#kits);
+    const isManual = kit.pump.mode === 'manual';
+    this.#returnClocks = this.#nodes.takeOver();
     try {
-      if (isFlowing) kit.restartUnusedRun();
-      this.application.enter({
-        clock: kit.pump.clock,
-        seed: kit.faults.random.nextUint32(),
-        nameTables: [kit.nameTable],
-        destinationAt: (port) => destinationAt(kit, port),
-        belongsToNodes: (socket) => belongsToNodes(kit, socket),
-        rejectCommandsOf: ({ localAddress, localPort }, reason) => {
-          const client = { address: `${localAddress}:${localPort}` };
-          this.#rejections.push(
-            kit.clients.faults.inject(null, { error: `ERR ${CALL}: ${reason}` }, { client }),
-          );
-        },
-        fail: (error) => this.#failAll(error),
-      });
+      const seed = application === undefined ? nextSeedOf(kit) : kit.faults.random.nextUint32();
+      this.application.enter(this.#host(seed, isManual));
     } catch (error) {
-      this.#returnClock();
+      this.#returnClocks();
       throw error;
     }
-    scopes.set(kit, this);
-    const driver = new Driver(kit, this.application, this.#waits, this);
-    holdProcessFor(inside(this.application, () => driver.run())).catch((error) => this.#failAll(error));
+    for (const one of this.#kits) scopes.set(one, this);
+    const driver = new Driver(this.#nodes, this.application, this);
+    const running = inside(this.application, () => driver.run());
+    (background === undefined ? holdProcessFor(running) : running).catch((error) => {
+      // In a whole file there may be no action to fail, and the runner reports an unhandled rejection.
+      if (background !== undefined && this.#actions.size === 0) throw error;
+      this.#failAll(error);
+    });
+  }
+
+  #host(seed: number, isManual: boolean): Host {
+    const kits = this.#kits;
+    const { pump, foundation } = this.#kit;
+    const find = (port: number | undefined): Kit | undefined =>
+      kits.find((kit) => destinationAt(kit, port ?? -1) !== null);
+    return {
+      clock: pump.clock,
+      seed,
+      fixedStartMs: isManual && foundation.isSeedGiven === true ? (foundation.startTimeMs ?? null) : null,
+      nameTables: kits.map(({ nameTable }) => nameTable),
+      destinationAt: (port) => destinationAt(find(port) ?? this.#kit, port),
+      belongsToNodes: (socket) => kits.some((kit) => belongsToNodes(kit, socket)),
+      rejectCommandsOf: ({ localAddress, localPort, remotePort }, reason) => {
+        const client = { address: `${localAddress}:${localPort}` };
+        const { faults } = (find(remotePort) ?? this.#kit).clients;
+        this.#rejections.push(faults.inject(null, { error: `ERR ${CALL}: ${reason}` }, { client }));
+      },
+      fail: (error) => this.#failAll(error),
+    };
   }
 
   /**
-   * Runs an action inside. The clock jumps by itself only while one is running.
+   * Runs an action inside. The clock jumps by itself only while one is running, or in the tests of a whole file.
    * @param timeoutMs virtual time, without the time for which the application was frozen.
    * @throws RedisTestClusterError TIMEOUT, UNSUPPORTED; or what the action throws.
    */
-  run<Result>(action: (time: VirtualTime) => Result, timeoutMs?: number): Promise<Awaited<Result>> {
+  run<Result>(
+    action: (time: VirtualTime) => Result,
+    timeoutMs?: number,
+    options: ScopeOptions = {},
+  ): Promise<Awaited<Result>> {
     const { application } = this;
     const time: VirtualTime = { hold: (promise) => application.work.hold(promise, 'hold()') };
-    return new Promise((resolve, reject) => {
-      const running: Action = {
-        startMs: application.clock.monotonicMs,
-        timeoutMs,
-        fail: (error) => {
-          this.#actions.delete(running);
-          reject(error);
-        },
-      };
-      this.#actions.add(running);
-      inside(application, async () => await action(time)).then((result) => {
-        this.#actions.delete(running);
-        resolve(result as Awaited<Result>);
-      }, running.fail);
-    });
+    return holdProcessFor(
+      new Promise((resolve, reject) => {
+        const running: Action = {
+          startMs: application.clock.monotonicMs,
+          timeoutMs,
+          options,
+          fail: (error) => {
+            this.#setRunning(running, false);
+            reject(error);
+          },
+        };
+        this.#setRunning(running, true);
+        inside(application, async () => await action(time)).then((result) => {
+          this.#setRunning(running, false);
+          resolve(result as Awaited<Result>);
+        }, running.fail);
+      }),
+    );
   }
 
   /** Runs `work`, which may move the nodes' clock, while the application's clock and timers stand still. */
@@ -168,15 +217,19 @@ export class Scope implements DriverHost {
 
   /** The pending timers, blocked commands and real work, as lines of text. */
   describePending(): string {
-    return describePending(this.#kit, this.application);
+    return describePending(this.#kits, this.application);
+  }
+
+  /** No other call and no whole file shares the scope. */
+  get isOutermostCall(): boolean {
+    return this.#users === 1;
   }
 
   close(): void {
     if (--this.#users > 0) return;
-    scopes.delete(this.#kit);
+    for (const kit of this.#kits) scopes.delete(kit);
     this.application.leave();
-    this.#returnClock();
-    this.#waits.endDue(true);
+    this.#returnClocks();
     if (this.#rejections.length > 0) this.closed = this.#endRejections();
   }
 
@@ -187,14 +240,22 @@ export class Scope implements DriverHost {
   }
 
   get msToTimeout(): number | null {
-    if (this.#actions.size === 0 || !this.application.clock.isRunning || this.isBusy()) return null;
-    return Math.max(0, Math.min(...[...this.#actions].map((action) => this.#leftMs(action))));
+    if (!this.application.clock.isRunning || this.isBusy()) return null;
+    if (this.#actions.size === 0) return this.#ruler?.msToLimit ?? null;
+    let leftMs = Number.POSITIVE_INFINITY;
+    for (const action of this.#actions) leftMs = Math.min(leftMs, this.#leftMs(action));
+    return Math.max(0, leftMs);
+  }
+
+  get wantsRealSpeed(): boolean {
+    const ruler = this.#ruler;
+    return ruler !== undefined && (this.#hasGlideClient || ruler.wantsRealSpeed);
   }
 
   check(): boolean {
     const { size } = this.#actions;
-    const { traffic } = this.#kit.pump;
-    if (traffic !== this.#checkedTraffic && hasGlideClient(this.#kit)) this.application.refuse(GLIDE);
+    const { traffic } = this.#nodes;
+    if (traffic !== this.#checkedTraffic) this.#lookForGlide();
     this.#checkedTraffic = traffic;
     for (const action of this.#actions) {
       if (this.#leftMs(action) > 0) continue;
@@ -205,10 +266,18 @@ export class Scope implements DriverHost {
         ),
       );
     }
-    return this.#actions.size < size;
+    return this.#actions.size < size || this.#ruler?.check() === true;
+  }
+
+  onAdvanced(durationMs: number): void {
+    this.#ruler?.onAdvanced(durationMs);
   }
 
   onStuck(): void {
+    if (this.#ruler !== undefined) {
+      this.#ruler.onStuck();
+      return;
+    }
     this.#failAll(
       this.#hang(
         'nothing can happen any more: no timer is pending, and the nodes are idle. If it waits for something that was started outside, wrap that promise in hold().',
@@ -220,14 +289,38 @@ export class Scope implements DriverHost {
     if (hasWarned || realMs < WARN_AFTER_MS) return;
     hasWarned = true;
     process.emitWarning(
-      `${CALL}: time passes at real speed because of ${reason}. For a peer that only answers requests, such as a database, set outsidePeers: 'replies-only'. For a process or a worker that idles, call its unref().`,
+      `${this.#background === undefined ? CALL : 'virtual time'}: time passes at real speed because of ${reason}. For a peer that only answers requests, such as a database, set outsidePeers: 'replies-only'. For a process or a worker that idles, call its unref().`,
       'RedisTestClusterWarning',
     );
   }
 
+  /** The background, unless the test has asked for time to pass. */
+  get #ruler(): Background | undefined {
+    const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
+    return isAsked ? undefined : this.#background;
+  }
+
+  #setRunning(action: Action, isRunning: boolean): void {
+    if (isRunning) this.#actions.add(action);
+    else this.#actions.delete(action);
+    this.options = [...this.#actions].reduce(
+      (all, { options }) => withOptions(all, options),
+      this.#ownOptions,
+    );
+    if (isRunning) this.application.clock.leaveRealTime();
+  }
+
+  #lookForGlide(): void {
+    const had = this.#hasGlideClient;
+    this.#hasGlideClient = this.#kits.some(hasGlideClient);
+    if (!this.#hasGlideClient) return;
+    if (this.#actions.size > 0) this.application.refuse(GLIDE);
+    else if (!had && this.#background !== undefined) this.onRealSpeed('valkey-glide', WARN_AFTER_MS);
+  }
+
   #leftMs({ startMs, timeoutMs }: Action): number {
     const { clock, timers } = this.application;
-    const limitMs = timeoutMs ?? SPARE_MS + timers.longestMs + this.#waits.askedMs;
+    const limitMs = timeoutMs ?? SPARE_MS + timers.longestMs + this.#nodes.askedMs;
     return startMs + Math.ceil(limitMs) - clock.monotonicMs;
   }
 
@@ -246,34 +339,30 @@ export class Scope implements DriverHost {
   }
 }
 
-function hasGlideClient({ members }: Kit): boolean {
-  for (const { isRunning, instance } of members)
-    for (const { libName } of isRunning ? instance.node.sessions.values() : [])
-      if (libName.startsWith('Glide')) return true;
-  return false;
+function applicationOf(kit: Kit): Application {
+  const known = applications.get(kit);
+  if (known !== undefined) return known;
+  const application = new Application();
+  applications.set(kit, application);
+  const end = application.linger();
+  kit.life.onStop(async () => end());
+  return application;
 }
 
-function belongsToNodes({ members, topology }: Kit, socket: Socket): boolean {
-  if (nodeSockets.has(socket)) return true;
-  const { localPort = -1 } = socket;
-  return (
-    localPort === topology.endpoint?.port ||
-    members.some(({ ports }) => localPort === ports.port || localPort === ports.busPort)
-  );
-}
-
-function destinationAt({ members, topology, network }: Kit, port: number): Destination | null {
-  const find = () =>
-    port === topology.endpoint?.port ? topology.endpoint.primary : members.find((node) => node.port === port);
-  const host = find()?.host;
-  if (host === undefined) return null;
+function withOptions(base: DriverOptions, { maxHold, outsidePeers, roundTrip }: ScopeOptions): DriverOptions {
   return {
-    host,
-    port,
-    nextClientPort: () => network.nextEphemeralPort(),
-    ports: () => {
-      const node = find();
-      return node?.isRunning === true && node.ports.admitsClients ? node.ports : null;
-    },
+    ...base,
+    ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
+    ...(outsidePeers !== undefined && { onlyReplies: outsidePeers === 'replies-only' }),
+    ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
   };
+}
+
+/** Other durations are rounded to whole milliseconds. */
+function roundTripMsOf(roundTrip: Duration): number {
+  const wholeMs = toMilliseconds(roundTrip, 'roundTrip');
+  const exactMs = Number.parseFloat(String(roundTrip));
+  return Math.round(exactMs) === wholeMs && /^[\d.]+\s*(m[si].*)?$/.test(String(roundTrip))
+    ? exactMs
+    : wholeMs;
 }

@@ -1,11 +1,41 @@
 import { Random } from '../../server/time/random.js';
+import type { Kit } from '../testkit/kit.js';
+
+/** For each deployment without the option `seed`: how often each seed was drawn. */
+const drawn = new WeakMap<Kit, Map<number, number>>();
+
+/** reset() makes the nodes draw the same again. Unless a seed asks for that, the next test must not get the same ids. */
+export function nextSeedOf(kit: Kit): number {
+  const seed = kit.faults.random.nextUint32();
+  if (kit.foundation.isSeedGiven === true) return seed;
+  const counts = drawn.get(kit) ?? new Map<number, number>();
+  const count = counts.get(seed) ?? 0;
+  drawn.set(kit, counts.set(seed, count + 1));
+  return count === 0 ? seed : seedOfText(`${seed} ${count}`);
+}
+
+/** FNV-1a. */
+export function seedOfText(text: string): number {
+  let hash = 0x811c9dc5;
+  for (const byte of Buffer.from(text)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return hash >>> 0;
+}
+
+/** @returns null if the test has drawn nothing, or will draw the same in its next run anyway. */
+export function repeatHint({ foundation }: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
+  if (!hasDrawn || foundation.isSeedGiven === true) return null;
+  return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.`;
+}
 
 /** Math.random() and node:crypto draw from separate sequences, so that one more jitter does not change every id. */
 export class SeededRandomness {
+  readonly seed: number;
+  hasDrawn = false;
   readonly #numbers: Random;
   readonly #bytes: Random;
 
   constructor(seed: number) {
+    this.seed = seed;
     this.#numbers = new Random(seed);
     this.#bytes = new Random(seed);
     this.#bytes.restart(1);
@@ -13,17 +43,26 @@ export class SeededRandomness {
 
   /** With 53 bits. */
   fraction(): number {
+    this.hasDrawn = true;
     return ((this.#numbers.nextUint32() >>> 5) * 2 ** 26 + (this.#numbers.nextUint32() >>> 6)) / 2 ** 53;
   }
 
   fill(bytes: Uint8Array): void {
+    this.hasDrawn = true;
     for (let index = 0, word = 0; index < bytes.length; index++, word >>>= 8) {
       if (index % 4 === 0) word = this.#bytes.nextUint32();
       bytes[index] = word;
     }
   }
 
+  /** Version 7, which starts with the date. */
+  timedUuid(dateMs: number): string {
+    const time = dateMs.toString(16).padStart(12, '0');
+    return `${time.slice(0, 8)}-${time.slice(8, 12)}-7${this.uuid().slice(15)}`;
+  }
+
   uuid(): string {
+    this.hasDrawn = true;
     const variant = '89ab'[this.#bytes.below(4)];
     return this.#bytes.hex(30).replace(/(.{8})(.{4})(...)(...)/, `$1-$2-4$3-${variant}$4-`);
   }

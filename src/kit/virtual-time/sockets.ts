@@ -3,8 +3,9 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction, Socket } from 'node:net';
 import type { Destination } from './connections.js';
-import { type ApplicationParts, active, current, inside } from './context.js';
+import { type ApplicationParts, active, current, inside, lingering } from './context.js';
 import { connectArguments, markConnecting, SOCKET_WRITE, withAddressesOf } from './node-internals.js';
+import { emitInside } from './own-servers.js';
 import type { Patches } from './patches.js';
 
 const LOCAL_NAMES = ['localhost', '0.0.0.0'];
@@ -67,18 +68,16 @@ function onAccepted(message: unknown): void {
   if (application === undefined || application.belongsToNodes(socket)) return;
   application.sockets.add(socket, true);
   // Before Node.js 24 the events of an accepted socket have no async context.
-  const { emit } = socket;
-  socket.emit = (...args: unknown[]) =>
-    application.isActive
-      ? inside(application, () => Reflect.apply(emit, socket, args))
-      : Reflect.apply(emit, socket, args);
+  if (!application.isAmbient) emitInside(socket, application);
 }
 
 /** The node that the options of a connection may lead to. A host name has yet to be looked up. */
 function targetOf({ host, port, path }: Record<string, unknown>): Target | null {
   if (path) return null;
   const own = current();
-  for (const application of own === undefined ? [...active].filter((one) => one.adoptsConnections) : [own]) {
+  const adopters = own?.isAmbient === false ? [] : [...active].filter((one) => one.adoptsConnections);
+  for (const application of [own, lingering(), ...adopters]) {
+    if (application === undefined) continue;
     const destination = application.destinationAt(Number(port));
     const name = String(host || 'localhost');
     if (destination !== null && (isIP(name) === 0 || leadsTo(name, destination)))

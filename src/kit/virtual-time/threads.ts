@@ -32,7 +32,7 @@ export function patchThreads(patches: Patches): void {
 }
 
 function holdUntilUnref(target: object, what: string): void {
-  current()?.work.holdWhile(target, what, () => keepsProcessAlive(handleOf(target)));
+  current()?.work.holdWhile(target, what, () => keepsProcessAlive(handleOf(target)), true);
 }
 
 function onWorkerStarted(message: unknown): void {
@@ -53,6 +53,7 @@ function countReplies(patches: Patches, prototype: object): void {
       replies,
       `a reply from ${WORKER}`,
       () => replies.count > 0 && worker.threadId > 0,
+      true,
     );
     return result;
   });

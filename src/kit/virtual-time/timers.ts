@@ -5,7 +5,9 @@
 import { nextTurn } from '../../server/io/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
-import { DetachedTimeout } from './node-internals.js';
+import { type CallSites, captureCallSites, stackOf } from './call-sites.js';
+import { DetachedTimeout, RunningTimeout } from './node-internals.js';
+import { type RunnerTimer, runnerTimerOf } from './runners.js';
 import { SavedContext } from './saved-context.js';
 
 /** Frames to keep: enough to get from a client's internals to its caller. */
@@ -21,25 +23,34 @@ export interface PendingTimer {
   readonly stack: string;
 }
 
-interface Entry {
+/** Where a timer was set. */
+interface Origin {
+  readonly context: SavedContext;
+  readonly sites: CallSites;
+}
+
+/** The async hook that saw the timer. */
+type Hook = (...args: never[]) => void;
+
+interface Entry extends Origin {
   readonly resource: object;
   readonly timeout: DetachedTimeout;
-  readonly context: SavedContext;
-  readonly site: { stack?: string };
   queued: QueuedTimer | null;
 }
 
 export class Timers {
   /** The longest delay of a setTimeout() since this was last set to 0. */
   longestMs = 0;
+  /** Called for the timers of the test runner, which stay real. */
+  onRunnerTimer: ((resource: object, kind: RunnerTimer) => void) | undefined;
   readonly #clock: ApplicationClock;
   readonly #inside: (run: () => void) => void;
   readonly #entries = new Map<object, Entry>();
   readonly #queue = new TimerQueue();
   readonly #byQueued = new WeakMap<QueuedTimer, Entry>();
   #sweepAt = SWEEP_AFTER;
-  /** Those that went back to real time. */
-  #released: { readonly entry: Entry; readonly remainingMs: number }[] = [];
+  /** Those that are in real time between two scopes. */
+  readonly #released = new Map<object, { readonly origin: Origin; readonly remainingMs?: number }>();
 
   constructor(clock: ApplicationClock, inside: (run: () => void) => void) {
     this.#clock = clock;
@@ -47,16 +58,33 @@ export class Timers {
   }
 
   /** Takes over a timer that Node.js is creating. */
-  adopt(resource: object): void {
-    if (!DetachedTimeout.canDetach(resource)) return;
-    const site = {};
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = STACK_FRAMES;
-    Error.captureStackTrace(site, this.adopt);
-    Error.stackTraceLimit = stackTraceLimit;
-    const { timeout } = this.#add(resource, new SavedContext(), site);
+  adopt(resource: object, hook: Hook): void {
+    const origin = this.#originOf(resource, hook);
+    if (origin === null) return;
+    this.#clock.catchUp();
+    const { timeout } = this.#add(resource, origin);
     if (!timeout.repeats) this.longestMs = Math.max(this.longestMs, timeout.delayMs);
     if (this.#entries.size >= this.#sweepAt) this.#sweep();
+  }
+
+  /** Notes a timer that is set between two scopes, for readopt(). */
+  adoptLater(resource: object, hook: Hook): void {
+    const origin = this.#originOf(resource, hook);
+    if (origin !== null) this.#released.set(resource, { origin });
+    if (this.#released.size < this.#sweepAt) return;
+    for (const one of this.#released.keys())
+      if (!new RunningTimeout(one).isPending) this.#released.delete(one);
+    this.#sweepAt = 2 * this.#released.size + SWEEP_AFTER;
+  }
+
+  /** @returns null for a timer that must stay real. */
+  #originOf(resource: object, hook: Hook): Origin | null {
+    if (!DetachedTimeout.canDetach(resource)) return null;
+    const sites = captureCallSites(hook, STACK_FRAMES);
+    const kind = runnerTimerOf(sites);
+    if (kind === null) return { context: new SavedContext(), sites };
+    this.onRunnerTimer?.(resource, kind);
+    return null;
   }
 
   /** Time until the next one is due; infinite when there is none. */
@@ -76,7 +104,7 @@ export class Timers {
           delayMs,
           repeats,
           hasRef,
-          stack: String(entry.site.stack),
+          stack: stackOf(entry.sites),
         };
       })
       .sort((one, other) => one.remainingMs - other.remainingMs);
@@ -99,29 +127,27 @@ export class Timers {
   /** Lets the pending ones run out in real time. */
   release(): void {
     this.#sweep();
-    this.#released = [...this.#entries.values()].map((entry) => ({
-      entry,
-      remainingMs: this.#remainingMs(entry),
-    }));
-    for (const { entry, remainingMs } of this.#released) {
+    for (const entry of this.#entries.values()) {
+      const remainingMs = this.#remainingMs(entry);
+      this.#released.set(entry.resource, { origin: entry, remainingMs });
       this.#remove(entry);
       entry.timeout.release(remainingMs);
     }
     this.#queue.clear();
   }
 
-  /** Takes back those that release() gave away and that are still pending. */
+  /** Takes back those that release() gave away or adoptLater() noted, and that are still pending. */
   readopt(): void {
-    for (const { entry, remainingMs } of this.#released.splice(0))
-      if (!entry.timeout.isCleared && !entry.timeout.isDetached)
-        this.#arm(this.#add(entry.resource, entry.context, entry.site), remainingMs);
+    for (const [resource, { origin, remainingMs }] of this.#released)
+      if (new RunningTimeout(resource).isPending) this.#arm(this.#add(resource, origin), remainingMs);
+    this.#released.clear();
   }
 
-  #add(resource: object, context: SavedContext, site: Entry['site']): Entry {
+  #add(resource: object, { context, sites }: Origin): Entry {
     const former = this.#entries.get(resource);
     if (former !== undefined) this.#remove(former);
     const timeout = new DetachedTimeout(resource, () => this.#arm(entry));
-    const entry: Entry = { resource, timeout, context, site, queued: null };
+    const entry: Entry = { resource, timeout, context, sites, queued: null };
     this.#entries.set(resource, entry);
     this.#arm(entry);
     return entry;

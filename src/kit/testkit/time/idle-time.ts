@@ -124,9 +124,14 @@ export class IdleTime {
 
   /** True when the nodes will never do more than exchange heartbeats, unless a client or the test acts. */
   hasNothingAhead(): boolean {
+    return this.msToNextChange() === Number.POSITIVE_INFINITY;
+  }
+
+  /** For how long the nodes will only exchange heartbeats, unless a client or the test acts. Not positive if that is unknown. */
+  msToNextChange(): number {
     this.#noteActivity();
     const untilMs = (this.#isPastMargin() ? this.#skippableState()?.untilMs : null) ?? 0;
-    return Math.min(untilMs, this.#clock.nextEventMs) === Number.POSITIVE_INFINITY;
+    return Math.min(untilMs, this.#clock.nextEventMs) - this.#clock.nowMs();
   }
 
   /** True if the last change is a margin ago. */

@@ -1,0 +1,28 @@
+/** Stack frames as objects. Their text is slow to make, and a runner's source maps change its paths. */
+
+export type CallSites = readonly NodeJS.CallSite[];
+
+/** @param above the frames of this function, and of those that it called, are left out. */
+export function captureCallSites(above: (...args: never[]) => unknown, count: number): CallSites {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const holder: { stack?: CallSites } = {};
+  Error.prepareStackTrace = keepSites;
+  Error.stackTraceLimit = count;
+  try {
+    Error.captureStackTrace(holder, above);
+    return holder.stack ?? [];
+  } finally {
+    Error.prepareStackTrace = prepareStackTrace;
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+function keepSites(_error: Error, sites: CallSites): CallSites {
+  return sites;
+}
+
+/** Like `error.stack`, with the source maps of the runner. */
+export function stackOf(sites: CallSites): string {
+  const prepared: unknown = Error.prepareStackTrace?.(new Error('set here'), [...sites]);
+  return typeof prepared === 'string' ? prepared : sites.map((site) => `at ${String(site)}`).join('\n');
+}

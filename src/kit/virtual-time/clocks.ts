@@ -1,0 +1,123 @@
+/** The clocks of the runtime as code inside virtual time sees them. Code outside gets the originals. */
+import { realMonotonicMs } from '../../server/io/natives.js';
+import type { ApplicationClock } from './application-clock.js';
+import { current } from './context.js';
+import { patchDate } from './date.js';
+import { type Inside, isSpy, whenInside } from './globals.js';
+import { addDateHeader, STORE_HEADER } from './node-internals.js';
+import type { Patches } from './patches.js';
+
+/** The zero of process.hrtime() if it must be the same in every run: 31 years ago, which is before any machine was started. */
+const FIXED_HRTIME_ORIGIN_MS = 1e12;
+
+export function patchClocks(patches: Patches): void {
+  const wrap = (owner: object, name: string, inside: Inside): void => {
+    if (!isSpy(Reflect.get(owner, name))) patches.wrap(owner, name, whenInside(inside));
+  };
+  const RealDate = Date;
+  patchNow(
+    patches,
+    RealDate,
+    () => new RealDate().getTime(),
+    (clock) => clock.readDateMs(),
+  );
+  patchNow(patches, performance, realMonotonicMs, (clock) => clock.readMonotonicMs());
+  patchDate(patches);
+
+  const { timeOrigin } = performance;
+  patches.define(performance, 'timeOrigin', { get: () => current()?.clock.originMs ?? timeOrigin });
+  wrap(performance, 'mark', ({ clock }, [name, options], real) =>
+    real(name, { startTime: clock.readMonotonicMs(), ...Object(options) }),
+  );
+  wrap(performance, 'measure', ({ clock }, args, real) => real(...withEnd(args, clock.readMonotonicMs())));
+  wrap(process, 'uptime', ({ clock }) => clock.readMonotonicMs() / 1000);
+
+  // process.hrtime() counts from another origin than performance.now().
+  const originMs = Math.ceil(Number(process.hrtime.bigint?.() ?? 0) / 1e6 - realMonotonicMs());
+  const hrtimeMs = (clock: ApplicationClock): number =>
+    (clock.isFixed ? FIXED_HRTIME_ORIGIN_MS : originMs) + clock.readMonotonicMs();
+  wrap(process.hrtime, 'bigint', ({ clock }) => BigInt(hrtimeMs(clock)) * 1_000_000n);
+  wrap(process, 'hrtime', ({ clock }, [since]) => {
+    const [sinceSeconds, sinceNs] = (since ?? [0, 0]) as [number, number];
+    const ms = hrtimeMs(clock);
+    const [seconds, ns] = [Math.floor(ms / 1000) - sinceSeconds, (ms % 1000) * 1e6 - sinceNs];
+    return ns < 0 ? [seconds - 1, ns + 1e9] : [seconds, ns];
+  });
+  patchIntl(patches);
+  patchTemporal(patches);
+  patchDateHeader(patches);
+}
+
+/** A spy from before the call answers inside too. One that only watches answers with the real time, which is replaced. */
+function patchNow(
+  patches: Patches,
+  owner: { now(): number },
+  realMs: () => number,
+  virtualMs: (clock: ApplicationClock) => number,
+): void {
+  const hasSpy = isSpy(owner.now);
+  patches.wrap(owner, 'now', (real, self, args) => {
+    const clock = current()?.clock;
+    if (clock === undefined) return real.apply(self, args);
+    if (!hasSpy) return virtualMs(clock);
+    const beforeMs = realMs();
+    const answer = real.apply(self, args) as number;
+    return answer >= beforeMs && answer <= realMs() ? virtualMs(clock) : answer;
+  });
+}
+
+/** The arguments of performance.measure(), with the present as the end unless they have one. */
+function withEnd([name, start, end]: unknown[], nowMs: number): unknown[] {
+  if (typeof start !== 'object' || start === null)
+    return end === undefined ? [name, { start: start ?? 0, end: nowMs }] : [name, start, end];
+  const hasEnd = end !== undefined || 'end' in start || 'duration' in start;
+  return hasEnd ? [name, start, end] : [name, { ...start, end: nowMs }];
+}
+
+/** Without an argument, a formatter takes the date from the engine. */
+function patchIntl(patches: Patches): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const orNow = (date: unknown): unknown => (date === undefined ? current()?.clock.readDateMs() : date);
+  const getFormat = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
+  if (getFormat === undefined) return;
+  patches.wrap(prototype, 'formatToParts', (real, self, [date]) => real.call(self, orNow(date)));
+  patches.define(prototype, 'format', {
+    get() {
+      const format = getFormat.call(this) as (date: unknown) => string;
+      return (date: unknown) => format(orNow(date));
+    },
+  });
+}
+
+/** The part of Temporal that is used here. Node.js has it from release 26 on. */
+interface TemporalApi {
+  readonly Now: { timeZoneId(): string };
+  readonly Instant: {
+    fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: unknown): Record<string, () => unknown> };
+  };
+}
+
+function patchTemporal(patches: Patches): void {
+  const temporal = Reflect.get(globalThis, 'Temporal') as TemporalApi | undefined;
+  if (temporal === undefined) return;
+  const { Now, Instant } = temporal;
+  const instant = (clock: ApplicationClock) => Instant.fromEpochMilliseconds(clock.readDateMs());
+  const zoned = (clock: ApplicationClock, zone: unknown = Now.timeZoneId()) =>
+    instant(clock).toZonedDateTimeISO(zone);
+  const wrap = (name: string, inside: Inside): void => patches.wrap(Now, name, whenInside(inside));
+  wrap('instant', ({ clock }) => instant(clock));
+  wrap('zonedDateTimeISO', ({ clock }, [zone]) => zoned(clock, zone));
+  for (const type of ['DateTime', 'Date', 'Time'])
+    wrap(`plain${type}ISO`, ({ clock }, [zone]) => zoned(clock, zone)[`toPlain${type}`]?.());
+}
+
+/** Caches and cookies count from the Date header of a response. */
+function patchDateHeader(patches: Patches): void {
+  const { ServerResponse } = process.getBuiltinModule('node:http');
+  patches.wrap(ServerResponse.prototype, STORE_HEADER, (real, self, args) => {
+    const store = (): unknown => real.apply(self, args);
+    const clock = current()?.clock;
+    if (clock === undefined) store();
+    else addDateHeader(self as object, new Date(clock.dateMs).toUTCString(), store);
+  });
+}

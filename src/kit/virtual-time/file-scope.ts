@@ -1,0 +1,210 @@
+/** Puts a whole test file in virtual time: all code of this thread is inside, except the timers of the test runner. */
+import type { VirtualTimeOptions } from '../../api/types/time.js';
+import { toMilliseconds } from '../../base/duration.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import { nextTurn, realMonotonicMs } from '../../server/io/natives.js';
+import type { Kit } from '../testkit/kit.js';
+import { Application } from './application.js';
+import { ambients } from './context.js';
+import { RunningTimeout } from './node-internals.js';
+import { assertCalledByRunner, type RunnerTimer } from './runners.js';
+import { type Background, Scope, SPARE_MS } from './scope.js';
+import { SeededRandomness, seedOfText } from './seeded-randomness.js';
+
+/** Long enough for two timestamps around a command to differ, which suites assume. */
+const ROUND_TRIP_MS = 1;
+/** Real time after which a test that hangs is reported, in case the runner has no timeout. It is above their defaults. */
+const WARN_AFTER_MS = 10_000;
+
+/** `timeout` is the virtual time in one test after which the clock stops jumping. */
+export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
+  /** `'both'`: the runner's timeouts also fire when that much virtual time has passed. */
+  readonly timeouts?: 'real' | 'both';
+}
+
+interface Deadline {
+  readonly timeout: RunningTimeout;
+  /** Of #passedMs. */
+  readonly dueAtMs: number;
+}
+
+export class FileScope implements Background {
+  readonly application = new Application({ isAmbient: true });
+  readonly #kit: Kit;
+  readonly #budgetMs: number | undefined;
+  readonly #firesTimeouts: boolean;
+  #scope: Scope | undefined;
+  #areTestsRunning = false;
+  /** The time that has passed without the test asking for it with advance(), waitFor() or inVirtualTime(). */
+  #passedMs = 0;
+  #testStartMs = 0;
+  /** The runner's timeouts, with `timeouts: 'both'`. */
+  #deadlines: Deadline[] = [];
+  /** What the present test was waiting for when its time was up. */
+  #hang: string | null = null;
+  /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
+  #hangsSinceMs: number | null = null;
+  /** How often each test has begun. */
+  readonly #attempts = new Map<string, number>();
+
+  /**
+   * Until beginTests() the clock runs at real speed.
+   * @param kits independent deployments, which share the clock of the first.
+   * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE, INVALID_ARGUMENT
+   */
+  static async open(kits: readonly [Kit, ...Kit[]], options: FileScopeOptions = {}): Promise<FileScope> {
+    const [kit, ...others] = kits;
+    if (!kits.every(({ backend }) => backend.capabilities.has('virtual-time')))
+      throw new RedisTestClusterError(
+        'UNSUPPORTED',
+        'real servers keep their own time, so a file cannot run in virtual time with them. Set virtualTime: false.',
+      );
+    const file = new FileScope(kit, options);
+    const { application } = file;
+    const roundTrip = options.roundTrip ?? ROUND_TRIP_MS;
+    file.#scope = await Scope.open(kit, { ...options, roundTrip, application, others, background: file });
+    application.clock.followRealTime();
+    ambients.push(application);
+    return file;
+  }
+
+  private constructor(kit: Kit, { timeout, timeouts }: FileScopeOptions) {
+    this.#kit = kit;
+    this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
+    this.#firesTimeouts = timeouts === 'both';
+    this.application.timers.onRunnerTimer = (resource, kind) => this.#onRunnerTimer(resource, kind);
+  }
+
+  /**
+   * From now on the clock jumps. Call it from the runner's first hook, before any `await`.
+   * @throws RedisTestClusterError UNSUPPORTED if the runner is not recognised.
+   */
+  beginTests(): void {
+    assertCalledByRunner();
+    this.#areTestsRunning = true;
+    this.application.clock.leaveRealTime();
+    this.application.work.forgetAddons();
+    this.#restartBudget();
+  }
+
+  /** @param name with its file. Its random values depend only on this and on the seed, so they repeat when it runs alone. */
+  beginTest(name: string): void {
+    const attempt = this.#attempts.get(name) ?? 0;
+    this.#attempts.set(name, attempt + 1);
+    this.application.random = new SeededRandomness(
+      seedOfText(`${this.#kit.foundation.seed} ${attempt} ${name}`),
+    );
+    this.#hang = null;
+    this.#restartBudget();
+  }
+
+  /** The clock runs at real speed again. */
+  endTests(): void {
+    this.#areTestsRunning = false;
+  }
+
+  /** What to add to the error of the present test if it has failed; '' if there is nothing to say. */
+  noteOnFailure(): string {
+    const { seed, isSeedGiven } = this.#kit.foundation;
+    const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
+    const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
+    return [this.#hang, repeat].filter((line) => line !== null).join('\n');
+  }
+
+  /** Pending timers run out in real time. The deployments keep running. */
+  async close(): Promise<void> {
+    const scope = this.#scope;
+    if (scope === undefined) return;
+    this.#scope = undefined;
+    ambients.splice(ambients.indexOf(this.application), 1);
+    scope.close();
+    await scope.closed;
+  }
+
+  // For the scope
+
+  get wantsRealSpeed(): boolean {
+    return !this.#areTestsRunning || ambients.at(-1) !== this.application || this.#budgetLeftMs <= 0;
+  }
+
+  get msToLimit(): number {
+    const budgetMs = this.wantsRealSpeed ? Number.POSITIVE_INFINITY : this.#budgetLeftMs;
+    const dueAtMs = this.#nextDeadline()?.dueAtMs ?? Number.POSITIVE_INFINITY;
+    return Math.max(0, Math.min(budgetMs, dueAtMs - this.#passedMs));
+  }
+
+  onAdvanced(durationMs: number): void {
+    this.#passedMs += durationMs;
+  }
+
+  check(): boolean {
+    if (this.#areTestsRunning && this.#budgetLeftMs <= 0) this.#onHang();
+    const deadline = this.#nextDeadline();
+    if (deadline === undefined || deadline.dueAtMs > this.#passedMs) return false;
+    this.#fire(deadline);
+    return true;
+  }
+
+  onStuck(): void {
+    const deadline = this.#nextDeadline();
+    if (deadline === undefined) this.#onHang();
+    else this.#fire(deadline);
+  }
+
+  get #budgetLeftMs(): number {
+    const budgetMs = this.#budgetMs ?? SPARE_MS + this.application.timers.longestMs;
+    return this.#testStartMs + budgetMs - this.#passedMs;
+  }
+
+  #restartBudget(): void {
+    this.#testStartMs = this.#passedMs;
+    this.#hangsSinceMs = null;
+    this.application.timers.longestMs = 0;
+  }
+
+  #onRunnerTimer(resource: object, kind: RunnerTimer): void {
+    const timeout = new RunningTimeout(resource);
+    if (kind === 'other') {
+      // The runner yields for a turn. That is no sign that the test is waiting.
+      if (timeout.delayMs <= 1)
+        this.application.work.holdWhile(resource, 'the test runner', () => timeout.isPending);
+      return;
+    }
+    timeout.beforeFiring(() => {
+      this.#hang ??= this.#explain();
+      // The hooks that clean up need the clock.
+      this.#restartBudget();
+    });
+    if (this.#firesTimeouts) this.#deadlines.push({ timeout, dueAtMs: this.#passedMs + timeout.delayMs });
+  }
+
+  #nextDeadline(): Deadline | undefined {
+    if (this.#deadlines.some(({ timeout }) => !timeout.isPending))
+      this.#deadlines = this.#deadlines.filter(({ timeout }) => timeout.isPending);
+    let next: Deadline | undefined;
+    for (const one of this.#deadlines) if (next === undefined || one.dueAtMs < next.dueAtMs) next = one;
+    return next;
+  }
+
+  #fire(deadline: Deadline): void {
+    this.#deadlines = this.#deadlines.filter((one) => one !== deadline);
+    nextTurn(() => deadline.timeout.fire());
+  }
+
+  #onHang(): void {
+    this.#hangsSinceMs ??= realMonotonicMs();
+    if (realMonotonicMs() - this.#hangsSinceMs < WARN_AFTER_MS) return;
+    this.#hangsSinceMs = Number.POSITIVE_INFINITY;
+    process.emitWarning(this.#explain(), 'RedisTestClusterWarning');
+  }
+
+  #explain(): string {
+    const waitedMs = this.#passedMs - this.#testStartMs;
+    const advice =
+      this.#budgetLeftMs <= 0
+        ? ' The clock stopped jumping then. If that wait is expected, use advance() or raise the option timeout.'
+        : '';
+    const message = `The test was still waiting after ${waitedMs} ms of virtual time.${advice}`;
+    return `${message}\n${this.#scope?.describePending() ?? ''}`;
+  }
+}

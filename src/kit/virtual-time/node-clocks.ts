@@ -1,0 +1,133 @@
+/** The clocks of the deployments in one scope, which move together, and the waits of their handles. */
+import type { Kit } from '../testkit/kit.js';
+import { Waits } from './waits.js';
+
+/**
+ * Instants of the nodes after which the event loop gets a turn: a few milliseconds of CPU. More would delay the runner's timeout
+ * and real sockets by as much, and fewer would add turns to a long advance. No run depends on it.
+ */
+const MAX_INSTANTS = 2000;
+/** Deployments that flow with real time differ by a rounding. A larger difference between their dates is intended. */
+const ROUNDING_MS = 5;
+
+interface Part {
+  readonly kit: Kit;
+  readonly waits: Waits;
+}
+
+export class NodeClocks {
+  readonly #parts: readonly Part[];
+  /** The application sees its date. */
+  readonly #first: Part;
+
+  constructor(kits: readonly [Kit, ...Kit[]]) {
+    this.#parts = kits.map((kit) => ({ kit, waits: new Waits(kit.pump) }));
+    this.#first = this.#parts[0] as Part;
+  }
+
+  /** From now on only advance() moves the clocks. @returns a function that gives them back, and ends the waits. */
+  takeOver(): () => void {
+    const returns = this.#parts.map(({ kit, waits }) => {
+      const isFlowing = kit.pump.mode === 'flowing';
+      const giveBack = kit.time.handOver(waits);
+      const behindMs = this.#first.kit.pump.clock.nowMs() - kit.pump.clock.nowMs();
+      if (Math.abs(behindMs) <= ROUNDING_MS) kit.pump.shift(behindMs);
+      if (isFlowing) kit.restartUnusedRun();
+      return giveBack;
+    });
+    return () => {
+      for (const giveBack of returns) giveBack();
+      for (const { waits } of this.#parts) waits.endDue(true);
+    };
+  }
+
+  get steadyMs(): number {
+    return this.#first.kit.pump.clock.steadyMs();
+  }
+
+  /** Grows with each read and write of a node. */
+  get traffic(): number {
+    let traffic = 0;
+    for (const { kit } of this.#parts) traffic += kit.pump.traffic;
+    return traffic;
+  }
+
+  /** Infinite if no advance(), waitFor() or other wait of a handle is running. */
+  get msToNextWait(): number {
+    let ms = Number.POSITIVE_INFINITY;
+    for (const { waits } of this.#parts) ms = Math.min(ms, waits.msToNext);
+    return ms;
+  }
+
+  /** The time that the test has asked to pass. */
+  get askedMs(): number {
+    return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
+  }
+
+  /** @returns whether there were any. */
+  endDueWaits(): boolean {
+    let hasEnded = false;
+    for (const { waits } of this.#parts) hasEnded = waits.endDue() || hasEnded;
+    return hasEnded;
+  }
+
+  hasNothingAhead(): boolean {
+    return this.#parts.every(({ kit }) => kit.isStopped || kit.time.idle.hasNothingAhead());
+  }
+
+  /**
+   * Runs the nodes until the time has passed, or something happens that the application could notice.
+   * @param application its activity grows when a listener of the nodes wakes it.
+   */
+  advance(durationMs: number, application: { readonly activity: number }): void {
+    const noticed = (): number => {
+      let count = application.activity;
+      for (const { kit } of this.#parts) count += kit.pump.traffic + kit.log.total;
+      return count;
+    };
+    const before = noticed();
+    const stepsOnce = this.#parts.some(({ waits }) => waits.pace === 'instant');
+    let instants = 0;
+    const mustStop = (): boolean => stepsOnce || ++instants >= MAX_INSTANTS || noticed() !== before;
+    if (this.#parts.length === 1) run(this.#first, durationMs, mustStop);
+    else this.#runTogether(durationMs, mustStop);
+    for (const { waits } of this.#parts) waits.onInstant();
+  }
+
+  /** No clock can go back, so each step ends where the first of the deployments may have something to say. */
+  #runTogether(durationMs: number, mustStop: () => boolean): void {
+    let leftMs = durationMs;
+    do {
+      const stepMs = Math.min(leftMs, ...this.#parts.map((part) => silentMsOf(part, leftMs)));
+      for (const part of this.#parts) run(part, stepMs, () => false);
+      leftMs -= stepMs;
+    } while (leftMs > 0 && !mustStop());
+  }
+}
+
+function run(
+  { kit: { pump, time }, waits: { pace } }: Part,
+  durationMs: number,
+  mustStop: () => boolean,
+): void {
+  const { clock } = pump;
+  const endMs = clock.steadyMs() + durationMs;
+  if (pump.isStopped) clock.moveTo(clock.nowMs() + durationMs);
+  pump.jump(() => {
+    while (clock.steadyMs() < endMs) {
+      const targetMs = clock.nowMs() + endMs - clock.steadyMs();
+      if (pace === 'instant') clock.advanceTo(Math.min(targetMs, clock.nextDueAtMs() ?? targetMs));
+      else if (pace === 'heartbeat') time.idle.step(targetMs, false);
+      else time.idle.stepBetweenCommands(targetMs);
+      if (mustStop()) break;
+    }
+  });
+}
+
+/** How long no client can hear from these nodes. */
+function silentMsOf({ kit, waits }: Part, limitMs: number): number {
+  const { clock } = kit.pump;
+  const nextMs = Math.max(1, (clock.nextDueAtMs() ?? Number.POSITIVE_INFINITY) - clock.nowMs());
+  if (nextMs >= limitMs || waits.pace !== 'skipping') return nextMs;
+  return Math.max(nextMs, Math.floor(kit.time.idle.msToNextChange()) - 1);
+}

@@ -1,0 +1,88 @@
+/** An HTTP server of this thread handles the requests of code inside virtual time inside, wherever it began to listen. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { EventEmitter } from 'node:events';
+import { Server, type Socket } from 'node:net';
+import { type ApplicationParts, current, inside } from './context.js';
+import { socketOfRequest } from './node-internals.js';
+import type { Patches } from './patches.js';
+
+/** The events of HTTP/1 and HTTP/2 servers whose first argument is a request. */
+const REQUESTS = new Set<unknown>([
+  'request',
+  'stream',
+  'upgrade',
+  'connect',
+  'checkContinue',
+  'checkExpectation',
+]);
+
+/** The sockets to which code inside has written. */
+const clients = new Map<Socket, ApplicationParts>();
+/** Set in the handlers of servers that listen outside. */
+const visiting = new AsyncLocalStorage<boolean>();
+
+export function noteClient(socket: Socket, application: ApplicationParts): void {
+  if (!clients.has(socket)) socket.once('close', () => clients.delete(socket));
+  clients.set(socket, application);
+}
+
+/** Such a handler has always been free to use the clients of its application, which connected outside too. */
+export function isHandlerOfOutsideServer(): boolean {
+  return visiting.getStore() === true;
+}
+
+export function patchServers(patches: Patches): void {
+  patches.wrap(Server.prototype, 'emit', (real, self, args) => {
+    const socket = REQUESTS.has(args[0]) ? socketOfRequest(args[1]) : null;
+    const application = socket === null ? undefined : (applicationBehind(socket) ?? current());
+    if (socket === null || application === undefined || application.isAmbient) return real.apply(self, args);
+    const isOutside = current() !== application || isHandlerOfOutsideServer();
+    if (isOutside) application.sockets.add(socket, true);
+    const enter = (run: () => unknown): unknown =>
+      inside(application, isOutside ? () => visiting.run(true, run) : run);
+    // The request, the response, the stream or the upgraded socket. Their events come from native code, in another context.
+    for (const emitter of args.slice(1)) if (isEmitter(emitter)) emitInside(emitter, application, enter);
+    return enter(() => real.apply(self, args));
+  });
+  patches.onUndo(() => {
+    clients.clear();
+    visiting.disable();
+  });
+}
+
+/** Makes the listeners of an emitter run inside while the application is active. */
+export function emitInside(
+  emitter: EventEmitter,
+  application: ApplicationParts,
+  enter = (run: () => unknown): unknown => inside(application, run),
+): void {
+  const { emit } = emitter;
+  Object.defineProperty(emitter, 'emit', {
+    configurable: true,
+    writable: true,
+    value: (...args: unknown[]) => {
+      const run = (): unknown => Reflect.apply(emit, emitter, args);
+      return application.isActive ? enter(run) : run();
+    },
+  });
+}
+
+/** Not `instanceof`, because Jest gives each file its own classes. */
+function isEmitter(value: unknown): value is EventEmitter {
+  return typeof (value as Partial<EventEmitter> | null | undefined)?.emit === 'function';
+}
+
+/** Takes the server's end of a connection. */
+function applicationBehind({
+  localPort,
+  remotePort,
+  remoteAddress = '',
+}: Socket): ApplicationParts | undefined {
+  for (const [client, application] of clients) {
+    const isOtherEnd = client.localPort === remotePort && client.remotePort === localPort;
+    // A server that listens on IPv6 too shows an IPv4 client as ::ffff:127.0.0.1.
+    if (isOtherEnd && application.isActive && remoteAddress.endsWith(client.localAddress ?? ''))
+      return application;
+  }
+  return undefined;
+}

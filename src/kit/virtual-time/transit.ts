@@ -1,0 +1,33 @@
+/** The time that bytes take between clients and nodes. Clocks show whole milliseconds, so the fractions are added up here. */
+import type { ApplicationClock } from './application-clock.js';
+
+export class Transit {
+  roundTripMs = 0;
+  readonly #clock: ApplicationClock;
+  /** The latest arrival, in microseconds of the monotonic clock. */
+  #arrivedUs = 0;
+
+  constructor(clock: ApplicationClock) {
+    this.#clock = clock;
+  }
+
+  /** The present, in microseconds. */
+  get nowUs(): number {
+    const wholeUs = this.#clock.monotonicMs * 1000;
+    return this.#arrivedUs > wholeUs && this.#arrivedUs < wholeUs + 1000 ? this.#arrivedUs : wholeUs;
+  }
+
+  /** Whole milliseconds until the arrival of what was sent then. */
+  msToArrival(sentUs: number): number {
+    if (this.roundTripMs === 0) return 0;
+    return Math.max(0, Math.floor(this.#arrivalUs(sentUs) / 1000) - this.#clock.monotonicMs);
+  }
+
+  onArrival(sentUs: number): void {
+    this.#arrivedUs = Math.max(this.nowUs, this.#arrivalUs(sentUs));
+  }
+
+  #arrivalUs(sentUs: number): number {
+    return sentUs + Math.round(this.roundTripMs * 500);
+  }
+}
