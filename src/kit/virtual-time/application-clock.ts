@@ -93,17 +93,17 @@ export class ApplicationClock {
   /** Lets real time pass within a turn of the event loop too, so that a timer that is set after a long import is not early. */
   followRealTime(): void {
     this.#followed ??= { realMs: realMonotonicMs(), monotonicMs: this.monotonicMs };
-    this.catchUp();
+    this.syncWithRealTime();
   }
 
   leaveRealTime(): void {
-    this.catchUp();
+    this.syncWithRealTime();
     this.#followed = null;
     this.#isLooping = false;
   }
 
   /** Moves to the real time, if it follows that. */
-  catchUp(): void {
+  syncWithRealTime(): void {
     if (this.#followed === null) return;
     const { realMs, monotonicMs } = this.#followed;
     this.#reachedMs = Math.max(this.#reachedMs, monotonicMs + Math.floor(realMonotonicMs() - realMs));
@@ -165,7 +165,7 @@ export class ApplicationClock {
 
   #countRead(): void {
     const reads = ++this.#reads;
-    if (this.#followed !== null) this.catchUp();
+    if (this.#followed !== null) this.syncWithRealTime();
     else if (reads % READS_PER_MS === 0) this.#reachedMs = this.monotonicMs + 1;
     else if (reads % MIN_READS === 0) this.#watchLoop(reads);
   }

@@ -61,7 +61,7 @@ export class Timers {
   adopt(resource: object, hook: Hook): void {
     const origin = this.#originOf(resource, hook);
     if (origin === null) return;
-    this.#clock.catchUp();
+    this.#clock.syncWithRealTime();
     const { timeout } = this.#add(resource, origin);
     if (!timeout.repeats) this.longestMs = Math.max(this.longestMs, timeout.delayMs);
     if (this.#entries.size >= this.#sweepAt) this.#sweep();
