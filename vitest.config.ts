@@ -1,4 +1,5 @@
 // The name or folder of a test file decides which npm script runs it, and how. See test/README.md.
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
@@ -36,10 +37,19 @@ const KINDS: readonly Kind[] = [
     retry: RETRIES,
     sequence: { groupOrder: 1 },
   },
-  { name: 'modules', tier: 'quick', include: [named('modules')], unbundled: true },
+  { name: 'unbundled', tier: 'slow', include: [named('unbundled')], unbundled: true },
   // They fake process.nextTick, which a child process needs to talk to its parent.
-  { name: 'threads', tier: 'quick', include: [named('threads')], pool: 'threads', unbundled: true },
-  { name: 'isolated', tier: 'quick', include: [named('isolated'), within('{hooks,web-ui}')] },
+  {
+    name: 'threads',
+    tier: 'slow',
+    include: [named('threads')],
+    pool: 'threads',
+    unbundled: true,
+    // They provoke warnings, and assert them.
+    execArgv: ['--no-warnings'],
+  },
+  { name: 'browser', tier: 'slow', include: [within('web-ui')] },
+  { name: 'isolated', tier: 'quick', include: [named('isolated'), within('hooks')] },
   // Loading and warming up the nodes takes longer than most of these files.
   { name: 'shared', tier: 'quick', include: ['test/**/*.test.ts'], isolate: false },
 ];
@@ -57,18 +67,33 @@ const COMMON: ProjectConfig = {
   expect: { poll: { timeout: 15_000 } },
   restoreMocks: true,
   setupFiles: ['test/support/restore-globals.ts'],
-  tags: [{ name: 'needs' }],
   server: { deps: { external: [/\/\.build\//] } },
 };
 
 // No `extends: true`: it evaluates this file, and so bundles the sources, again for each project.
-function projectOf(kind: Kind) {
+function projectOf(kind: Kind, tiers: readonly string[]) {
   const { tier: _, unbundled, ...options } = kind;
   const exclude = KINDS.slice(0, KINDS.indexOf(kind)).flatMap(({ include }) => include);
   return {
     plugins: isBundled && !unbundled ? [testedSources()] : [],
-    test: { ...COMMON, ...options, exclude: ['**/node_modules/**', ...exclude] },
+    test: {
+      ...COMMON,
+      ...options,
+      tags: [
+        { name: 'needs' },
+        { name: 'slow', ...(tiers.includes('slow') ? { timeout: 120_000 } : { skip: true }) },
+      ],
+      exclude: ['**/node_modules/**', ...exclude],
+    },
   };
+}
+
+/** Narrows a project of the quick tier to the tests that are marked with SLOW. */
+function slowTestsOf({ plugins, test }: ReturnType<typeof projectOf>) {
+  const unmarked = readdirSync('test', { recursive: true, encoding: 'utf8' })
+    .map((file) => `test/${file.replaceAll('\\', '/')}`)
+    .filter((file) => file.endsWith('.test.ts') && !readFileSync(file, 'utf8').includes('support/slow.js'));
+  return { plugins, test: { ...test, exclude: [...test.exclude, ...unmarked], tagsFilter: ['slow'] } };
 }
 
 export default defineConfig(({ mode }) => {
@@ -92,7 +117,10 @@ export default defineConfig(({ mode }) => {
         include: ['src/**/*.ts', 'fixtures/**/*.ts'],
         reporter: ['text-summary', 'html'],
       },
-      projects: KINDS.filter(({ tier }) => tiers.includes(tier)).map(projectOf),
+      projects: KINDS.flatMap((kind) => {
+        if (tiers.includes(kind.tier)) return projectOf(kind, tiers);
+        return kind.tier === 'quick' && tiers.includes('slow') ? slowTestsOf(projectOf(kind, tiers)) : [];
+      }),
     },
   };
 });

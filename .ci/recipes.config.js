@@ -40,7 +40,7 @@ export default defineConfig({
     pool: 'forks',
     isolate: false,
     maxWorkers: 6,
-    tags: [{ name: 'needs' }],
+    tags: [{ name: 'needs' }, { name: 'slow' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     server: { deps: { external: [/\/\.build\//] } },

@@ -4,10 +4,14 @@ import { attachCluster } from '../../src/index.js';
 import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
 import { needs, program } from '../support/needs.js';
 import { startFor } from '../testkit/testkit.js';
+import { SLOW } from '../support/slow.js';
 
 afterAll(removeCommandLine);
 
-it('an engine runs a node as a process, restarts it and resets it', needs(program('sh')), async () => {
+it('an engine runs a node as a process, restarts it and resets it', {
+  ...needs(program('sh')),
+  ...SLOW,
+}, async () => {
   const engine = { command: [process.execPath, buildCommandLine(), 'server'] };
   const cluster = await startFor({ masters: 1, replicas: 0, engine });
   const node = cluster.nodeForSlot(0);

@@ -16,6 +16,7 @@ import { Cluster as IoRedis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { SOON } from './node-counters.js';
+import { SLOW } from '../support/slow.js';
 
 /** All keys of a queue have to be in one slot. */
 const PREFIX = '{bull}';
@@ -41,6 +42,8 @@ function connect(): IoRedis {
 
 function openQueue(name: string): Queue {
   const queue = new Queue(name, { connection: connect(), prefix: PREFIX });
+  // Each job that a test waits for adds a listener.
+  queue.setMaxListeners(0);
   onTestFinished(() => queue.close());
   return queue;
 }
@@ -114,7 +117,7 @@ describe('BullMQ', () => {
     });
   });
 
-  it('respects priorities and LIFO', async () => {
+  it('respects priorities and LIFO', SLOW, async () => {
     const queue = openQueue('order');
     const add = (name: string, options: JobsOptions = {}): Promise<Job> => queue.add(name, {}, options);
     await add('last', { priority: 10 });
@@ -126,7 +129,7 @@ describe('BullMQ', () => {
     expect(names).toEqual(['first', 'second', 'third', 'last']);
   });
 
-  it('runs delayed jobs when the time of the cluster has come', async () => {
+  it('runs delayed jobs when the time of the cluster has come', SLOW, async () => {
     const queue = openQueue('delayed');
     const { names, seconds } = await startRecorder('delayed');
     await queue.add('in ten minutes', {}, { delay: 600_000 });
@@ -141,7 +144,7 @@ describe('BullMQ', () => {
     expect(seconds[1]).toBeGreaterThanOrEqual(600);
   });
 
-  it('tries a failed job again when its backoff is over', async () => {
+  it('tries a failed job again when its backoff is over', SLOW, async () => {
     const queue = openQueue('retried');
     const attempts: number[] = [];
     const worker = await startWorker('retried', (job) => {
@@ -170,7 +173,7 @@ describe('BullMQ', () => {
     });
   });
 
-  it('runs the children of a flow before their parent', async () => {
+  it('runs the children of a flow before their parent', SLOW, async () => {
     const flows = new FlowProducer({ connection: connect(), prefix: PREFIX });
     onTestFinished(() => flows.close());
     openQueue('parents');
@@ -188,7 +191,7 @@ describe('BullMQ', () => {
     expect((await completed).returnvalue).toBe(60);
   });
 
-  it('respects a rate limit, which workers wait for on their own timers', async () => {
+  it('respects a rate limit, which workers wait for on their own timers', SLOW, async () => {
     const queue = openQueue('limited');
     await queue.addBulk(Array.from({ length: 5 }, (_, index) => ({ name: `job${index}`, data: {} })));
     cluster.pause();
@@ -203,7 +206,7 @@ describe('BullMQ', () => {
     await vi.waitFor(() => expect(names).toHaveLength(5), SOON);
   });
 
-  it('repeats jobs by a schedule', async () => {
+  it('repeats jobs by a schedule', SLOW, async () => {
     const queue = openQueue('scheduled');
     await queue.upsertJobScheduler('every minute', { every: 60_000 }, { name: 'tick' });
     const { names } = await startRecorder('scheduled');
@@ -219,7 +222,7 @@ describe('BullMQ', () => {
     expect(names).toHaveLength(count);
   });
 
-  it('gives a job whose worker died to another one', async () => {
+  it('gives a job whose worker died to another one', SLOW, async () => {
     const queue = openQueue('stalled');
     const taken = new Promise<void>((resolve) => {
       void startWorker(

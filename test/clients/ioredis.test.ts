@@ -12,6 +12,7 @@ import {
 } from '../../src/index.js';
 import { callCount, connectionCount, errorCount, SOON } from './node-counters.js';
 import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js';
+import { SLOW } from '../support/slow.js';
 
 /** A client that is gone after the test. */
 function connect(cluster: Cluster, protocol: 2 | 3, options: ClusterOptions = {}): IoRedis {
@@ -334,7 +335,7 @@ describe('ioredis', () => {
     expect(await Promise.all(keys.map((key) => redis.get(key)))).toEqual(keys);
   });
 
-  it('survives a failover whose nodes talk to each other over TCP', async () => {
+  it('survives a failover whose nodes talk to each other over TCP', SLOW, async () => {
     await using cluster = await startCluster({ masters: 3, replicas: 1, bus: 'tcp' });
     const redis = connect(cluster, 3);
     const [victim] = cluster.masters;

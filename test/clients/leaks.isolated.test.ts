@@ -17,6 +17,7 @@ import {
 } from '../../src/index.js';
 import { connectionCount } from './node-counters.js';
 import { watchOpenResources } from './open-resources.js';
+import { SLOW } from '../support/slow.js';
 
 /** The code of the system's error when nobody listens; undefined when somebody does. */
 function refusal(port: number): Promise<string | undefined> {
@@ -69,7 +70,7 @@ describe('a cluster that was stopped', () => {
     expect(await open.countAtEnd()).toEqual({});
   });
 
-  it('leaks no socket over repeated starts, with both clients and a remote handle', async () => {
+  it('leaks no socket over repeated starts, with both clients and a remote handle', SLOW, async () => {
     const visit = async (clock: 'flowing' | 'manual'): Promise<void> => {
       const cluster = await startCluster({ masters: 3, replicas: 0, clock });
       const { address } = await shareCluster(cluster);
@@ -213,7 +214,7 @@ describe('clusters of one process', () => {
   });
 });
 
-describe('a process that forgets to stop its cluster', { timeout: 60_000 }, () => {
+describe('a process that forgets to stop its cluster', { ...SLOW, timeout: 60_000 }, () => {
   const root = resolve(import.meta.dirname, '../..');
   const project = mkdtempSync(join(tmpdir(), 'redis-test-cluster-leaks-'));
 

@@ -5,6 +5,7 @@ import { NodeFlag } from '../../src/server/cluster/membership/node-flags.js';
 import { CorruptNodesConfError } from '../../src/server/cluster/nodes-conf/nodes-conf.js';
 import { Random } from '../../src/server/time/random.js';
 import { HarnessCluster, type TestNode } from './state-machine-harness.js';
+import { SLOW } from '../support/slow.js';
 
 const SEEDS = Array.from({ length: 30 }, (_, index) => index + 1);
 const NODE_TIMEOUT_MS = 1000;
@@ -197,7 +198,10 @@ function simulate(seed: number): HarnessCluster {
 }
 
 describe('a cluster under random faults', () => {
-  it.each(SEEDS)('stays safe and comes back together, seed %i', (seed) => {
+  it('stays safe and comes back together, seed 1', () => expectRecovery(1));
+  it.each(SEEDS.slice(1))('stays safe and comes back together, seed %i', SLOW, expectRecovery);
+
+  function expectRecovery(seed: number): void {
     const cluster = simulate(seed);
     const masters = cluster.nodes.filter((node) => node.isMaster && node.state.myself.slots.count > 0);
     // L1, L2: every slot has one owner, and the owners' epochs differ.
@@ -206,7 +210,7 @@ describe('a cluster under random faults', () => {
     for (const node of cluster.nodes) {
       expect(node.state.nodes.list.every((view) => !view.hasFlag(NodeFlag.FAIL | NodeFlag.PFAIL))).toBe(true);
     }
-  });
+  }
 
   it('replays exactly', () => {
     const trace = (): string =>

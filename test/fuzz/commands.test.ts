@@ -14,6 +14,7 @@ import { Random } from '../../src/server/time/random.js';
 import { type Client, type Machine, World } from '../node/world.js';
 import { Dice } from '../parity/random/dice.js';
 import { replyEnd } from '../support/reply-end.js';
+import { SLOW } from '../support/slow.js';
 
 const SEED = Number(process.env['FUZZ_SEED'] ?? 889_316_560);
 /** Of each command and subcommand. */
@@ -84,6 +85,7 @@ describe.each(['7.0', '7.2'] as const)('a node of Redis %s', (version) => {
     const seed = SEED + (cluster ? 1 : 0);
     it(`survives any arguments ${cluster ? 'in' : 'outside of'} cluster mode (seed ${seed})`, {
       timeout: 60_000,
+      ...(cluster && version === '7.2' ? {} : SLOW),
     }, () => {
       const dice = new Dice(new Random(seed));
       for (const command of everyCommand(version)) {

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, startCluster, type TestNode } from '../../src/index.js';
 import { RealConnection } from '../support/real-redis.js';
 import { closed, openSocket, read } from '../testkit/testkit.js';
+import { SLOW } from '../support/slow.js';
 
 async function startOne(options: ClusterOptions = {}): Promise<{ cluster: Cluster; node: TestNode }> {
   const cluster = await startCluster({ masters: 1, replicas: 0, clock: 'manual', seed: 1, ...options });
@@ -93,7 +94,7 @@ describe('requests', () => {
     expect(await read(slow, 11)).toBe('$5\r\nhello\r\n');
   });
 
-  it('carry values of 20 MB in and out', async () => {
+  it('carry values of 20 MB in and out', SLOW, async () => {
     const { node } = await startOne();
     const connection = await RealConnection.open(node.port);
     onTestFinished(() => connection.close());

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
+import { SLOW } from '../support/slow.js';
 
 /** When it is detected depends on the heartbeats before it. */
 const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };
@@ -20,7 +21,7 @@ const SILENT_PARTITION_OF_GROUP = [GROUP, SILENT_PARTITION[1]];
 const PAUSED_WRITES = [GROUP, [{ what: 'pause-writes', node: 0, ms: 27_000 }]];
 const YEAR_MS = 365 * 86_400_000;
 
-it('sleeping crons give the same events at the same times as running every tick', async () => {
+it('sleeping crons give the same events at the same times as running every tick', SLOW, async () => {
   await fc.assert(
     fc.asyncProperty(setups, stories, async (setup, story) => {
       await using sleeping = await start(setup);
@@ -45,7 +46,7 @@ it('sleeping crons give the same events at the same times as running every tick'
   );
 });
 
-it('advance(a + b) equals advance(a) then advance(b), with or without skipping', async () => {
+it('advance(a + b) equals advance(a) then advance(b), with or without skipping', SLOW, async () => {
   const splits = fc.noBias(fc.record({ percent: fc.nat(100), first: fc.boolean(), second: fc.boolean() }));
   await fc.assert(
     fc.asyncProperty(setups, calmStories, splits, async (setup, story, { percent, first, second }) => {
@@ -62,7 +63,7 @@ it('advance(a + b) equals advance(a) then advance(b), with or without skipping',
   );
 });
 
-it('skipping changes nothing during a long advance under faults', async () => {
+it('skipping changes nothing during a long advance under faults', SLOW, async () => {
   await fc.assert(
     fc.asyncProperty(setups, stories, async (setup, given) => {
       const story = given.with(-1, { ...given.at(-1), thenMs: 200_000 });

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { simulate, startCluster, startServer } from '../../src/index.js';
 import { assertSame, play, runs, setups, start, stories } from './timing.js';
+import { SLOW } from '../support/slow.js';
 
 const CRASH = { what: 'kill', node: 0, thenMs: 25_000 };
 
@@ -19,7 +20,7 @@ it('repeats a run on any date and on any ports', async () => {
   );
 });
 
-it('repeats a run after reset(), whatever came before', async () => {
+it('repeats a run after reset(), whatever came before', SLOW, async () => {
   const onlyData = fc.nat(30_000).map((thenMs) => [{ what: 'pop', node: 0, thenMs }]);
   await fc.assert(
     fc.asyncProperty(setups, fc.oneof(onlyData, stories), stories, async (setup, before, story) => {

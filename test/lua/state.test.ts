@@ -10,6 +10,7 @@ import {
   LuaStatus,
   LuaType,
 } from '../../src/server/lua/state.js';
+import { SLOW } from '../support/slow.js';
 
 const states: LuaState[] = [];
 
@@ -199,7 +200,7 @@ describe('hooks', () => {
   });
 });
 
-it('frees what a closed state held', () => {
+it('frees what a closed state held', SLOW, () => {
   const engine = luaEngine();
   const before = engine.stateCount;
   const bytes = engine.memoryBytes;

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { FOOTER_LENGTH } from '../../src/server/rdb/dump-payload.js';
 import { Random } from '../../src/server/time/random.js';
+import { SLOW } from '../support/slow.js';
 
 const SEEDS = [1];
 const ROUNDS = 400;
@@ -63,6 +64,7 @@ async function start(seed: number) {
 
 it.each(CASES)(
   '$family commands with random arguments leave a loadable value (seed $seed)',
+  SLOW,
   async ({ seed, commands }) => {
     const { redis, accepts, checkReload, random } = await start(seed);
     let [before, accepted]: [Buffer | null, number] = [null, 0];

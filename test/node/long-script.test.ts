@@ -5,6 +5,7 @@ import type { Reply } from '../../src/server/resp/reply.js';
 import { encodeReply } from '../../src/server/resp/reply-encoder.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 import { type Client, World } from './world.js';
+import { SLOW } from '../support/slow.js';
 
 const ENDLESS = 'while true do end';
 const COUNTING = 'local n = 0 for i = 1, 3000000 do n = n + 1 end return n';
@@ -36,7 +37,7 @@ describe('a long script', () => {
     expect(other.ask('GET key')).toBe('$-1\r\n');
   });
 
-  it('is killed by SCRIPT KILL, whatever it catches', () => {
+  it('is killed by SCRIPT KILL, whatever it catches', SLOW, () => {
     for (const source of [
       ENDLESS,
       'while true do pcall(function() end) end',

@@ -5,6 +5,7 @@ import { Random } from '../../src/server/time/random.js';
 import type { Machine } from '../node/world.js';
 import { World } from '../node/world.js';
 import { startWith, textOf } from './machine.js';
+import { SLOW } from '../support/slow.js';
 
 const ROUNDS = 150;
 const COMMANDS = [
@@ -61,7 +62,7 @@ function filesOf({ storage }: Machine): Map<string, Uint8Array> {
 }
 
 describe.each(TARGETS)('%s', (file, config) => {
-  it('with flipped bits', () => {
+  it('with flipped bits', SLOW, () => {
     const machine = startWith(config);
     fill(machine);
     const files = filesOf(machine);

@@ -4,6 +4,7 @@ import { RdbFormatError } from '../../src/server/rdb/rdb-format-error.js';
 import { writeRdb } from '../../src/server/rdb/write-rdb.js';
 import { Random } from '../../src/server/time/random.js';
 import { databaseOf, hashOf, hex, load, plain, WRITE_OPTIONS } from './rdb-fixtures.js';
+import { SLOW } from '../support/slow.js';
 
 const big = hashOf(
   Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`f${index}`, String(index)])),
@@ -142,7 +143,7 @@ describe('an RDB file', () => {
     expect(info.aux.get('xyz')).toBe('abc');
   });
 
-  it('with random damage is loaded or refused, without a crash', () => {
+  it('with random damage is loaded or refused, without a crash', SLOW, () => {
     const random = new Random(29);
     for (let round = 0; round < 2000; round++) {
       const damaged = Uint8Array.from(file);

@@ -17,37 +17,42 @@ import {
   stateOf,
   viewOf,
 } from './scenario.js';
+import { SLOW } from '../support/slow.js';
 
 describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus) => {
-  it('notices a dead master in time and fails over to its replica, with all that was written', async () => {
-    const cluster = await startScenario({ bus });
-    const [victim] = masters(cluster);
-    const replica = replicaOf(victim);
-    const others = cluster.nodes.filter((node) => node !== victim);
-    const keys = keysForNode(victim, 20);
-    for (const key of keys) await victim.command('SET', key, `value of ${key}`);
-    const killedAtMs = cluster.now();
-    await victim.kill();
-    await cluster.waitFor('ok');
+  it(
+    'notices a dead master in time and fails over to its replica, with all that was written',
+    SLOW,
+    async () => {
+      const cluster = await startScenario({ bus });
+      const [victim] = masters(cluster);
+      const replica = replicaOf(victim);
+      const others = cluster.nodes.filter((node) => node !== victim);
+      const keys = keysForNode(victim, 20);
+      for (const key of keys) await victim.command('SET', key, `value of ${key}`);
+      const killedAtMs = cluster.now();
+      await victim.kill();
+      await cluster.waitFor('ok');
 
-    const suspected = reportTimes(cluster, 'pfail', victim, others, killedAtMs).filter(
-      (ms) => !Number.isNaN(ms),
-    );
-    expect(Math.min(...suspected)).toBeGreaterThan(NODE_TIMEOUT_MS);
-    expect(Math.max(...suspected)).toBeLessThanOrEqual(1.5 * NODE_TIMEOUT_MS + 3 * CRON_MS);
-    const [failed] = eventsOf(cluster, 'fail', { by: replica });
-    const [won] = eventsOf(cluster, 'election-won', { by: replica });
-    expect(won!.atMs - failed!.atMs).toBeGreaterThanOrEqual(500);
-    expect(won!.atMs - failed!.atMs).toBeLessThanOrEqual(1000 + 3 * CRON_MS);
-    expect(replica.role).toBe('master');
-    expect(agreeOnSlots(others)).toBe(true);
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+      const suspected = reportTimes(cluster, 'pfail', victim, others, killedAtMs).filter(
+        (ms) => !Number.isNaN(ms),
+      );
+      expect(Math.min(...suspected)).toBeGreaterThan(NODE_TIMEOUT_MS);
+      expect(Math.max(...suspected)).toBeLessThanOrEqual(1.5 * NODE_TIMEOUT_MS + 3 * CRON_MS);
+      const [failed] = eventsOf(cluster, 'fail', { by: replica });
+      const [won] = eventsOf(cluster, 'election-won', { by: replica });
+      expect(won!.atMs - failed!.atMs).toBeGreaterThanOrEqual(500);
+      expect(won!.atMs - failed!.atMs).toBeLessThanOrEqual(1000 + 3 * CRON_MS);
+      expect(replica.role).toBe('master');
+      expect(agreeOnSlots(others)).toBe(true);
+      for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
 
-    await victim.restart();
-    await cluster.waitFor('ok');
-    expect(victim.master).toBe(replica);
-    expect(await victim.command('DBSIZE')).toBe(keys.length);
-  });
+      await victim.restart();
+      await cluster.waitFor('ok');
+      expect(victim.master).toBe(replica);
+      expect(await victim.command('DBSIZE')).toBe(keys.length);
+    },
+  );
 
   it('suspects a paused master, and takes it back', async () => {
     const cluster = await startScenario({ bus, masters: 3, replicas: 0 });

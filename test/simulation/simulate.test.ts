@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { checkDeterminism, keyForSlot, type SimulationFailure, simulate } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 
 async function failureOf(run: Promise<unknown>): Promise<SimulationFailure> {
   return await run.then(
@@ -12,6 +13,7 @@ async function failureOf(run: Promise<unknown>): Promise<SimulationFailure> {
 
 describe('simulate()', () => {
   it('keeps every invariant under random faults, and summarizes each seed', {
+    ...SLOW,
     timeout: 60_000,
   }, async () => {
     const runs = await simulate({
@@ -65,7 +67,7 @@ describe('simulate()', () => {
     });
   });
 
-  it('has clients that try again until they are served', { timeout: 60_000 }, async () => {
+  it('has clients that try again until they are served', { ...SLOW, timeout: 60_000 }, async () => {
     await simulate({ seeds: { from: 6, count: 6 } }, async (sim) => {
       await sim.step();
       await sim.heal();
@@ -156,7 +158,7 @@ describe('simulate()', () => {
 });
 
 describe('checkDeterminism()', () => {
-  it('finds two runs of a seed the same', { timeout: 30_000 }, async () => {
+  it('finds two runs of a seed the same', { ...SLOW, timeout: 30_000 }, async () => {
     const [run] = await checkDeterminism({ seeds: [11], steps: 6 });
     expect(run?.faults).toBe(6);
   });

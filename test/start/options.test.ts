@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster, writeReport } from '../../src/index.js';
 import { failure, START_TIME, startFor, startStill } from '../testkit/testkit.js';
+import { SLOW } from '../support/slow.js';
 
 const ids = (cluster: Cluster): string[] => cluster.nodes.map(({ id }) => id);
 
@@ -254,7 +255,7 @@ describe('clock', () => {
 });
 
 describe('bus: tcp', () => {
-  it('fails over as the bus in memory does', async () => {
+  it('fails over as the bus in memory does', SLOW, async () => {
     const cluster = await startStill({ bus: 'tcp' });
     const victim = cluster.nodeForSlot(0);
     await victim.kill();

@@ -25,8 +25,8 @@ it.each(['all', 'chromium,no-such-program'])('fails when %j is required', (requi
   expect(() => needs(absent)).toThrow('no-such-program is missing');
 });
 
-it('reports what was skipped in one line', () => {
-  expect(skippedLine([[absent], [absent]], ['test:slow'])).toBe(
-    'Skipped 2 tests that need no-such-program: install what is missing, then run again. "npm run test:all" also runs test:slow.',
+it('counts every skipped test in one line', () => {
+  expect(skippedLine({ missing: [[absent], [absent]], slow: 3, other: 1 }, ['test:slow'])).toBe(
+    'Skipped 6: 3 slow; 2 without no-such-program (install what is missing); 1 filtered out or not applicable here. "npm run test:all" also runs test:slow.',
   );
 });

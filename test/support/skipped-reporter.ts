@@ -1,27 +1,41 @@
 /** Ends a run with one line on what was skipped and how to run it. */
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestCase, TestModule } from 'vitest/node';
 import type { Need } from './needs.js';
+
+/** The skipped tests of a run, by their reason. */
+interface Skipped {
+  /** For each test, the needs that are not met. */
+  readonly missing: readonly Need[][];
+  readonly slow: number;
+  /** By a filter, or because they do not apply to this platform or release. */
+  readonly other: number;
+}
 
 /** @param otherScripts the npm scripts whose tests are not part of this run. */
 export function skippedReporter(otherScripts: readonly string[]): Reporter {
+  const isSlow = (test: TestCase): boolean =>
+    otherScripts.includes('test:slow') && test.tags.includes('slow');
   return {
     onTestRunEnd(modules: readonly TestModule[]) {
       const tests = modules.flatMap((module) => [...module.children.allTests('skipped')]);
-      const missing = tests.map((test) => test.meta().missing).filter((each) => each !== undefined);
-      process.stdout.write(`${skippedLine(missing, otherScripts)}\n`);
+      const quick = tests.filter((test) => !isSlow(test));
+      const missing = quick.map((test) => test.meta().missing).filter((each) => each !== undefined);
+      const skipped = { missing, slow: tests.length - quick.length, other: quick.length - missing.length };
+      process.stdout.write(`${skippedLine(skipped, otherScripts)}\n`);
     },
   };
 }
 
-/** @param missing for each skipped test, the needs that are not met. */
-export function skippedLine(missing: readonly Need[][], otherScripts: readonly string[]): string {
+export function skippedLine({ missing, slow, other }: Skipped, otherScripts: readonly string[]): string {
   const listed = (field: 'name' | 'remedy'): string =>
     [...new Set(missing.flat().map((need) => need[field]))].sort().join(', ');
-  const count = missing.length === 1 ? '1 test that needs' : `${missing.length} tests that need`;
-  const skipped =
-    missing.length === 0
-      ? 'No test was skipped for a missing program.'
-      : `Skipped ${count} ${listed('name')}: ${listed('remedy')}, then run again.`;
+  const reasons = [
+    slow > 0 && `${slow} slow`,
+    missing.length > 0 && `${missing.length} without ${listed('name')} (${listed('remedy')})`,
+    other > 0 && `${other} filtered out or not applicable here`,
+  ].filter((reason) => reason !== false);
+  const total = slow + missing.length + other;
+  const skipped = total === 0 ? 'No test was skipped.' : `Skipped ${total}: ${reasons.join('; ')}.`;
   if (otherScripts.length === 0) return skipped;
   return `${skipped} "npm run test:all" also runs ${otherScripts.join(', ')}.`;
 }

@@ -5,6 +5,7 @@ import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { ClientLimits } from '../../src/server/node/clients/client-limits.js';
 import { fieldsOf, stateOf } from './idle-states.js';
 import { START_TIME } from './testkit.js';
+import { SLOW } from '../support/slow.js';
 
 const STILL = { clock: 'manual', seed: 2, startTime: START_TIME } as const;
 
@@ -29,26 +30,34 @@ async function pingsIn(cluster: Cluster, duration: string, skipIdle: boolean): P
   return (await sent()) - before;
 }
 
-it('a day after a crash in 30 nodes takes fewer pings than 90 seconds, and leaves every failure report', async () => {
-  const { cluster, running, reports } = await afterCrash(15);
-  const day = await pingsIn(cluster, '1d', true);
-  expect(await reports()).toEqual(running.map(({ role }) => (role === 'master' ? 14 : 15)));
-  expect(day).toBeLessThan(await pingsIn(cluster, '90s', false));
-});
+it(
+  'a day after a crash in 30 nodes takes fewer pings than 90 seconds, and leaves every failure report',
+  SLOW,
+  async () => {
+    const { cluster, running, reports } = await afterCrash(15);
+    const day = await pingsIn(cluster, '1d', true);
+    expect(await reports()).toEqual(running.map(({ role }) => (role === 'master' ? 14 : 15)));
+    expect(day).toBeLessThan(await pingsIn(cluster, '90s', false));
+  },
+);
 
-it('after a crash in 20 nodes, skipped and simulated time give the same events, state and next failover', async () => {
-  const runs: object[] = [];
-  for (const skipIdle of [true, false]) {
-    const { cluster, running, reports } = await afterCrash(10);
-    for (const duration of skipIdle ? ['150s'] : ['70s', '80s'])
-      await cluster.advance(duration, { skipIdle });
-    const states = await Promise.all(running.map(stateOf));
-    const counts = await reports();
-    await cluster.failover(cluster.nodeForSlot(16_000), { mode: 'crash' });
-    runs.push({ states, counts, timeline: cluster.timeline() });
-  }
-  expect(runs[0]).toEqual(runs[1]);
-});
+it(
+  'after a crash in 20 nodes, skipped and simulated time give the same events, state and next failover',
+  SLOW,
+  async () => {
+    const runs: object[] = [];
+    for (const skipIdle of [true, false]) {
+      const { cluster, running, reports } = await afterCrash(10);
+      for (const duration of skipIdle ? ['150s'] : ['70s', '80s'])
+        await cluster.advance(duration, { skipIdle });
+      const states = await Promise.all(running.map(stateOf));
+      const counts = await reports();
+      await cluster.failover(cluster.nodeForSlot(16_000), { mode: 'crash' });
+      runs.push({ states, counts, timeline: cluster.timeline() });
+    }
+    expect(runs[0]).toEqual(runs[1]);
+  },
+);
 
 it('blocked clients are not recounted every second while others time out', async () => {
   await using cluster = await startClusterInMemory({ ...STILL, masters: 1, replicas: 0 });

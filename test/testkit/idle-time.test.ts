@@ -11,6 +11,7 @@ import {
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { DISTURBANCES, fieldsOf, stateOf } from './idle-states.js';
 import { failure, START_TIME, startStill } from './testkit.js';
+import { SLOW } from '../support/slow.js';
 
 const DAY_MS = 86_400_000;
 const key = keyForSlot(0);
@@ -43,7 +44,7 @@ class FakeClock {
 }
 
 describe('an idle cluster', () => {
-  it('has the same state after skipped hours as after simulated hours', async () => {
+  it('has the same state after skipped hours as after simulated hours', SLOW, async () => {
     const states: object[] = [];
     for (const skipIdle of [true, false]) {
       // Its nodes have the same addresses each time.

@@ -3,6 +3,7 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { dial } from '../laws/wire.js';
 import { startStill } from './testkit.js';
+import { SLOW } from '../support/slow.js';
 
 const startTime = Date.UTC(2030, 0, 1);
 
@@ -51,6 +52,7 @@ it('a clock that follows the Date returns to startTime and follows from there', 
 
 it.each(['memory', 'tcp'] as const)(
   'a seeded failover has the same dates alone and after a rewind (%s bus)',
+  SLOW,
   async (bus) => {
     const cluster = await startStill({ startTime, bus, nodeTimeout: '1s' });
     const run = async (): Promise<unknown[]> => {

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Cluster, type ClusterOptions, keyForNode, keyForSlot, type TestNode } from '../../src/index.js';
 import { failure, isListening, startStill } from '../testkit/testkit.js';
+import { SLOW } from '../support/slow.js';
 
 function ownerBy(cluster: Cluster, viewer: TestNode, slot: number): TestNode {
   return cluster.node(viewer.process.node.cluster!.state.slots.ownerOf(slot)!.id);
@@ -149,6 +150,7 @@ describe('a disputed slot', () => {
 
 it.each<ClusterOptions>([{ version: '7.0' }, { tls: true }, { bus: 'tcp' }, { clock: 'flowing' }])(
   'all moves work with %j too',
+  SLOW,
   async (options) => {
     const cluster = await startStill({ nodeTimeout: '5s', ...options });
     const master = cluster.nodeForSlot(0);

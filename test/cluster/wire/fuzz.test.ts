@@ -5,6 +5,7 @@ import { encodeMessage } from '../../../src/server/cluster/wire/encode-message.j
 import { PacketReader } from '../../../src/server/cluster/wire/packet-reader.js';
 import { Random } from '../../../src/server/time/random.js';
 import { comparable, pick, randomMessage } from './random-message.js';
+import { SLOW } from '../../support/slow.js';
 
 const RUNS = 4000;
 /** Fields that steer the decoder: lengths, version, type, counts, message flags. */
@@ -30,7 +31,7 @@ function damaged(random: Random): Buffer {
 }
 
 describe('damaged packets', () => {
-  it('are accepted or dropped, never a crash', () => {
+  it('are accepted or dropped, never a crash', SLOW, () => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < RUNS; seed++) {
       const result = decodeMessage(damaged(new Random(seed)));

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DoubleReply } from '../../../src/server/resp/reply.js';
 import { FakeNode } from '../fake-node.js';
+import { SLOW } from '../../support/slow.js';
 
 let node: FakeNode;
 beforeEach(() => {
@@ -112,7 +113,7 @@ describe('sorted set commands', () => {
     }
   });
 
-  it('handle 100,000 members', () => {
+  it('handle 100,000 members', SLOW, () => {
     const count = 100_000;
     for (let index = 0; index < count; index++) {
       node.run('ZADD', 'z', String((index * 7919) % count), `m${index}`);

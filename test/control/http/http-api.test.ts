@@ -9,6 +9,7 @@ import type { UiState } from '../../../src/kit/report/ui-state.js';
 import { type UiStateChanges, withChanges } from '../../../src/kit/report/ui-state-changes.js';
 import { START_TIME } from '../../testkit/testkit.js';
 import { type ControlClient, openStill } from './control-client.js';
+import { SLOW } from '../../support/slow.js';
 
 interface Description {
   readonly openapi: string;
@@ -483,7 +484,7 @@ function only({ handle }: HandleReply): HandleReply {
 }
 
 describe('the HTTP API', () => {
-  it('serves every route in its OpenAPI description', async () => {
+  it('serves every route in its OpenAPI description', SLOW, async () => {
     const api = await openStill();
     const { body } = await api.get('/openapi.json');
     const { paths, openapi } = body as Description;

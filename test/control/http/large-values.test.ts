@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { tagLongIntegers } from '../../../src/base/json.js';
 import { openStill } from './control-client.js';
+import { SLOW } from '../../support/slow.js';
 
 const ONE_NODE = { masters: 1, replicas: 0 };
 
@@ -50,7 +51,7 @@ it('tags long integers, but no fractions, exponents or digits in strings', () =>
   );
 });
 
-it('restores a snapshot whose body is longer than other calls may be', async () => {
+it('restores a snapshot whose body is longer than other calls may be', SLOW, async () => {
   const { cluster, url, token, call } = await openStill(ONE_NODE);
   const node = cluster.nodeForSlot(0);
   await node.command('SET', 'key', 'value', 'PX', 2n ** 62n);

@@ -11,6 +11,7 @@ import {
   startServer,
 } from '../../../src/index.js';
 import { closed, failure, startStill } from '../../testkit/testkit.js';
+import { SLOW } from '../../support/slow.js';
 
 /** What an address has before its host. */
 function secretOf(address: string): string {
@@ -91,7 +92,7 @@ describe('turns', () => {
 });
 
 describe('a client that does not respond', () => {
-  it('is waited for once, not at every turn', async () => {
+  it('is waited for once, not at every turn', SLOW, async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const socket = connect(Number(address.split(':').at(-1)), '127.0.0.1');
@@ -165,7 +166,7 @@ describe('closing', () => {
     expect(await cluster.nodes[0]!.command('PING')).toBe('PONG');
   });
 
-  it('happens after a timeout if the peer never answers', { timeout: 20_000 }, async () => {
+  it('happens after a timeout if the peer never answers', { ...SLOW, timeout: 20_000 }, async () => {
     const silent = createServer(() => undefined);
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void silent.close());

@@ -1,0 +1,21 @@
+/** The command line as a process, once for each of its two jobs. The slow tier has the rest. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { buildCommandLine, removeCommandLine, ServerProcess } from '../redis-server/server-process.js';
+import { runProgram } from './program.js';
+
+beforeAll(() => void buildCommandLine());
+afterAll(removeCommandLine);
+
+it('start --exec runs a command beside a cluster, and exits with its code', async () => {
+  const command = `"${process.execPath}" -e "console.log(process.env.REDIS_URL); process.exit(7)"`;
+  const { code, stdout } = await runProgram(['start', '1', '0', '--exec', command], {});
+  expect(stdout).toMatch(/^redis:\/\/127\.0\.0\.1:\d+\n$/);
+  expect(code).toBe(7);
+});
+
+it('server answers in place of redis-server, and exits on SIGTERM', async () => {
+  await using server = await ServerProcess.create([]);
+  await server.start();
+  expect(await server.ask('PING')).toBe('PONG');
+  expect(await server.stop('SIGTERM')).toBe(0);
+});
