@@ -88,7 +88,7 @@ describe('CLUSTER FAILOVER (specification, "Manual failover")', () => {
     expect(replica.isMaster).toBe(false);
   });
 
-  it('with FORCE asks for votes without the master, which then need not answer', () => {
+  it('FORCE asks for votes without waiting for the master', () => {
     cluster.isolate(master);
     replica.command((machine) => machine.requestFailover('force'));
     cluster.runUntil(() => replica.isMaster, 1000);
@@ -99,7 +99,7 @@ describe('CLUSTER FAILOVER (specification, "Manual failover")', () => {
     cluster.runUntil(() => !master.isMaster && cluster.isConverged(), 10_000);
   });
 
-  it('with FORCE still needs the majority', () => {
+  it('FORCE still needs a majority', () => {
     cluster.isolate(replica);
     replica.command((machine) => machine.requestFailover('force'));
     cluster.run(6000);
@@ -107,7 +107,7 @@ describe('CLUSTER FAILOVER (specification, "Manual failover")', () => {
     expect(replica.logs).toContain('Manual failover timed out.');
   });
 
-  it('with TAKEOVER needs no votes and bumps the epoch', () => {
+  it('TAKEOVER needs no votes and bumps the epoch', () => {
     cluster.isolate(replica);
     const epoch = replica.state.currentEpoch;
     // What it had as an empty master; were it the greatest epoch around, it would do.

@@ -47,7 +47,7 @@ describe('CLUSTER SETSLOT NODE', () => {
     expect(a.state.slots.migratingTo.get(5)).toBe(a.view(b));
   });
 
-  it('of the last slot makes this node a replica of the receiver, unless replica migration is off', () => {
+  it('makes a node that gives away its last slot a replica of the receiver, unless replica migration is off', () => {
     for (const allowed of [true, false]) {
       const cluster = new HarnessCluster({ config: { 'cluster-allow-replica-migration': allowed } });
       const [a, b] = cluster.joined(2);

@@ -105,7 +105,7 @@ describe('a change', () => {
     expect(config.values.port).toBe(7000);
   });
 
-  it('of a protected directive needs enable-protected-configs', () => {
+  it('needs enable-protected-configs for a protected directive', () => {
     const refusal = "ERR CONFIG SET failed (possibly related to argument 'dir') - can't set protected config";
     expect(new Config().set([['dir', '/tmp']])?.text).toBe(refusal);
     const local = new Config({ 'enable-protected-configs': 'local' });
@@ -114,12 +114,12 @@ describe('a change', () => {
     expect(new Config({ 'enable-protected-configs': true }).set([['dir', '/tmp']])).toBeNull();
   });
 
-  it('of some directives has to wait while the dataset is loaded', () => {
+  it('is refused for some directives while the dataset is loading', () => {
     expect(new Config().set([['appendonly', 'yes']], { isLoading: true })?.code).toBe('LOADING');
     expect(new Config().set([['hz', '20']], { isLoading: true })).toBeNull();
   });
 
-  it('by the node itself bypasses these restrictions', () => {
+  it('bypasses these restrictions when the node makes it itself', () => {
     const config = new Config();
     config.assign('port', 7001);
     config.assign('databases', 1);

@@ -95,7 +95,7 @@ describe('a shared cluster', () => {
     expect(await other.faults).toEqual([]);
   });
 
-  it('is had together by files of one process, whose hooks all begin before the first test', async () => {
+  it('files in one process share one lease, whose hooks all begin before the first test', async () => {
     const files = [file(), file()] as const;
     for (const { hooks } of files) await hooks.run('beforeAll');
     await files[0].shared.advance('1h');

@@ -150,14 +150,14 @@ describe('closing', () => {
     expect([...from.events.pending, ...to.events.pending]).toEqual([]);
   });
 
-  it('before the connection is up is silent', async () => {
+  it('reports nothing before the connection is up', async () => {
     const [from, to] = [await listen(), await listen()];
     from.listener.connect(HOST, to.listener.port)?.close();
     const link = from.listener.connect(HOST, to.listener.port);
     expect((await from.events.next('connected')).link).toBe(link);
   });
 
-  it('in a handler drops the remaining packets', async () => {
+  it('drops the remaining packets when a handler closes the link', async () => {
     const { listener, events } = await listen();
     events.onEvent = (event) => {
       if (event.kind === 'message') event.link.close();
@@ -184,7 +184,7 @@ describe('closing', () => {
 });
 
 describe('addresses', () => {
-  it('that refuse the connection end the link', async () => {
+  it('ends the link when the connection is refused', async () => {
     const [{ listener, events }, gone] = [await listen(), await listen()];
     await gone.listener.close();
     const link = listener.connect(HOST, gone.listener.port);
@@ -198,7 +198,7 @@ describe('addresses', () => {
     ['', 7000],
     [HOST, 70_000],
     [HOST, -1],
-  ])('that cannot be used give no link: "%s" port %i', (ip, port) => {
+  ])('gives no link for an unusable address: "%s" port %i', (ip, port) => {
     const options = { handlers: new BusRecorder(), nowMs: () => NOW };
     expect(connectBusLink(ip, port, HOST, options)).toBeNull();
   });
@@ -212,7 +212,7 @@ describe('addresses', () => {
     expect(outbound?.localIp).toBe('127.0.0.2');
   });
 
-  it.each(['0.0.0.0', ''])('of the local end are left to the system for "%s"', async (localIp) => {
+  it.each(['0.0.0.0', ''])('leaves the local address to the system for "%s"', async (localIp) => {
     const { listener, events } = await listen();
     const link = connectBusLink(HOST, listener.port, localIp, {
       handlers: new BusRecorder(),
@@ -222,7 +222,7 @@ describe('addresses', () => {
     expect((await events.next('connected')).link.peerIp).toBe(HOST);
   });
 
-  it('that are taken cannot be listened on', async () => {
+  it('cannot listen on a port that is taken', async () => {
     const { listener, events } = await listen();
     const second = BusListener.listen(HOST, listener.port, { handlers: events, nowMs: () => NOW });
     await expect(second).rejects.toMatchObject({ code: 'EADDRINUSE' });
@@ -254,7 +254,7 @@ describe('a peer that misbehaves', () => {
     expect(await events.next('message')).toMatchObject({ message: { payload: 'two' } });
   });
 
-  it('that goes away in the middle of a packet ends its link', async () => {
+  it('loses its link when it leaves in the middle of a packet', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
     await events.next('connected');
@@ -262,7 +262,7 @@ describe('a peer that misbehaves', () => {
     expect((await events.next('closed')).closure.kind).toBe('ended');
   });
 
-  it('that resets the connection ends its link', async () => {
+  it('loses its link when it resets the connection', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
     const { link } = await events.next('connected');

@@ -39,7 +39,7 @@ async function untilClosed(port: number, bytes: string): Promise<string> {
 }
 
 describe('requests', () => {
-  it('of one chunk are answered in one write', async () => {
+  it('answers one chunk in one write', async () => {
     const { node } = await startOne();
     const writes = watchWrites(node.port);
     const socket = await openSocket(node.port);
@@ -51,7 +51,7 @@ describe('requests', () => {
     expect(writes).toHaveLength(2);
   });
 
-  it('of a large pipeline are answered in a write for each chunk that was read', async () => {
+  it('answers a large pipeline with one write for each chunk read', async () => {
     const { node } = await startOne();
     const writes = watchWrites(node.port);
     const socket = await openSocket(node.port);
@@ -82,7 +82,7 @@ describe('requests', () => {
     }
   });
 
-  it("of one client are not delayed by another's incomplete request", async () => {
+  it("does not delay a client for another's incomplete request", async () => {
     const { cluster, node } = await startOne();
     const slow = await openSocket(node.port);
     const quick = await openSocket(node.port);
@@ -118,7 +118,7 @@ describe('requests', () => {
 });
 
 describe('a client', () => {
-  it('that closes its half after a request still gets the answer', async () => {
+  it('still gets the reply when it half-closes after a request', async () => {
     const { node } = await startOne();
     const socket = await openSocket(node.port);
     let text = '';
@@ -130,7 +130,7 @@ describe('a client', () => {
     expect(text).toBe('+OK\r\n$5\r\nvalue\r\n');
   });
 
-  it('that half-closes gets only the part of a large reply already sent, as from a real server', async () => {
+  it('gets only the sent part of a large reply when it half-closes, as from a real server', async () => {
     const { node } = await startOne();
     const size = 20_000_000;
     await node.command('SET', 'key', 'x'.repeat(size));
@@ -149,7 +149,7 @@ describe('a client', () => {
     ['closes', (socket) => socket.end()],
     ['is destroyed', (socket) => socket.destroy()],
     ['resets the connection', (socket) => socket.resetAndDestroy()],
-  ])('that %s in the middle of a command leaves nothing behind', async (_how, leave) => {
+  ])('leaves nothing behind when it %s in the middle of a command', async (_how, leave) => {
     const { cluster, node } = await startOne();
     const before = node.process.node.sessions.size;
     const socket = await openSocket(node.port);
@@ -163,7 +163,7 @@ describe('a client', () => {
     expect(await node.command('GET', 'key')).toBe('value');
   });
 
-  it('that leaves while it waits is forgotten', async () => {
+  it('is forgotten when it leaves while blocked', async () => {
     const { cluster, node } = await startOne();
     const socket = await openSocket(node.port);
     socket.write('WAIT 1 0\r\n');
@@ -174,7 +174,7 @@ describe('a client', () => {
     expect(await node.command('INFO', 'clients')).toContain('blocked_clients:0');
   });
 
-  it('that leaves while answers are on their way does no harm', async () => {
+  it('can leave while replies are in flight', async () => {
     const { cluster, node } = await startOne();
     await node.command('SET', 'key', 'x'.repeat(5_000_000));
     const socket = await openSocket(node.port);
@@ -185,7 +185,7 @@ describe('a client', () => {
     expect(await node.command('PING')).toBe('PONG');
   });
 
-  it('that does not read does not keep others waiting, and gets everything when it reads', async () => {
+  it('blocks nobody by not reading, and gets everything once it reads', async () => {
     const { cluster, node } = await startOne();
     const value = 'x'.repeat(4_000_000);
     await node.command('SET', 'key', value);
@@ -211,7 +211,7 @@ describe('a client', () => {
     );
   });
 
-  it('that keeps sending after a protocol error sees the connection close', async () => {
+  it('is disconnected when it keeps sending after a protocol error', async () => {
     const { cluster, node } = await startOne();
     // Half open, as most clients of other languages: the end of what the node sends does not end what they send.
     const socket = new Socket({ allowHalfOpen: true });
@@ -235,7 +235,7 @@ describe('a client', () => {
     expect(node.connectionCount).toBe(0);
   });
 
-  it('that is killed by another one sees its connection close', async () => {
+  it('is disconnected when another client kills it', async () => {
     const { node } = await startOne();
     const socket = await openSocket(node.port);
     socket.write('CLIENT ID\r\n');

@@ -264,7 +264,7 @@ describe('an input', () => {
     expect(order).toEqual(['outer begins', 'inner', 'outer ends']);
   });
 
-  it('from a timer runs at the time of the timer', () => {
+  it('runs at the time of its timer', () => {
     const { pump, clock, at } = newPump('flowing');
     const seen: number[] = [];
     at(5, () => pump.input(() => seen.push(clock.nowMs() - START)));
@@ -285,7 +285,7 @@ describe('an input', () => {
     expect(pump.traffic).toBe(2);
   });
 
-  it('that throws leaves the pump working', () => {
+  it('leaves the pump working when it throws', () => {
     const { pump, at, fired } = newPump('flowing');
     at(10);
     expect(() =>

@@ -11,7 +11,7 @@ async function start(): Promise<Server> {
 }
 
 describe.each(Object.entries(WAYS_TO_LEAVE))('a client that %s its connection', (_way, leave) => {
-  it.each(SCENARIOS)('after $after is gone before the next command of another client', async (scenario) => {
+  it.each(SCENARIOS)('is gone after $after, before the next command of another client', async (scenario) => {
     const { port } = await start();
     expect(await play(port, scenario, leave)).toEqual(scenario.expected);
     expect(await play(port, scenario, leave, { isNew: true })).toEqual(scenario.expected);

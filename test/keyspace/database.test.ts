@@ -132,7 +132,7 @@ describe('expiry', () => {
     expect(host.news()).toEqual([]);
   });
 
-  it('on a replica reads do not see it, but it stays', () => {
+  it('hides an expired key from reads on a replica, but keeps it', () => {
     host.replica = true;
     host.time += 1001;
     expect(db.lookupRead('k')).toBeUndefined();
@@ -158,7 +158,7 @@ describe('expiry', () => {
     expect([db.lookupRead('k'), db.lookupWrite('k'), db.peek('k')]).toEqual(['v', 'v', 'v']);
   });
 
-  it('during a pause it is absent, but deleted only afterwards', () => {
+  it('hides an expired key during a pause, and deletes it afterwards', () => {
     host.paused = true;
     host.time += 1001;
     expect(db.lookupWrite('k')).toBeUndefined();

@@ -31,7 +31,7 @@ function walk(
 }
 
 describe('scan', () => {
-  it('of an empty database ends immediately', () => {
+  it('ends immediately on an empty database', () => {
     expect(db.scan(0, 10)).toEqual({ cursor: 0, keys: [] });
     expect(db.scan(123_456_789, 10)).toEqual({ cursor: 0, keys: [] });
     expect(db.scan(2 ** 64, 10)).toEqual({ cursor: 0, keys: [] });

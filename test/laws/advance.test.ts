@@ -100,7 +100,7 @@ it('advance(ttl) delivers the expiry notifications, and not a millisecond earlie
   );
 });
 
-it("with clock: 'follow' the nodes read the Date wherever it is set, and still fail over in time", async () => {
+it("clock: 'follow' reads the Date wherever it is set, and nodes still fail over in time", async () => {
   onTestFinished(() => void vi.useRealTimers());
   const dates = fc.noBias(
     fc.array(fc.integer({ min: 25 * YEAR_MS, max: 80 * YEAR_MS }), { minLength: 2, maxLength: 4 }),

@@ -85,7 +85,7 @@ it('keeps the ids of nodes that were never formed into a cluster', async () => {
   expect(node.id).toBe(id);
 });
 
-it('as many keys fit under maxmemory after reset() as on a new cluster', async () => {
+it('reset() leaves room for as many keys under maxmemory as a new cluster has', async () => {
   const cluster = await startStill({ config: { maxmemory: '2mb' } });
   const set = (key) =>
     cluster
@@ -111,7 +111,7 @@ it('the idle time of a connected client starts again', async () => {
   expect(await client('PING')).toBe('+PONG');
 });
 
-it('only a script that ioredis sent on the same connection survives, and only SCRIPT FLUSH removes it then', async () => {
+it('reset() keeps only scripts that ioredis sent on the same connection, until SCRIPT FLUSH', async () => {
   const cluster = await startStill({ masters: 1, replicas: 0 });
   const [node] = cluster.nodes;
   const [ioredis, other] = [dial(cluster, node), dial(cluster, node)];

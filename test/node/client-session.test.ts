@@ -6,7 +6,7 @@ const start = (): Machine => new World().start();
 const connect = (): Client => start().connect();
 
 describe('replies', () => {
-  it('to one chunk leave in one write', () => {
+  it('sends the replies to one chunk in one write', () => {
     const client = connect();
     client.send('PING', 'SET key value', 'GET key', 'NOSUCH');
     expect(client.writes).toHaveLength(1);
@@ -165,7 +165,7 @@ describe('the end of a client', () => {
     expect(machine.ask('SET key 2', 'GET key')).toBe('+OK\r\n$1\r\n2\r\n');
   });
 
-  it('by CLIENT KILL is immediate, but follows the reply for the caller itself', () => {
+  it('CLIENT KILL closes immediately, but sends the reply first if it kills the caller', () => {
     const machine = start();
     const client = machine.connect();
     const other = machine.connect();

@@ -199,14 +199,14 @@ describe('a transaction', () => {
     expect(client.ask('EXEC')).toBe('*1\r\n+OK\r\n');
   });
 
-  it('that is aborted is not redirected, whatever was queued afterwards', () => {
+  it('is not redirected once it is aborted, whatever is queued afterwards', () => {
     const client = new World().start({ cluster: true }).connect();
     expect(client.ask('MULTI', 'NOSUCH', 'GET a', 'GET b', 'EXEC')).toMatch(
       /^\+OK\r\n-ERR unknown.*\r\n\+QUEUED\r\n\+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors\.\r\n$/,
     );
   });
 
-  it('whose watched key changed is not redirected either', () => {
+  it('is not redirected when its watched key has changed', () => {
     const machine = new World().start({ cluster: true });
     const client = machine.connect();
     client.ask('WATCH key');
@@ -214,7 +214,7 @@ describe('a transaction', () => {
     expect(client.ask('MULTI', 'GET a', 'GET b', 'EXEC')).toBe('+OK\r\n+QUEUED\r\n+QUEUED\r\n*-1\r\n');
   });
 
-  it('over keys of two slots is refused at EXEC, and discarded', () => {
+  it('is refused at EXEC and discarded when its keys are in two slots', () => {
     const client = new World().start({ cluster: true }).connect();
     expect(client.ask('WATCH {a}1', 'MULTI', 'GET a', 'GET b', 'EXEC')).toBe(
       "+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n-CROSSSLOT Keys in request don't hash to the same slot\r\n",

@@ -118,7 +118,7 @@ describe('a long script', () => {
       'local t = {} for v in coroutine.wrap(function() for i = 1, 3 do coroutine.yield(i) end end) do WORK t[v] = v end return t',
       [1, 2, 3],
     ],
-  ] as const)('that is left again and again goes on: %s', (source, result) => {
+  ] as const)('goes on after it has yielded many times: %s', (source, result) => {
     const { world, script } = start({ 'busy-reply-threshold': 1 });
     const work = 'local n = 0 for i = 1, 100000 do n = n + i end';
     evaluate(script, source.replaceAll('WORK', work), 'key');
@@ -140,7 +140,7 @@ describe('a long script', () => {
     );
   });
 
-  it('that has written can only be ended with the node', () => {
+  it('can only be ended with the node once it has written', () => {
     const { world, node, script, other } = start({ 'busy-reply-threshold': 1 });
     evaluate(script, 'redis.call("SET", KEYS[1], 1) while true do end', 'key');
     world.giveTurn();

@@ -170,7 +170,7 @@ describe('CLIENT PAUSE', () => {
     expect(machine.ask('INFO clients')).toContain('blocked_clients:0');
   });
 
-  it('of 0 ms pauses nothing', () => {
+  it('pauses nothing for 0 ms', () => {
     const machine = start();
     expect(machine.ask('CLIENT PAUSE 0 ALL', 'SET key 1')).toBe('+OK\r\n+OK\r\n');
   });

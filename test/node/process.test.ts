@@ -94,7 +94,7 @@ describe('a process that sleeps', () => {
     expect([saves, client.take()]).toEqual([1, '+OK\r\n+OK\r\n']);
   });
 
-  it('that is told to sleep again sleeps again', () => {
+  it('sleeps again when it is asked to', () => {
     const machine = new World().start();
     const client = machine.connect();
     client.send('DEBUG SLEEP 1', 'DEBUG SLEEP 0.5', 'PING');
@@ -104,7 +104,7 @@ describe('a process that sleeps', () => {
     expect(client.take()).toBe('+OK\r\n+OK\r\n+PONG\r\n');
   });
 
-  it('of 0 seconds, or of what is no number, does not sleep', () => {
+  it('does not sleep for 0 seconds or for a value that is no number', () => {
     const machine = new World().start();
     expect(machine.ask('DEBUG SLEEP 0', 'DEBUG SLEEP long', 'DEBUG SLEEP -1', 'PING')).toBe(
       '+OK\r\n+OK\r\n+OK\r\n+PONG\r\n',

@@ -94,7 +94,7 @@ describeParity('a configuration file', () => {
     });
 
     it.each([[['--port']], [['--port', 'x', '--hz', '5']], [['--hz', '--port', '1']], [['--save', '1']]])(
-      'when it comes from the command line: %j',
+      'rejects it from the command line: %j',
       (argv) => {
         const { stderr } = spawnSync(findRedisServer()!, argv, { encoding: 'latin1', timeout: 5000 });
         // The options are appended to a file that is not there.

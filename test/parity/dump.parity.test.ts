@@ -51,7 +51,7 @@ describeParity('DUMP and RESTORE answer as redis-server does', () => {
     });
 
     for (const [name, { make, read, isExact }] of Object.entries(PAYLOADS)) {
-      it(`of ${name}`, async () => {
+      it(`are equal for ${name}`, async () => {
         for (const connection of [theirs, ours]) {
           await connection.raw('FLUSHALL');
           for (const call of make) await connection.raw(...call);

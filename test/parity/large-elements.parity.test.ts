@@ -52,7 +52,7 @@ describeParity('lists with large elements', () => {
     [5, '0', -1, [1, 10, 3000, 4080, 4096, 4097]],
     [6, '5k', -1, [1, 10, 3000, 4090, 5000, 5001]],
   ] as const) {
-    it(`of ${threshold}, in nodes of ${size}`, { timeout: 60_000 }, async () => {
+    it(`match at a threshold of ${threshold}, in nodes of ${size}`, { timeout: 60_000 }, async () => {
       const random = new Random(seed);
       await pair.sameAll([
         ['FLUSHALL'],

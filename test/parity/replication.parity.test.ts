@@ -292,7 +292,7 @@ describeParity('a change of masters among real servers and ours', () => {
     expect(await number(heir, 'sync_partial_ok', 'stats')).toBe(2);
   });
 
-  it('by FAILOVER goes both ways', { timeout: 60_000 }, async () => {
+  it('works with FAILOVER in both directions', { timeout: 60_000 }, async () => {
     await using real = await realServer();
     await using ours = await ourNode(real.ours);
     await fill(real);

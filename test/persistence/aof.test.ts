@@ -84,7 +84,7 @@ describe('a loss of power', () => {
     ['always', 0, 3],
     ['everysec', 2, 1],
     ['no', 3, 0],
-  ] as const)('with appendfsync %s loses what was not made durable', (policy, lost, kept) => {
+  ] as const)('loses what appendfsync %s has not made durable', (policy, lost, kept) => {
     const machine = startWith({ ...ON, appendfsync: policy });
     machine.ask('SET a 1');
     machine.world.pass(1500);
@@ -282,7 +282,7 @@ describe('a truncated AOF', () => {
   it.each([
     ['a bad format', '+OK\r\n', /Bad file format reading the append only file/],
     ['an unknown command', '*1\r\n$4\r\nNONE\r\n', /Unknown command 'NONE' reading the append only file/],
-  ])('that is %s keeps the node from starting', (_what, bytes, text) => {
+  ])('keeps the node from starting when it is %s', (_what, bytes, text) => {
     const machine = startWith(ON);
     machine.process.kill();
     machine.storage.append(INCREMENT, Buffer.from(bytes));
@@ -332,7 +332,7 @@ describe('a full disk', () => {
   it.each([
     ['no', 'stopped', 'warning: Guru Meditation: Replica was unable to write command to disk.'],
     ['yes', 'running', 'warning: Replica is applying a command even though it is unable to write to disk.'],
-  ])('of a replica, with replica-ignore-disk-write-errors %s: %s', (ignores, state, line) => {
+  ])('affects a replica with replica-ignore-disk-write-errors %s: %s', (ignores, state, line) => {
     const master = startWith({ save: '' });
     const replica = master.world.start({ config: { ...ON, 'replica-ignore-disk-write-errors': ignores } });
     replica.ask(`REPLICAOF 127.0.0.1 ${master.port}`);

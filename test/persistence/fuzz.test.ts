@@ -62,7 +62,7 @@ function filesOf({ storage }: Machine): Map<string, Uint8Array> {
 }
 
 describe.each(TARGETS)('%s', (file, config) => {
-  it('with flipped bits', SLOW, () => {
+  it('survives flipped bits', SLOW, () => {
     const machine = startWith(config);
     fill(machine);
     const files = filesOf(machine);
@@ -80,7 +80,7 @@ describe.each(TARGETS)('%s', (file, config) => {
     }
   });
 
-  it('cut off anywhere', () => {
+  it('survives truncation at any byte', () => {
     const machine = startWith(config);
     fill(machine);
     const files = filesOf(machine);
@@ -97,7 +97,7 @@ describe.each(TARGETS)('%s', (file, config) => {
 });
 
 describe('nodes.conf', () => {
-  it('that is damaged starts a node, or is refused in the words of Redis', () => {
+  it("loads a damaged nodes.conf, or rejects it with Redis's message", () => {
     const random = new Random(9);
     const world = new World();
     const machine = world.start({ cluster: true });

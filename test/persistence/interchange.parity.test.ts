@@ -49,7 +49,7 @@ describeParity('files on the disk', () => {
     version = releaseFrom(executable);
   });
 
-  it.each(FORMS)('of a real server: $name is loaded by ours', async ({ config, save }) => {
+  it.each(FORMS)('our server loads $name of a real server', async ({ config, save }) => {
     await using real = await ServerProcess.create(['enable-debug-command yes', ...config], [executable]);
     await real.start();
     const client = await real.connect();
@@ -70,7 +70,7 @@ describeParity('files on the disk', () => {
     expect(machine.ask('DEBUG DIGEST').trim()).toBe(`+${String(digest)}`);
   });
 
-  it.each(FORMS)('of ours: $name is loaded by a real server', async ({ config, save }) => {
+  it.each(FORMS)('a real server loads our $name', async ({ config, save }) => {
     const machine = startWith({ save: '', ...directives(config) }, version);
     const client = machine.connect();
     for (const command of COMMANDS) client.ask(command);

@@ -97,7 +97,7 @@ describe('BGSAVE', () => {
     expect(infoOf(machine, 'rdb_bgsave_in_progress')).toBe('1');
   });
 
-  it('that fails stops writes, and PING, until one succeeds', () => {
+  it('stops writes and PING after a failure, until one succeeds', () => {
     const machine = startWith({ save: '900 1' });
     machine.storage.failure = 'No space left on device';
     machine.ask('SET key value', 'BGSAVE');

@@ -35,7 +35,7 @@ describe('a DUMP payload', () => {
     expect(createDumpPayload(hashOf({ a: 'v'.repeat(65) }), 10)[0]).toBe(4);
   });
 
-  it('of a later version is refused', () => {
+  it('is refused when its version is newer', () => {
     expect(verifyDumpPayload(hex(HELLO_72), 10)).toBe(false);
     expect(verifyDumpPayload(hex(HELLO_70), 11)).toBe(true);
   });
@@ -57,7 +57,7 @@ describe('a DUMP payload', () => {
     expect(readDumpPayload(damaged, LIMITS)).toBe('iello');
   });
 
-  it('of an unknown type, and of an empty hash, cannot be read', () => {
+  it('is unreadable with an unknown type or an empty hash', () => {
     expect(() => readDumpPayload(hex(`c8${'00'.repeat(10)}`), LIMITS)).toThrow(
       new RdbFormatError('Unknown RDB encoding type 200'),
     );
@@ -65,20 +65,20 @@ describe('a DUMP payload', () => {
     expect(() => readDumpPayload(new Uint8Array(10), LIMITS)).toThrow(RdbFormatError);
   });
 
-  it('with a forged count of fields is refused at once', () => {
+  it('is refused at once when its count of fields is forged', () => {
     expect(() => readDumpPayload(hex(`0481ffffffffffffffff${'00'.repeat(10)}`), LIMITS)).toThrow(
       RdbFormatError,
     );
     expect(() => readDumpPayload(hex(`0480ffffffff${'00'.repeat(10)}`), LIMITS)).toThrow(RdbFormatError);
   });
 
-  it('with a field that comes twice is refused', () => {
+  it('is refused when a field comes twice', () => {
     expect(() => readDumpPayload(hex(`0402 0161 0162 0161 0163 ${'00'.repeat(10)}`), LIMITS)).toThrow(
       new RdbFormatError('Duplicate hash fields detected'),
     );
   });
 
-  it('of random bytes does no harm', () => {
+  it('does no harm when it is random bytes', () => {
     const random = new Random(23);
     const samples = [createDumpPayload(hashOf({ a: '1', b: 'text', c: 'x'.repeat(60) }), 10), hex(HELLO_70)];
     for (let round = 0; round < 4000; round++) {

@@ -74,20 +74,20 @@ describe('an RDB file', () => {
     });
   });
 
-  it('without a checksum is not checked', () => {
+  it('is not checked when it has no checksum', () => {
     const unchecked = Uint8Array.from(writeRdb(databases, { ...WRITE_OPTIONS, checksum: false }));
     expect(unchecked.subarray(-8)).toEqual(new Uint8Array(8));
     expect(load(unchecked).info.keys).toBe(7);
   });
 
-  it('with a wrong checksum is refused, unless checksums are off', () => {
+  it('is refused for a wrong checksum, unless checksums are off', () => {
     const damaged = Uint8Array.from(file);
     damaged[damaged.length - 1]! ^= 1;
     expect(() => load(damaged)).toThrow(new RdbFormatError('RDB CRC error'));
     expect(load(damaged, { checksum: false }).info.keys).toBe(7);
   });
 
-  it('that is cut anywhere is refused', () => {
+  it('is refused when it is truncated anywhere', () => {
     for (let length = 0; length < file.length; length += length < 600 ? 1 : 13) {
       expect(() => load(file.subarray(0, length))).toThrow(RdbFormatError);
     }
@@ -117,7 +117,7 @@ describe('an RDB file', () => {
     expect(() => load(hex(bytes))).toThrow(new RdbFormatError(text));
   });
 
-  it('with more databases than there are is refused', () => {
+  it('is refused when it has more databases than the server', () => {
     expect(() => load(file, { databaseCount: 9 })).toThrow(/more than 9 databases/);
   });
 
@@ -143,7 +143,7 @@ describe('an RDB file', () => {
     expect(info.aux.get('xyz')).toBe('abc');
   });
 
-  it('with random damage is loaded or refused, without a crash', SLOW, () => {
+  it('is loaded or refused after random damage, without a crash', SLOW, () => {
     const random = new Random(29);
     for (let round = 0; round < 2000; round++) {
       const damaged = Uint8Array.from(file);

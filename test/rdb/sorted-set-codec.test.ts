@@ -52,7 +52,7 @@ describe('sorted sets in RDB data', () => {
     expect(contentOf(readDumpPayload(createDumpPayload(long, 11), LIMITS))).toEqual(contentOf(long));
   });
 
-  it('of the oldest type have their scores as text', () => {
+  it('have their scores as text in the oldest type', () => {
     expect(read(3, '04 01 61 01 31 01 62 04 2d 32 2e 35 01 63 fe 01 64 ff')).toEqual([
       'listpack',
       ['d', Number.NEGATIVE_INFINITY],
@@ -65,7 +65,7 @@ describe('sorted sets in RDB data', () => {
     expect(read(3, '00')).toBeNull();
   });
 
-  it('in listpacks and ziplists come in pairs without duplicates', () => {
+  it('come in pairs without duplicates in listpacks and ziplists', () => {
     // Listpack of "a" and 1; then of "a" alone; then of "a" 1 "a" 2.
     expect(read(17, '0c 0c000000 0200 816102 0101 ff')).toEqual(['listpack', ['a', 1]]);
     expect(() => read(17, '0a 0a000000 0100 816102 ff')).toThrow('Zset listpack integrity check failed.');

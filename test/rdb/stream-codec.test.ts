@@ -76,7 +76,7 @@ describe('streams in RDB data', () => {
     expect(plain(sample().copy())).toEqual(plain(sample()));
   });
 
-  it('of 7.0 have no active times: the seen times stand for them', () => {
+  it('take the seen time as the active time in the format of 7.0', () => {
     const { type, bytes } = encode(sample(), 10);
     expect(type).toBe(19);
     const expected = sample();
@@ -85,7 +85,7 @@ describe('streams in RDB data', () => {
     expect(plain(decode(type, bytes))).toEqual(plain(expected));
   });
 
-  it('of 6 have no counters: those follow from the entries', () => {
+  it('derive their counters from the entries in the format of 6', () => {
     const node = new StreamNode(streamId(5n, 1n), ['f']);
     for (const ms of [5n, 6n, 7n]) node.append(streamId(ms, 1n), ['f'], ['v']);
     node.markDeleted(node.entries[0]!);
@@ -103,7 +103,7 @@ describe('streams in RDB data', () => {
     expect(stream.groups.get('g')?.entriesRead).toBe(1n);
   });
 
-  it('that are damaged are refused without a crash', () => {
+  it('are refused without a crash when they are damaged', () => {
     const random = new Random(4);
     const { type, bytes } = encode(sample(), 11);
     let refused = 0;

@@ -16,7 +16,7 @@ describeParity('a diskless load', () => {
       [2_000_000, false],
       [1024, true],
     ])(
-      'of a megabyte, with events every %d bytes, clients see it: %s',
+      'loads a megabyte with events every %d bytes, and clients see it: %s',
       { timeout: 60_000 },
       async (bytes, isSeen) => {
         await using master = await ServerProcess.create(SLOW_MASTER, executable());
@@ -41,7 +41,7 @@ describeParity('a diskless load', () => {
       },
     );
 
-    it('that is slow holds up the child of the master', { timeout: 60_000 }, async () => {
+    it('holds up the child of the master when it is slow', { timeout: 60_000 }, async () => {
       await using master = await ServerProcess.create(
         ['repl-diskless-sync-delay 0', 'rdbcompression no', 'enable-debug-command yes'],
         executable(),

@@ -168,7 +168,7 @@ describe('a server', () => {
     ['valkey-8.1', 'old'],
     ['valkey-9.0', 'new'],
   ])(
-    'as %s lists itself in CLUSTER SLOTS under the %s port after CONFIG SET port',
+    'running as %s lists itself in CLUSTER SLOTS under the %s port after CONFIG SET port',
     async (version, which) => {
       vi.stubEnv('REDIS_TEST_CLUSTER_VERSION', version);
       onTestFinished(() => void vi.unstubAllEnvs());
@@ -286,7 +286,7 @@ describe('a server in the background (daemonize yes)', () => {
 });
 
 describe('a server exits at start', () => {
-  it('on a port that is taken', async () => {
+  it('fails on a port that is taken', async () => {
     await using server = await ServerProcess.create();
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(server.port, '127.0.0.1', resolve));
@@ -296,7 +296,7 @@ describe('a server exits at start', () => {
     await new Promise((resolve) => taken.close(resolve));
   });
 
-  it('on an unknown directive', () => {
+  it('fails on an unknown directive', () => {
     expect(runToEnd(['--port', '1', '--no-such-thing', 'x'])).toEqual({
       code: 1,
       stdout: '',
@@ -314,7 +314,7 @@ describe('a server exits at start', () => {
   it.each([
     ['dump.rdb', 'no', 'RDB file dump.rdb'],
     ['appendonlydir/appendonly.aof.manifest', 'yes', 'AOF manifest file appendonly.aof.manifest'],
-  ])('on an unreadable %s', async (file, appendonly, named) => {
+  ])('fails on an unreadable %s', async (file, appendonly, named) => {
     await using server = await ServerProcess.create([`appendonly ${appendonly}`]);
     // Not even root reads a folder.
     mkdirSync(join(server.directory, file), { recursive: true });
@@ -322,7 +322,7 @@ describe('a server exits at start', () => {
     expect(server.log).toContain(`Fatal error: can't open the ${named} for reading`);
   });
 
-  it('on a byte-order mark in its config file', () => {
+  it('fails on a byte-order mark in its config file', () => {
     const { code, stderr } = runToEnd(['-'], { input: '\xef\xbb\xbfport 1\n' });
     expect(code).toBe(1);
     expect(stderr).toContain(
@@ -330,7 +330,7 @@ describe('a server exits at start', () => {
     );
   });
 
-  it('on a nodes.conf in a missing folder', () => {
+  it('fails on a nodes.conf in a missing folder', () => {
     const { code, stdout } = runToEnd([
       ...['--port', '0', '--cluster-port', '1', '--unixsocket', 's', '--dir', tmpdir()],
       ...['--cluster-enabled', 'yes', '--cluster-config-file', 'no/such/nodes.conf'],
@@ -341,7 +341,7 @@ describe('a server exits at start', () => {
     );
   });
 
-  it('on a missing config file', () => {
+  it('fails on a missing config file', () => {
     const { code, stdout } = runToEnd(['/no/such/redis.conf']);
     expect(code).toBe(1);
     expect(stdout).toContain(
@@ -349,7 +349,7 @@ describe('a server exits at start', () => {
     );
   });
 
-  it('on a malformed nodes.conf, manifest or RDB file', async () => {
+  it('fails on a malformed nodes.conf, manifest or RDB file', async () => {
     for (const [file, content, lines, text] of [
       [
         'nodes.conf',

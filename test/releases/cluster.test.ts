@@ -45,7 +45,7 @@ describe('a failover', () => {
     ['7.4', 16_384, 10_923],
     ['valkey-9.1', 16_384, 16_384],
   ] as const)(
-    'on %s leaves %i slots in CLUSTER SHARDS, and %i once the whole shard is down',
+    '%s leaves %i slots in CLUSTER SHARDS, and %i once the whole shard is down',
     async (version, after, down) => {
       const { cluster, source, target, heir } = await start(version);
       await source.kill();
@@ -61,15 +61,18 @@ describe('a failover', () => {
     ['7.2', '-CLUSTERDOWN Hash slot not served'],
     ['7.4', 'book'],
     ['8.8', 'book'],
-  ] as const)('of the source of a migration on %s makes the target reply %s', async (version, reply) => {
-    const { cluster, source, target, heir } = await start(version);
-    await moveKey(source, target);
-    await heir.command('CLUSTER', 'FAILOVER');
-    await cluster.advance('5s');
-    expect(await send(target, 'ASKING', 'GET cart')).toEqual(['OK', reply]);
-  });
+  ] as const)(
+    '%s: the target of a migration replies %s after its source has failed over',
+    async (version, reply) => {
+      const { cluster, source, target, heir } = await start(version);
+      await moveKey(source, target);
+      await heir.command('CLUSTER', 'FAILOVER');
+      await cluster.advance('5s');
+      expect(await send(target, 'ASKING', 'GET cart')).toEqual(['OK', reply]);
+    },
+  );
 
-  it('on Redis 8 is announced at once by the old master', async () => {
+  it('is announced at once by the old master on Redis 8', async () => {
     const { cluster, source, heir } = await start('8.6', '15s');
     await heir.command('CLUSTER', 'FAILOVER');
     await cluster.advance('300ms');
@@ -80,7 +83,7 @@ describe('a failover', () => {
     ['new', true],
     ['old', false],
   ])(
-    'that a second replica on Valkey hears of from the %s master keeps its migrating slot: %s',
+    'Valkey: a second replica that hears of it from the %s master keeps its migrating slot: %s',
     async (first, keeps) => {
       const { cluster, source, target, heir } = await start('valkey-9.1', '15s');
       const sibling = await cluster.addNode({ replicaOf: source });
@@ -93,7 +96,7 @@ describe('a failover', () => {
     },
   );
 
-  it('on 7.4 reaches a second replica that hears of it only from the old master', async () => {
+  it('reaches a second replica on 7.4 that hears of it only from the old master', async () => {
     const { cluster, source, heir } = await start('7.4', '15s');
     const sibling = await cluster.addNode({ replicaOf: source });
     cluster.holdMessages({ from: heir, to: sibling });
@@ -137,7 +140,7 @@ describe('keys in a slot of another shard', () => {
     ['7.4', 1, true],
     ['8.6', 0, false],
   ] as const)(
-    'after a restart on %s number %i, and their slot is importing: %s',
+    'a restart on %s keeps %i, and their slot is importing: %s',
     async (version, count, imports) => {
       const { source, target } = await start(version);
       await moveKey(source, target);

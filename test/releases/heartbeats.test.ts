@@ -18,7 +18,7 @@ describe('a new shard id', () => {
   it.each([
     ['7.2', true],
     ['7.4', false],
-  ] as const)('that a replica announces on %s is accepted: %s', (version, isAccepted) => {
+  ] as const)('%s accepts it from a replica: %s', (version, isAccepted) => {
     const { observer, replica } = start(version);
     deliver(observer, replica, heartbeat(replica, 'ping', { extensions: { shardId: OTHER_SHARD } }));
     expect(observer.view(replica).shardId === OTHER_SHARD).toBe(isAccepted);
@@ -28,7 +28,7 @@ describe('a new shard id', () => {
     ['7.2', false],
     ['8.8', true],
     ['valkey-9.1', false],
-  ] as const)('that a master announces on %s applies to its replicas: %s', (version, applies) => {
+  ] as const)("%s applies a master's to its replicas: %s", (version, applies) => {
     const { observer, master, replica } = start(version);
     deliver(observer, master, heartbeat(master, 'ping', { extensions: { shardId: OTHER_SHARD } }));
     expect(observer.view(master).shardId).toBe(OTHER_SHARD);
@@ -40,7 +40,7 @@ describe('a master that announces that it is a replica', () => {
   it.each([
     ['7.2', false],
     ['7.4', true],
-  ] as const)('with an outdated epoch on %s keeps its slots: %s', (version, keeps) => {
+  ] as const)('keeps its slots on %s if its epoch is outdated: %s', (version, keeps) => {
     const { observer, master, replica } = start(version);
     deliver(observer, master, heartbeat(master, 'ping', { configEpoch: 50, currentEpoch: 50 }));
     deliver(observer, master, heartbeat(master, 'ping', { replicaOf: replica.id, configEpoch: 49 }));
@@ -49,7 +49,7 @@ describe('a master that announces that it is a replica', () => {
     expect(observer.state.ok).toBe(keeps);
   });
 
-  it('on 7.4 gives its slots to the successor, whatever epoch that node had as a replica', () => {
+  it('gives its slots to the successor on 7.4, whatever epoch that node had as a replica', () => {
     const { observer, master, replica } = start('7.4');
     deliver(observer, replica, heartbeat(replica, 'ping', { configEpoch: 90, currentEpoch: 90 }));
     deliver(observer, master, heartbeat(master, 'ping', { replicaOf: replica.id, configEpoch: 50 }));
@@ -60,7 +60,7 @@ describe('a master that announces that it is a replica', () => {
   it.each([
     ['8.8', false],
     ['valkey-9.1', true],
-  ] as const)('in another shard on %s takes its replica along: %s', (version, follows) => {
+  ] as const)('takes its replica along to another shard on %s: %s', (version, follows) => {
     const { master, third, replica } = start(version);
     deliver(
       replica,
@@ -75,7 +75,7 @@ describe('a master that announces that it is a replica', () => {
     expect(replica.state.myself.replicaOf?.id).toBe(follows ? third.id : master.id);
   });
 
-  it('of its own replica on Valkey 9 ends the replication there', () => {
+  it('ends the replication on Valkey 9 if it names its own replica', () => {
     const { master, replica } = start('valkey-9.0');
     deliver(
       replica,
@@ -112,7 +112,7 @@ describe('gossip', () => {
   it.each([
     ['7.2', true],
     ['7.4', false],
-  ] as const)('about the receiver on %s sets its own pong time: %s', (version, isSet) => {
+  ] as const)("sets the receiver's own pong time on %s: %s", (version, isSet) => {
     const { cluster, observer, master } = start(version);
     const pongReceivedS = Math.floor((cluster.nowMs + 1) / 1000);
     observer.state.myself.pongReceivedMs = 0;
@@ -121,7 +121,7 @@ describe('gossip', () => {
     expect(observer.state.myself.pongReceivedMs > 0).toBe(isSet);
   });
 
-  it('on 7.4 passes on that a new node takes ping extensions', () => {
+  it('passes on that a new node takes ping extensions, on 7.4', () => {
     const { observer, master } = start('7.4');
     const id = 'e'.repeat(40);
     const gossip = [{ ...entry, id, flags: NodeFlag.MASTER | NodeFlag.EXTENSIONS, pongReceivedS: 0 }];

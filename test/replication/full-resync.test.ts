@@ -96,7 +96,7 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
 });
 
 describe('a full resynchronization', () => {
-  it('with an end mark sends nothing more until the replica has acknowledged', () => {
+  it('sends nothing after an end mark until the replica has acknowledged', () => {
     const world = new TestWorld();
     const master = world.node(7001, { 'repl-diskless-sync-delay': 0 });
     const received: Buffer[] = [];
@@ -158,7 +158,7 @@ describe('a full resynchronization', () => {
     expect(master.info('repl_backlog_first_byte_offset')).toBe('1');
   });
 
-  it('that fails tells the replica, which tries again', () => {
+  it('tells the replica of a failure, and the replica tries again', () => {
     const world = new TestWorld();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     master.snapshotFails = true;
@@ -172,7 +172,7 @@ describe('a full resynchronization', () => {
     expect(replica.replication.isMasterLinkUp()).toBe(true);
   });
 
-  it('of an rdb-only client ends with the snapshot', () => {
+  it('ends with the snapshot for an rdb-only client', () => {
     const world = new TestWorld();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     master.write(0, 'SET', 'a', '1');

@@ -76,7 +76,7 @@ describe('the handshake', () => {
   it.each([
     ['7.2', 'at once', 200],
     ['valkey-9.0', 'once a second', 1],
-  ] as const)('without masterauth is tried again on %s %s', (version, _, attempts) => {
+  ] as const)('is retried without masterauth on %s %s', (version, _, attempts) => {
     const world = new World();
     const { port } = world.start({ version, config: { requirepass: 'secret' } });
     const { logs } = world.start({ version, config: { replicaof: ['127.0.0.1', port] } });

@@ -60,7 +60,7 @@ describe('after the connection broke', () => {
     expect(replica.replication.offset()).toBe(master.replication.offset());
   });
 
-  it('what was not executed yet is asked for again, whatever was received', () => {
+  it('asks again for what was received but not executed', () => {
     for (let cut = 1; cut < 60; cut += 4) {
       const { world, master, replica } = pair();
       const { pipe } = world;
@@ -251,7 +251,7 @@ describe('the backlog', () => {
     );
   });
 
-  it('of a replica stays, and of a master for ever when the directive is 0', () => {
+  it('is kept on a replica, and on a master when repl-backlog-ttl is 0', () => {
     const { world, master, replica } = pair({ 'repl-backlog-ttl': 0 });
     replica.crash();
     world.cutAll();

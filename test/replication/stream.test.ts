@@ -102,7 +102,7 @@ describe('the stream', () => {
     expect(master.replication.offset()).toBe(1);
   });
 
-  it('with a protocol error ends the link, and nothing of it is reused', () => {
+  it('ends the link on a protocol error, and nothing of it is reused', () => {
     const { world, master, replica } = chain();
     master.replication.replicas[0]?.feed('*1\r\n!oops\r\n');
     world.advance(100);

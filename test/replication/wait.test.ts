@@ -88,7 +88,7 @@ describe('waiting for replicas', () => {
     expect(answers).toHaveLength(1);
   });
 
-  it('for more replicas than there are does not end by itself', () => {
+  it('WAIT for more replicas than exist stays blocked', () => {
     const { world, master } = withReplicas(1);
     master.write(0, 'SET', 'k', 'v');
     const answers = wait(master, 2);
@@ -100,7 +100,7 @@ describe('waiting for replicas', () => {
     });
   });
 
-  it('for AOFs counts what replicas and we have on disk', () => {
+  it('WAITAOF counts local and replica fsyncs', () => {
     const { world, master, replicas } = withReplicas(2, { appendonly: true });
     master.write(0, 'SET', 'k', 'v');
     const answers = wait(master, 1, 'aof', true);
@@ -115,7 +115,7 @@ describe('waiting for replicas', () => {
     expect(answers).toEqual([[1, 1]]);
   });
 
-  it('for our own AOF ends when that is switched off', () => {
+  it('WAITAOF for the local AOF ends when that is switched off', () => {
     const { master } = withReplicas(1, { appendonly: true });
     const answers = wait(master, 1, 'aof', true);
     master.config.appendonly = false;

@@ -109,7 +109,7 @@ describeParity('error texts of redis-server', () => {
     },
   );
 
-  it('of a timeout that ends too late', async () => {
+  it('match for a timeout that is out of range', async () => {
     // 7.0 does not see the overflow: it waits for ever, or calls a longer one negative.
     if (!server.version.startsWith('7.0')) {
       await expectReply(errors.TIMEOUT_OUT_OF_RANGE, 'BLPOP', 'list2', '9223372036854775');
@@ -117,7 +117,7 @@ describeParity('error texts of redis-server', () => {
     }
   });
 
-  it('in a transaction', async () => {
+  it('match in a transaction', async () => {
     await connection.command('MULTI');
     const refused = (command: string) => errors.notAllowedInTransaction(server.ours, command);
     await expectReply(inValkey(server.ours) ? refused('multi') : errors.NESTED_MULTI, 'MULTI');
@@ -128,7 +128,7 @@ describeParity('error texts of redis-server', () => {
     await expectReply(errors.execAborted(errors.wrongArity('exec')), 'EXEC', 'x');
   });
 
-  it('of a client with subscriptions', async () => {
+  it('match for a client with subscriptions', async () => {
     const subscriber = await server.connect();
     subscriber.send('SUBSCRIBE', 'channel');
     await subscriber.nextPush();
@@ -136,7 +136,7 @@ describeParity('error texts of redis-server', () => {
     expect(reply.toString()).toBe(encodeReply(errors.notForSubscribers('config|get'), 2));
   });
 
-  it('of a server that has too little memory, too few replicas or is a replica itself', async () => {
+  it('match with too little memory, with too few replicas, and on a replica', async () => {
     await connection.command('CONFIG', 'SET', 'maxmemory', '1');
     await expectReply(errors.OUT_OF_MEMORY, 'SET', 'k', 'v');
     await connection.command('MULTI');
@@ -152,7 +152,7 @@ describeParity('error texts of redis-server', () => {
     await expectReply(errors.MASTER_DOWN, 'GET', 'k');
   });
 
-  it('of a server that asks for a password', async () => {
+  it('match when a password is required', async () => {
     await connection.command('CONFIG', 'SET', 'requirepass', 'secret');
     connection = await server.connect();
     await expectReply(errors.NO_AUTH, 'GET', 'k');
@@ -170,7 +170,7 @@ describeParity('error texts of redis-server in cluster mode', () => {
 
   afterAll(() => server?.stop());
 
-  it('of other databases', async () => {
+  it('match for other databases', async () => {
     const select = hasDatabases(server.ours) ? errors.DB_INDEX_OUT_OF_RANGE : errors.SELECT_IN_CLUSTER_MODE;
     expect((await server.raw('SELECT', '1')).toString()).toBe(encodeReply(select, 2));
     const swap = encodeReply(errors.SWAPDB_IN_CLUSTER_MODE, 2);

@@ -68,7 +68,7 @@ describe('ranges', () => {
     expect(parseIntegerInRange('9223372036854775807', 0, Number.MAX_SAFE_INTEGER)).toBeNull();
   });
 
-  it('of an int have 32 bits', () => {
+  it('limits an int to 32 bits', () => {
     expect(parseInt32Range('2147483647')).toBe(2147483647);
     expect(parseInt32Range('2147483648')).toBeNull();
     expect(parseInt32Range('-2147483648')).toBe(-2147483648);

@@ -87,7 +87,7 @@ describe('%g', () => {
     [2.5, 1, '2'],
     [3.5, 1, '4'],
     [-2.5, 1, '-2'],
-  ])('of %d with %i digits is %s', (value, precision, text) => {
+  ])('formats %d with %i digits as %s', (value, precision, text) => {
     expect(formatGeneral(value, precision)).toBe(text);
   });
 });
@@ -104,7 +104,7 @@ describe('%f', () => {
     [1e22, 1, '10000000000000000000000.0'],
     [-1e-9, 4, '-0.0000'],
     [5e-324, 3, '0.000'],
-  ])('of %d with %i digits is %s', (value, digits, text) => {
+  ])('formats %d with %i digits as %s', (value, digits, text) => {
     expect(formatFixed(value, digits)).toBe(text);
   });
 });
@@ -120,7 +120,7 @@ describe('fixed point of 7.2', () => {
     [-12.34567, 2, '-12.35'],
     [0.00015, 4, '0.0001'], // the product is 1.4999999999999998
     [2 ** -5, 4, '0.0312'],
-  ])('of %d with %i digits is %s', (value, digits, text) => {
+  ])('formats %d with %i digits as %s', (value, digits, text) => {
     expect(formatFixedPoint(value, digits)).toBe(text);
   });
 });

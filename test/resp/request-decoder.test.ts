@@ -72,7 +72,7 @@ describe('multibulk requests', () => {
     expect(decoder.queryBufferBytes).toBe(0);
   });
 
-  it('with a bulk of 64 MB in 64 kB chunks are decoded without copying it over and over', () => {
+  it('decodes a bulk of 64 MB in 64 kB chunks without repeated copying', () => {
     const decoder = new RequestDecoder();
     const size = 64 * 1024 * 1024;
     const part = Buffer.alloc(64 * 1024, 'x');
@@ -147,7 +147,7 @@ describe('protocol errors', () => {
     ['*1\r\n$536870913\r\n', 'invalid bulk length'],
     ['GET "a\r\n', 'unbalanced quotes in request'],
     ["GET 'a'b\r\n", 'unbalanced quotes in request'],
-  ])('of %j say %j', (bytes, text) => {
+  ])('rejects %j with %j', (bytes, text) => {
     expect(protocolError(bytes)).toBe(`ERR Protocol error: ${text}`);
     expect(decodeAll(inPieces(bytes, 1)).error).toBe(`ERR Protocol error: ${text}`);
   });
@@ -169,7 +169,7 @@ describe('protocol errors', () => {
     ['*1\r\n$', 'too big bulk count string'],
     ['a\0\r\n', 'too big inline request'],
     ['*1\0\r\n', 'too big mbulk count string'],
-  ])('of a line that begins with %j and does not end in 64 kB say %j', (start, text) => {
+  ])('rejects a line that begins with %j and exceeds 64 kB with %j', (start, text) => {
     const lineStart = start.startsWith('*1\r\n') ? start.length - 1 : 0;
     const longest = start.padEnd(lineStart + 65536, '1');
     expect(protocolError(longest)).toBeNull();
@@ -203,7 +203,7 @@ describe('limits', () => {
     expect(decoder.next()).toEqual(wide);
   });
 
-  it('of proto-max-bulk-len can be set', () => {
+  it('proto-max-bulk-len can be set', () => {
     const limits = { maxBulkLength: 1024 * 1024 };
     expect(protocolError('*1\r\n$1048577\r\n', limits)).toBe('ERR Protocol error: invalid bulk length');
     expect(protocolError('*1\r\n$1048576\r\n', limits)).toBeNull();
@@ -216,7 +216,7 @@ describe('limits', () => {
     expect(protocolError('\r\nPING\r\n', limits)).toMatch(/^ERR Protocol error: Master/);
   });
 
-  it('of client-query-buffer-limit are exceeded by what is not parsed yet', () => {
+  it('client-query-buffer-limit counts what is not parsed yet', () => {
     const decoder = new RequestDecoder();
     decoder.queryBufferLimit = 1000;
     decoder.push(Buffer.from(encodeRequest(['SET', 'k', 'v']).repeat(100)));
@@ -229,7 +229,7 @@ describe('limits', () => {
     expect(decoder.exceedsQueryBufferLimit).toBe(true);
   });
 
-  it('of client-query-buffer-limit are exceeded by an argument of this size, even if all of it is there', () => {
+  it('client-query-buffer-limit rejects an argument of its size, even a complete one', () => {
     const decoder = new RequestDecoder();
     decoder.queryBufferLimit = 1000;
     decoder.push(Buffer.from(encodeRequest(['GET', 'x'.repeat(1000)])));

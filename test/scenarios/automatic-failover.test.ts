@@ -38,7 +38,7 @@ async function cutReplication(cluster: Cluster, master: TestNode, replica: TestN
 }
 
 describe('a master dies ("Replica election and promotion")', () => {
-  it('and its replica serves its slots with everything that was written before', async () => {
+  it('its replica serves its slots with everything that was written before', async () => {
     const cluster = await startScenario();
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -58,7 +58,7 @@ describe('a master dies ("Replica election and promotion")', () => {
     }
   });
 
-  it('and the new master has a greater epoch than any before it', async () => {
+  it('the new master has a greater epoch than any before it', async () => {
     const cluster = await startScenario();
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -74,7 +74,7 @@ describe('a master dies ("Replica election and promotion")', () => {
     }
   });
 
-  it('and a majority of the masters voted, once each', async () => {
+  it('a majority of the masters votes, once each', async () => {
     const cluster = await startScenario({ masters: 5 });
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -88,7 +88,7 @@ describe('a master dies ("Replica election and promotion")', () => {
     for (const { event } of votes) expect(event.to).toBe(replica.id);
   });
 
-  it('and the election waits 500 ms and up to 500 more, at random, after the FAIL', async () => {
+  it('the election waits 500 ms and up to 500 more, at random, after the FAIL', async () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const cluster = await startScenario({ seed });
       const [victim] = masters(cluster);
@@ -108,7 +108,7 @@ describe('a master dies ("Replica election and promotion")', () => {
     }
   });
 
-  it('and the bus carries FAIL, the votes and the slot claim as specified', async () => {
+  it('the bus carries FAIL, the votes and the slot claim as specified', async () => {
     const cluster = await startScenario({ seed: 1 });
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -186,7 +186,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     { factor: 10, wins: true },
     { factor: 0, wins: true },
   ])(
-    'with a replica whose data is too old: cluster-replica-validity-factor $factor',
+    'a replica with stale data is not promoted: cluster-replica-validity-factor $factor',
     async ({ factor, wins }) => {
       const cluster = await startScenario({
         nodeTimeout: '5s',
@@ -213,7 +213,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     },
   );
 
-  it('with a replica that has never synced since its start', async () => {
+  it('a replica that has never synced since its start is not promoted', async () => {
     const cluster = await startScenario();
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -226,7 +226,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     expect(eventsOf(cluster, 'election-scheduled')).toEqual([]);
   });
 
-  it('with cluster-replica-no-failover, which all nodes see as a flag', async () => {
+  it('cluster-replica-no-failover prevents it, and all nodes see the flag', async () => {
     const cluster = await startScenario();
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
@@ -245,7 +245,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     expect((await lineOf(other, replica)).flags).toEqual(['master']);
   });
 
-  it("with a no-failover sibling, which does not affect the other replica's rank", async () => {
+  it("a no-failover sibling does not affect the other replica's rank", async () => {
     const cluster = await startScenario({ replicas: 2 });
     const [victim] = masters(cluster);
     const [behind, ahead] = victim.replicas as [TestNode, TestNode];
@@ -260,7 +260,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     expect(ahead.master).toBe(behind);
   });
 
-  it('without a majority of masters to mark the master as failing', async () => {
+  it('a minority of masters cannot mark the master as failing', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await a.kill();

@@ -47,14 +47,14 @@ describe('masters with the same config epoch ("Configuration epoch conflicts res
     }
   });
 
-  it('which all nodes start with (0), too', async () => {
+  it('resolve the epoch 0 that all nodes start with', async () => {
     const cluster = await startScenario({ masters: 4, replicas: 0, formed: false });
     expect(configEpochs(cluster)).toEqual([0, 0, 0, 0]);
     await meetAll(cluster);
     await cluster.waitFor(() => new Set(configEpochs(cluster)).size === 4);
   });
 
-  it('after takeovers on both sides of a partition get different ones when it heals', async () => {
+  it('get different epochs when a partition with takeovers on both sides heals', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const [replicaOfA, replicaOfB] = [replicaOf(a), replicaOf(b)];
@@ -99,7 +99,7 @@ describe('CLUSTER BUMPEPOCH ("Configuration epoch")', () => {
     expect(stateOf(a).currentEpoch).toBe(7);
   });
 
-  it('at the same time on two nodes ends in two epochs', async () => {
+  it('ends in two epochs when two nodes run it at the same time', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const cut = cluster.partition([a]);
@@ -132,7 +132,7 @@ describe('CLUSTER SET-CONFIG-EPOCH ("Configuration epoch")', () => {
 });
 
 describe('the current epoch ("Cluster current epoch")', () => {
-  it('of a returning node is raised by the first message it receives', async () => {
+  it('is raised on a returning node by the first message that it receives', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const away = replicaOf(b);

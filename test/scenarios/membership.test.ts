@@ -155,7 +155,7 @@ async function forgetEverywhereById(cluster: Cluster, viewer: TestNode, node: Te
 }
 
 describe('CLUSTER FORGET ("Removing a node")', () => {
-  it('on one node makes all of them forget it, since 7.2', async () => {
+  it('spreads from one node to all, since 7.2', async () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const gone = replicaOf(masters(cluster)[1]);
@@ -171,7 +171,7 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     expect(await refusal(a.command('CLUSTER', 'FORGET', gone.id))).toBe(`ERR Unknown node ${gone.id}`);
   });
 
-  it('in 7.0 has to be said to every node within a minute: gossip brings the node back otherwise', async () => {
+  it('must reach every node within 60 s on 7.0, or gossip brings the node back', async () => {
     const cluster = await startScenario({ version: '7.0' });
     const [a, b] = masters(cluster);
     const gone = replicaOf(b);
@@ -225,7 +225,7 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     expect(await refusal(a.command('CLUSTER', 'FORGET', nobody))).toBe(`ERR Unknown node ${nobody}`);
   });
 
-  it('of a dead master leaves its slots unassigned', async () => {
+  it('leaves the slots of a dead master unassigned', async () => {
     const cluster = await startScenario({ masters: 4, replicas: 0 });
     const [a, b] = masters(cluster);
     const [[first]] = b.slots as [[number, number]];
@@ -274,7 +274,7 @@ describe('CLUSTER RESET ("Node reset")', () => {
     expect(old?.address).toBe(':0@0');
   });
 
-  it('of a master is refused while it has keys', async () => {
+  it('is refused on a master that has keys', async () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const key = keyForNode(a);
@@ -290,7 +290,7 @@ describe('CLUSTER RESET ("Node reset")', () => {
     expect(await refusal(a.command('GET', key))).toBe('CLUSTERDOWN Hash slot not served');
   });
 
-  it('of all nodes lets the same nodes form another cluster', async () => {
+  it('lets the same nodes form another cluster', async () => {
     const cluster = await startScenario();
     await cluster.flush();
     for (const node of cluster.replicas) await node.command('CLUSTER', 'RESET', 'HARD');

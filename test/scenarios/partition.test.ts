@@ -205,7 +205,7 @@ describe('failover during a partition ("Availability")', () => {
 });
 
 describe('partitions between single nodes', () => {
-  it('of one link change only the views of those two nodes', async () => {
+  it('one cut link changes only the views of its two nodes', async () => {
     const cluster = await startScenario({ masters: 5, replicas: 0 });
     const [a, b, c] = masters(cluster);
     const cut = cluster.partition([a], [b]);

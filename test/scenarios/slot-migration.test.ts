@@ -151,7 +151,7 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
     expect(await target.command('MGET', a, b)).toEqual([`value of ${a}`, `value of ${b}`]);
   });
 
-  it('of one key named twice are no multi-key commands', async () => {
+  it('one key named twice does not count as several', async () => {
     const { source, target, keys } = await openMigration();
     const missing = `{${keys[0]!}}:missing`;
     expect(await refusal(source.command('MGET', missing, missing))).toBe(`ASK ${SLOT} ${target.name}`);
@@ -172,7 +172,7 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
     expect(await source.command('GET', keys[0]!)).toBe(`value of ${keys[0]}`);
   });
 
-  it('that were queued before the keys moved are refused as a whole by EXEC', async () => {
+  it('EXEC refuses them as a whole if the keys moved after they were queued', async () => {
     const migration = await openMigration();
     const { cluster, source, target, keys } = migration;
     const [a, b] = keys as [string, string];
@@ -228,7 +228,7 @@ describe('the end of a migration ("Cluster live reconfiguration")', () => {
     );
   });
 
-  it('that the target declares too early makes the source delete what it still has, on its replica too', async () => {
+  it('makes the source and its replica delete their remaining keys if the target declares it too early', async () => {
     const { cluster, source, target } = await openMigration();
     const replica = replicaOf(source);
     expect(await source.command('DBSIZE')).toBe(10);
@@ -271,7 +271,7 @@ describe('the end of a migration ("Cluster live reconfiguration")', () => {
 });
 
 describe('a failover in the middle of a migration ("Cluster live reconfiguration")', () => {
-  it('of the source: its successor knows nothing of it, and the migration can be opened again and ended', async () => {
+  it("the source's successor knows nothing of it, and the migration can be started again", async () => {
     const { cluster, source, target, keys } = await openMigration();
     const successor = replicaOf(source);
     const moved = keys.slice(0, 5);
@@ -306,7 +306,7 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     expect(agreeOnSlots(cluster.nodes)).toBe(true);
   });
 
-  it('of the target: the source goes on sending clients to the dead node, until it is told of the successor', async () => {
+  it('the source redirects to the dead target until it learns of the successor', async () => {
     const { cluster, source, target, keys } = await openMigration();
     const successor = replicaOf(target);
     const moved = keys.slice(0, 5);
@@ -328,7 +328,7 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
   });
 
-  it('of the source after the target took the slot, but before the source was told', async () => {
+  it('the source fails after the target took the slot, and before it was told', async () => {
     const { cluster, source, target, keys } = await openMigration();
     const successor = replicaOf(source);
     await moveAll({ cluster, source, target, keys }, keys);

@@ -94,7 +94,7 @@ describe('Sentinel', () => {
     ['8.8', false],
     ['valkey-9.0', false],
     ['valkey-9.1', true],
-  ] as const)("on %s, another Sentinel's master_down flag outlasts the failure: %s", (version, outlasts) => {
+  ] as const)("%s: another Sentinel's master_down flag outlasts the failure: %s", (version, outlasts) => {
     const { world, primary, sentinels, first } = deploy({ version });
     for (const sentinel of sentinels) sentinel.ask('SENTINEL SET mymaster quorum 4');
     primary.process.pause();

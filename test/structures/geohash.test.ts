@@ -24,13 +24,13 @@ describe('geohashes', () => {
     expect(geohashText(scoreToPosition(3479447370796909))).toBe('sqdtr74hyu0');
   });
 
-  it('of the corners of the world need more than 53 bits, or none', () => {
+  it('need more than 53 bits, or none, at the corners of the world', () => {
     expect(positionToScore({ longitude: -180, latitude: -85.05112878 })).toBe(0);
     expect(positionToScore({ longitude: 180, latitude: 85.05112878 })).toBe(2n ** 53n + 2n ** 52n);
     expect(positionToScore({ longitude: 180, latitude: -85.05 })).toBe(9007199254824273n);
   });
 
-  it('of any score are inside the limits', () => {
+  it('decode any score to a place inside the limits', () => {
     for (const score of [
       -1,
       2 ** 52,
@@ -93,7 +93,7 @@ describe('sine, cosine, arc sine', () => {
     [Math.PI, 1.2246467991473532e-16, -1],
     [Math.PI / 2, 1, 6.123233995736766e-17],
     [1e-9, 1e-9, 1],
-  ])('of %d', (angle, expectedSine, expectedCosine) => {
+  ])('are exact for %d', (angle, expectedSine, expectedCosine) => {
     expect(sine(angle)).toBe(expectedSine);
     expect(cosine(angle)).toBe(expectedCosine);
   });

@@ -99,7 +99,7 @@ describe('an error', () => {
 });
 
 describe('a delay', () => {
-  it('of a reply goes by virtual time and holds up what follows; the command is executed at once', async () => {
+  it('holds a reply and those behind it in virtual time, while the command runs at once', async () => {
     const socket = await connect();
     node.inject({ delay: '2s' }, { command: 'INCR' });
     const answer = ask(socket, `INCR ${key}\r\nPING\r\n`, 11);
@@ -110,7 +110,7 @@ describe('a delay', () => {
     expect(await answer).toBe(':1\r\n+PONG\r\n');
   });
 
-  it('of a command lets it be executed later', async () => {
+  it('runs a delayed command later', async () => {
     const socket = await connect();
     const fault = node.inject({ delay: { min: 1000, max: 1000 }, at: 'command' }, { command: 'INCR' });
     const answer = ask(socket, `INCR ${key}\r\n`, 4);
@@ -122,7 +122,7 @@ describe('a delay', () => {
     expect(fault.hits).toBe(1);
   });
 
-  it('by real time needs no advance()', async () => {
+  it('needs no advance() in real time', async () => {
     const socket = await connect();
     node.inject({ delay: 20, clock: 'real' }, { command: 'PING' });
     const startedAt = performance.now();
@@ -141,7 +141,7 @@ describe('a delay', () => {
 });
 
 describe('a hold', () => {
-  it('of replies is released one by one, in the order of the connection', async () => {
+  it('releases replies one by one, in the order of the connection', async () => {
     const socket = await connect();
     const fault = node.inject({ hold: 'reply' }, { command: 'INCR' });
     const answers = read(socket, 8);
@@ -155,7 +155,7 @@ describe('a hold', () => {
     expect(await answers).toBe(':1\r\n:2\r\n');
   });
 
-  it('of a command keeps it from being executed', async () => {
+  it('keeps a command from running', async () => {
     const socket = await connect();
     const fault = node.inject({ hold: 'command' }, { command: 'INCR' });
     const answer = ask(socket, `INCR ${key}\r\nPING\r\n`, 11);
@@ -166,7 +166,7 @@ describe('a hold', () => {
     expect(await answer).toBe(':1\r\n+PONG\r\n');
   });
 
-  it('of the reply of a command that waits for a key', async () => {
+  it('applies to the reply of a blocking command', async () => {
     const socket = await connect();
     const fault = node.inject({ hold: 'reply' }, { command: 'BLPOP' });
     const answer = ask(socket, `BLPOP ${key} 0\r\n`, 10);
@@ -212,7 +212,7 @@ describe('the end of a connection', () => {
     expect(await node.command('GET', key)).toBe(at === 'command' ? null : '1');
   });
 
-  it('in the middle of a reply', async () => {
+  it('can cut a reply in the middle', async () => {
     const socket = await connect();
     await node.command('SET', key, 'a long value');
     node.inject({ truncate: 7, ending: 'close' }, { command: 'GET' });
@@ -222,7 +222,7 @@ describe('the end of a connection', () => {
     await closed(socket);
   });
 
-  it('after a given number of replies, on each connection', async () => {
+  it('comes after a given number of replies, on each connection', async () => {
     const fault = node.inject({ closeAfterReplies: 2 });
     for (const socket of [await connect(), await connect()]) {
       socket.write('PING\r\n'.repeat(5));

@@ -186,7 +186,7 @@ describe('command()', () => {
 });
 
 describe('command() on a node', () => {
-  it('that is stopped rejects at once', async () => {
+  it('rejects at once if the node is stopped', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.kill();
@@ -197,7 +197,7 @@ describe('command() on a node', () => {
     expect(await node!.command('PING')).toBe('PONG');
   });
 
-  it('that is killed meanwhile rejects', async () => {
+  it('rejects if the node is killed meanwhile', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const waiting = node!.command('WAIT', 1, 0);
@@ -207,7 +207,7 @@ describe('command() on a node', () => {
     ]);
   });
 
-  it('that is paused waits until it goes on', async () => {
+  it('waits until a paused node resumes', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     node!.pause();
@@ -222,7 +222,7 @@ describe('command() on a node', () => {
     expect(answer).toBe('PONG');
   });
 
-  it('with a password needs none, unless its connection was reset', async () => {
+  it('needs no password, unless its connection was reset', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });
     const [node] = cluster.nodes;
     expect(await node!.command('PING')).toBe('PONG');
@@ -235,7 +235,7 @@ describe('command() on a node', () => {
     expect(await node!.command('PING')).toBe('PONG');
   });
 
-  it("at maxclients rejects with Redis's message", async () => {
+  it("rejects with Redis's message at maxclients", async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('CONFIG', 'SET', 'maxclients', 1);

@@ -210,7 +210,7 @@ describe('a node', () => {
     await node.command('DEL', key);
   });
 
-  it('that is a master cannot be given replication lag', () => {
+  it('refuses replication lag when it is a master', () => {
     expect(() => cluster.masters[0]!.lag('1s')).toThrow('Call lag() on one of its replicas');
   });
 });

@@ -42,7 +42,7 @@ it(
 );
 
 it(
-  'after a crash in 20 nodes, skipped and simulated time give the same events, state and next failover',
+  'skipped and simulated time give the same events, state and next failover after a crash in 20 nodes',
   SLOW,
   async () => {
     const runs: object[] = [];

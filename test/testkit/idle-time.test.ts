@@ -157,7 +157,7 @@ describe('nearly all idle time is skipped', () => {
     expect((await pings(cluster)) - before).toBeLessThan(2500);
   });
 
-  it('of a year, and of thirty more, with the offsets that the pings of masters would have brought', async () => {
+  it("skips a year, and thirty more, and adds the masters' pings to the offsets", async () => {
     const cluster = await startStill();
     const [master] = cluster.masters as [TestNode];
     const offset = async (node: TestNode): Promise<number> =>
@@ -220,7 +220,7 @@ describe('no time is skipped', () => {
     expect(await pings(cluster)).toBeGreaterThan(before + 1500);
   });
 
-  it('of advances of a few seconds, but most of two minutes', async () => {
+  it('runs advances of a few seconds in full, but skips most of two minutes', async () => {
     const cluster = await startStill();
     const before = await pings(cluster);
     for (let count = 0; count < 30; count++) await cluster.advance('2s');
@@ -230,7 +230,7 @@ describe('no time is skipped', () => {
     expect((await pings(cluster)) - after).toBeLessThan(30);
   });
 
-  it('while clients come again and again', async () => {
+  it('runs every heartbeat while clients keep sending', async () => {
     const cluster = await startStill();
     const node = cluster.nodeForSlot(0);
     let pops = 0;
@@ -243,7 +243,7 @@ describe('no time is skipped', () => {
     expect(pops).toBe(100);
   });
 
-  it('with skipIdle: false', async () => {
+  it('runs every heartbeat with skipIdle: false', async () => {
     const cluster = await startStill({ masters: 1, replicas: 1 });
     const [node] = cluster.masters as [TestNode];
     const before = Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));

@@ -85,7 +85,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
 });
 
 describe('a partition', () => {
-  it('of the bus alone leaves the replicas in sync', async () => {
+  it('leaves the replicas in sync when it cuts only the bus', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     const [replica] = master.replicas;
@@ -95,7 +95,7 @@ describe('a partition', () => {
     expect(replica!.process.node.replication.offset()).toBe(master.process.node.replication.offset());
   });
 
-  it('of replication alone causes no failure suspicion', async () => {
+  it('causes no PFAIL when it cuts only replication', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     const cut = cluster.isolate(master, { scope: 'replication' });
@@ -112,7 +112,7 @@ describe('a partition', () => {
     await cluster.waitFor('in-sync');
   });
 
-  it('between clients and nodes lets nothing through, and all of it later', async () => {
+  it('holds everything between clients and nodes, and delivers it later', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     const socket = await openSocket(master.port);
@@ -251,7 +251,7 @@ describe('a handle', () => {
     expect(suspects(cluster)).toEqual(new Set());
   });
 
-  it('of a loss by chance counts about its share, the same for the same seed', async () => {
+  it('counts about the share of a random loss, the same for the same seed', async () => {
     const run = async (): Promise<readonly [hits: number, all: number]> => {
       const cluster = await startStill({ masters: 3, replicas: 0 });
       const some = cluster.dropMessages({ probability: 0.3 });

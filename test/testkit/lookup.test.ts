@@ -170,7 +170,7 @@ describe('the handle of a node that is gone', () => {
     expect(() => cluster.node(id)).toThrow(expect.objectContaining(failure('NO_SUCH_NODE')));
   });
 
-  it('of two masters that claim a slot, the one with the greater epoch is found', async () => {
+  it('finds the master with the greater epoch when two claim a slot', async () => {
     const cluster = await startStill();
     const victim = cluster.nodeForSlot(0);
     const [replica] = victim.replicas;

@@ -216,7 +216,7 @@ describe('a node that ends by itself', () => {
     ['SHUTDOWN', ['SHUTDOWN', 'NOSAVE']],
     ['DEBUG SEGFAULT', ['DEBUG', 'SEGFAULT']],
     ['DEBUG PANIC', ['DEBUG', 'PANIC']],
-  ])('at %s takes its ports along and answers nothing more', async (_what, command) => {
+  ])('closes its ports at %s and answers nothing more', async (_what, command) => {
     const { cluster, node } = await startOne();
     const socket = await openSocket(node.port);
     const other = await openSocket(node.port);
@@ -286,7 +286,7 @@ describe('a node that ends by itself', () => {
     expect(await isListening(node.port)).toBe(false);
   });
 
-  it('and is started before DEBUG RESTART would have done it runs on undisturbed', async () => {
+  it('runs on undisturbed if it is started before DEBUG RESTART would have done that', async () => {
     const { cluster, node } = await startOne();
     await node.command('DEBUG', 'RESTART', 2000).catch(() => undefined);
     await node.restart();
@@ -363,7 +363,7 @@ describe('DEBUG SLEEP', () => {
     expect(victim.role).toBe('replica');
   });
 
-  it('that is shorter goes unnoticed', async () => {
+  it('goes unnoticed when it is short', async () => {
     const cluster = await startStill({ config: { 'enable-debug-command': 'yes' } });
     const victim = cluster.nodeForSlot(0);
     const sleep = victim.command('DEBUG', 'SLEEP', 5);

@@ -140,7 +140,7 @@ describe('push()', () => {
     );
   });
 
-  it('without the offer CLIENT MAINT_NOTIFICATIONS is an error, as with Redis', async () => {
+  it('CLIENT MAINT_NOTIFICATIONS is an error unless it is offered, as in Redis', async () => {
     const client = createClient({
       url: node.uri,
       RESP: 3,

@@ -98,7 +98,7 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
 
 describe('the text of the timeline', () => {
   it.each(WORDS.map(([event, words]) => [event.kind, words, event] as const))(
-    'for %s: %s',
+    'describes %s: %s',
     (_kind, words, event) => {
       const text = formatTimeline(
         [{ atMs: 61_234, node: '127.0.0.1:7000', event }],

@@ -61,7 +61,7 @@ describe('when()', () => {
 });
 
 describe('errors', () => {
-  it('of commands tell the command and the node, and lead to the line of the caller', async () => {
+  it("name the command and the node, and point to the caller's line", async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [node, other] = cluster.masters;
     async function theLineOfTheTest(): Promise<void> {
@@ -76,7 +76,7 @@ describe('errors', () => {
     expect(config).toMatchObject({ command: 'CONFIG SET' });
   });
 
-  it('of waits in real time lead there too', async () => {
+  it("point to the caller's line for waits in real time too", async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     async function theLineOfTheTest(): Promise<void> {
       await cluster.when(() => false, { timeoutMs: 5 });

@@ -15,7 +15,7 @@ describe('a failover in a cluster', () => {
     ['force', '2s'],
     ['takeover', '2s'],
     ['crash', '30s'],
-  ] as const)('in mode %s loses the write that a replica with a lag of %s lacks', async (mode, lag) => {
+  ] as const)('mode %s loses the write that a replica with a lag of %s lacks', async (mode, lag) => {
     await using shard = await startShard();
     const { cluster, master, replica } = shard;
     replica.lag(lag);
@@ -28,7 +28,7 @@ describe('a failover in a cluster', () => {
   });
 
   it.each(['graceful', 'force', 'takeover', 'crash'] as const)(
-    'in mode %s reports all the time that it takes when it is repeated',
+    'mode %s reports its whole duration when it is repeated',
     async (mode) => {
       await using shard = await startShard();
       const { cluster, master } = shard;
@@ -53,7 +53,7 @@ describe('a failover in a cluster', () => {
   });
 
   it.each(['force', 'crash'] as const)(
-    'in mode %s loses the write although the replica has to wait for its election',
+    'mode %s loses the write although the replica has to wait for its election',
     async (mode) => {
       await using shard = await startShard();
       const { cluster, master, replica } = shard;

@@ -39,7 +39,7 @@ describe('the slots of the masters', () => {
     expect(slotRanges(masters)[index]).toEqual(range);
   });
 
-  it.each([1, 3, 10, 78, 333, 1000, 2000])('of %i masters are all slots, once each', (masters) => {
+  it.each([1, 3, 10, 78, 333, 1000, 2000])('%i masters own every slot exactly once', (masters) => {
     const ranges = slotRanges(masters);
     expect(ranges).toHaveLength(masters);
     expect(ranges[0]![0]).toBe(0);

@@ -78,7 +78,7 @@ describe('a paused slot migration', () => {
   it.each<[SlotMovePoint, string, string]>([
     ['importing', 'value', 'nil'],
     ['migrating', 'value', 'ASK'],
-  ])('at %s', async (pauseAt, present, absent) => {
+  ])('stops at %s', async (pauseAt, present, absent) => {
     const { cluster, source, target } = await start();
     const move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt });
     expect(move).toMatchObject({ state: pauseAt, moved: 0, left: 25 });
@@ -87,7 +87,7 @@ describe('a paused slot migration', () => {
     expect(missing).toContain(absent === 'nil' ? 'no refusal: null' : `ASK ${SLOT} ${target.name}`);
   });
 
-  it('where some keys have moved: ASK for those, TRYAGAIN for several of both', async () => {
+  it('replies ASK for moved keys, and TRYAGAIN for a mix of moved and unmoved ones', async () => {
     const { cluster, source, target } = await start();
     const move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: 12 } });
     expect(move).toMatchObject({ state: 'keys', moved: 12, left: 13 });
@@ -100,7 +100,7 @@ describe('a paused slot migration', () => {
     expect(await refusal(target.command('MGET', gone, here))).toMatch(/^TRYAGAIN /);
   });
 
-  it('where named keys have moved, and more of them when there are fewer', async () => {
+  it('moves the named keys, and others too when there are fewer', async () => {
     const { cluster, source, target } = await start();
     const move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: [second, first] } });
     expect(move.movedKeys).toEqual([second, first]);
@@ -109,7 +109,7 @@ describe('a paused slot migration', () => {
     expect(move).toMatchObject({ state: 'keys', moved: 25, left: 0 });
   });
 
-  it('after the target and the source know the new owner, gossip spreads it', async () => {
+  it('spreads the new owner by gossip once the target and the source know it', async () => {
     const started = await start();
     const { cluster, source, target } = started;
     const news = cluster.holdMessages({ from: target });
@@ -144,7 +144,7 @@ describe('a paused slot migration', () => {
 
 describe('an aborted slot migration', () => {
   it.each<SlotMovePoint>(['importing', 'migrating', { keys: 12 }, 'node-dst', 'node-src'])(
-    'from %j: all keys are where they were, and nothing is open',
+    'leaves all keys where they were and no slot open, from %j',
     async (pauseAt) => {
       const started = await start();
       const { cluster, source, target } = started;
@@ -160,7 +160,7 @@ describe('an aborted slot migration', () => {
     },
   );
 
-  it('at the end of its block, unless it is done or the cluster is gone', async () => {
+  it('aborts at the end of its block, unless it is done or the cluster has stopped', async () => {
     const { cluster, source, target } = await start();
     {
       await using move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: 5 } });

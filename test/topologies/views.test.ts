@@ -131,7 +131,7 @@ describe('a disputed slot', () => {
   it.each([
     [[20, 21], 1],
     [[31, 30], 0],
-  ] as const)('with epochs %j: both serve it, and the greater epoch wins', async (epochs, winner) => {
+  ] as const)('is served by both with epochs %j, and the greater epoch wins', async (epochs, winner) => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
     const dispute = await cluster.disputeSlot(0, [first, second], { epochs });

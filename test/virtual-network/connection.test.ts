@@ -51,7 +51,7 @@ describe('an in-memory connection', () => {
     expect(log).toEqual(['10 b accepted', '20 a connected', '30 b got slow', '30 b got fast']);
   });
 
-  it('to a process that does not run yet belongs to that process from the start, for rules and for its end', () => {
+  it('belongs to a process that does not run yet, for rules and for its end', () => {
     const { clock, network, log, connect, stopListening } = recordingNetwork();
     stopListening();
     network.reserve('127.0.0.1', 7000, 'b');
@@ -134,7 +134,7 @@ describe('rules on links', () => {
     expect(end.pendingBytes).toBe(0);
   });
 
-  it('also hold a close until the partition heals', () => {
+  it('hold a close until the partition heals', () => {
     const { clock, network, log, connect } = recordingNetwork();
     const end = connect();
     clock.advanceTo(1);

@@ -6,7 +6,7 @@ import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { client, cluster, PATIENT, server, sleep, timed } from './helpers.js';
 
 describe('inVirtualTime() fails', () => {
-  it('at the timeout, and lists timers with their lines and blocked commands', async () => {
+  it('lists timers with their lines, and blocked commands, at the timeout', async () => {
     const redis = await server();
     const waiting = redis.inVirtualTime(
       function pollForever() {
@@ -21,7 +21,7 @@ describe('inVirtualTime() fails', () => {
     );
   });
 
-  it('when nothing can happen any more, without running to the timeout', async () => {
+  it('fails early when nothing can happen any more', async () => {
     const redis = await server({ clock: 'manual' });
     const startMs = redis.now();
     await expect(redis.inVirtualTime(() => client(redis).blpop('jobs', 0))).rejects.toThrow(
@@ -30,7 +30,7 @@ describe('inVirtualTime() fails', () => {
     expect(redis.now() - startMs).toBeLessThan(10_000);
   });
 
-  it('not while a key has yet to expire for a subscriber', async () => {
+  it('keeps waiting while a key has yet to expire for a subscriber', async () => {
     const redis = await server({ config: { 'notify-keyspace-events': 'Ex' } });
     await redis.inVirtualTime(async () => {
       const subscriber = client(redis);
@@ -40,7 +40,7 @@ describe('inVirtualTime() fails', () => {
     }, PATIENT);
   });
 
-  it('for a client that connected outside, without running its command', async () => {
+  it('refuses a client that connected outside, without running its command', async () => {
     const redis = await server();
     const [app, other] = [client(redis), await createClient({ url: redis.url }).connect()];
     onTestFinished(() => other.destroy());
@@ -55,7 +55,7 @@ describe('inVirtualTime() fails', () => {
     expect(redis.faults).toEqual([]);
   });
 
-  it('for valkey-glide: when it connects inside, and before the start while it is connected', async () => {
+  it('refuses valkey-glide when it connects inside, or is already connected', async () => {
     const { GlideClient } = await import('@valkey/valkey-glide');
     const redis = await server();
     const refusal = {
@@ -76,7 +76,7 @@ describe('inVirtualTime() fails', () => {
     expect(connectGlide).toHaveBeenCalledOnce();
   });
 
-  it('before it starts, on the handle of shared nodes', async () => {
+  it('refuses the handle of shared nodes before it starts', async () => {
     const shared = await connectCluster((await shareCluster(await cluster())).address);
     onTestFinished(() => shared.close());
     const action = vi.fn();
@@ -88,7 +88,7 @@ describe('inVirtualTime() fails', () => {
     expect(action).not.toHaveBeenCalled();
   });
 
-  it('before it starts, with fake timers, wrong arguments or stopped nodes', async () => {
+  it('refuses fake timers, wrong arguments and stopped nodes before it starts', async () => {
     const redis = await server();
     const action = vi.fn();
     vi.useFakeTimers({ toFake: ['setTimeout'] });

@@ -22,7 +22,7 @@ async function reportOf(failing: Promise<unknown>): Promise<string> {
 }
 
 describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
-  it('of a wait opens without a network, with seed, timeline and last commands, and text stays text', async () => {
+  it('opens offline with the seed, timeline and last commands of a wait, and shows text as text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
     const cluster = await startStill({ seed: 42 });
@@ -67,7 +67,7 @@ describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
     await page.getByText(/not to be a master, but it is a master/).waitFor();
   });
 
-  it('of a failed seed says how to repeat it, and why no playground can', async () => {
+  it('says how to repeat a failed seed, and why the playground cannot', async () => {
     const options = { seeds: [3], steps: 0, report: join(folder, 'of-a-seed') };
     const page = await openPage(
       await reportOf(simulate(options, (sim) => sim.report('mine', '<b>not</b> so'))),

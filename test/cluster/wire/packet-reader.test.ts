@@ -44,15 +44,15 @@ describe('the same packets come out', () => {
   const packets = encoded.map(text);
   const stream = Buffer.concat(encoded);
 
-  it.each([1, 7, 8, 9, 2255, 2256, 2257, 100_000_000])('when bytes come %i at a time', (size) => {
+  it.each([1, 7, 8, 9, 2255, 2256, 2257, 100_000_000])('reads bytes that arrive %i at a time', (size) => {
     expect(cut(stream, always(size))).toEqual(packets);
   });
 
-  it.each([10, 300, 5000, 20_000])('when bytes come in random chunks of up to %i', (size) => {
+  it.each([10, 300, 5000, 20_000])('reads random chunks of up to %i bytes', (size) => {
     for (let seed = 0; seed < 20; seed++) expect(cut(stream, upTo(new Random(seed), size))).toEqual(packets);
   });
 
-  it('when all chunks are pushed before a packet is taken', () => {
+  it('reads chunks that are all pushed before a packet is taken', () => {
     const reader = new PacketReader();
     for (let start = 0; start < stream.length; start += 1000)
       reader.push(stream.subarray(start, start + 1000));
@@ -63,7 +63,7 @@ describe('the same packets come out', () => {
 });
 
 describe('packets stay what they are', () => {
-  it('while more is read', () => {
+  it('keeps earlier packets intact while more is read', () => {
     const reader = new PacketReader();
     const first = packetOf(3000);
     const second = packetOf(4000);
@@ -92,7 +92,7 @@ describe('what is no bus traffic breaks the reader', () => {
     expect(reader.pendingBytes).toBe(0);
   });
 
-  it('not before eight bytes are there, as in Redis', () => {
+  it('waits for eight bytes before it fails, as Redis does', () => {
     const reader = new PacketReader();
     reader.push(Buffer.from('no bus!'));
     expect(reader.next()).toBeNull();
@@ -102,7 +102,7 @@ describe('what is no bus traffic breaks the reader', () => {
     expect(reader.broken).toBe(true);
   });
 
-  it('after the packets before it', () => {
+  it('returns the valid packets before it fails', () => {
     const reader = new PacketReader();
     reader.push(Buffer.concat([packetOf(2300), Buffer.from('garbage!')]));
     expect(reader.next()).toHaveLength(2300);
@@ -123,7 +123,7 @@ describe('memory', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000);
   });
 
-  it('and time grow with what was received, not with its square', () => {
+  it('memory and time grow linearly with what was received', () => {
     const packet = packetOf(8_000_000);
     const startedAt = performance.now();
     expect(cut(packet, always(512))).toEqual([text(packet)]);

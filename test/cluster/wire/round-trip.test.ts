@@ -24,7 +24,7 @@ describe('every message survives the wire', () => {
     }
   });
 
-  it('and in the form of Redis 7.0 keeps the hostname as its only extension', () => {
+  it('keeps the hostname as the only extension in the format of Redis 7.0', () => {
     for (let seed = 0; seed < RUNS; seed++) {
       const message = randomMessage(new Random(seed), 'ping') as PingMessage;
       const { hostname } = message.extensions;
@@ -77,7 +77,7 @@ describe('gossip times', () => {
 });
 
 describe('names and addresses', () => {
-  it('that are empty are not sent as extensions', () => {
+  it('sends no extension for an empty name', () => {
     const message: BusMessage = {
       ...quietHeader,
       type: 'ping',
@@ -87,7 +87,7 @@ describe('names and addresses', () => {
     expect(decoded(message)).toEqual({ ...message, extensions: {} });
   });
 
-  it.each([6, 7, 8])('of %i bytes keep a NUL at the end of a block that is a multiple of 8', (length) => {
+  it.each([6, 7, 8])('ends a name of %i bytes with a NUL, in a block that is a multiple of 8', (length) => {
     const hostname = 'h'.repeat(length);
     const message: BusMessage = { ...quietHeader, type: 'ping', gossip: [], extensions: { hostname } };
     const packet = encodeMessage(message);
@@ -103,7 +103,7 @@ describe('names and addresses', () => {
 });
 
 describe('slot bitmaps', () => {
-  it('that did not change are the object of the last message', () => {
+  it('reuses the object of the last message for an unchanged bitmap', () => {
     const slots = randomSlots(new Random(3));
     const message: BusMessage = { ...quietHeader, type: 'mfstart', slots };
     const first = decoded(message).slots;
@@ -111,7 +111,7 @@ describe('slot bitmaps', () => {
     expect(decoded(message, first).slots).toBe(first);
   });
 
-  it('that are empty are the empty set', () => {
+  it('decodes an empty bitmap as the empty set', () => {
     expect(decoded({ ...quietHeader, type: 'mfstart' }, randomSlots(new Random(3))).slots).toBe(
       SlotSet.EMPTY,
     );

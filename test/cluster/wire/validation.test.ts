@@ -118,7 +118,7 @@ describe('ping extensions', () => {
     expect(decodeMessage(pingWith(0, ''))).toMatchObject({ type: 'ping', extensions: {} });
   });
 
-  it('of unknown types are skipped and told', () => {
+  it('skips and reports an unknown type', () => {
     expect(
       decodeMessage(pingWith(2, '00000008 000a 0000  00000010 0009 0000 0102030405060708')),
     ).toMatchObject({
@@ -131,13 +131,13 @@ describe('ping extensions', () => {
     expect(decodeMessage(pingWith(2, twice))).toMatchObject({ extensions: { hostname: 'bb' } });
   });
 
-  it('with names that are not terminated end with their block', () => {
+  it('ends an unterminated name with its block', () => {
     expect(decodeMessage(pingWith(1, '00000010 0000 0000 6161616161616161'))).toMatchObject({
       extensions: { hostname: 'aaaaaaaa' },
     });
   });
 
-  it('whose length is no multiple of 8 are refused', () => {
+  it('rejects a length that is no multiple of 8', () => {
     const { dropped, warning } = drop(pingWith(1, '0000000c 0000 0000 61000000'));
     expect(dropped).toBe('extension');
     expect(warning).toBe('Received a ping packet without proper padding (12 bytes)');

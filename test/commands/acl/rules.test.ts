@@ -66,7 +66,7 @@ describe('a command', () => {
     ['(~a_+get) (~b_+set)', 'SET b x', null],
     // Of the selectors' reasons the heaviest is told.
     ['(~a_+get) (~b_+set)', 'SET a x', 'key 1'],
-  ])('of a user with %j: %j is refused for %j', (rules, command, refused) => {
+  ])('a user with %j is refused %j for %j', (rules, command, refused) => {
     const acl = accessControl();
     acl.setUser('u', argumentsOf(rules));
     const argv = command.split(' ');
@@ -89,7 +89,7 @@ describe('a command', () => {
     expect(mayReadEveryKey({ user: acl.userOf('u'), dbIndex: 0 }, sort, argv, 16)).toBe(true);
   });
 
-  it('of the default user needs no check', () => {
+  it('needs no check for the default user', () => {
     const { defaultUser } = accessControl();
     expect(defaultUser.isUnrestricted).toBe(true);
   });

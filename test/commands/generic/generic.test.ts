@@ -26,14 +26,17 @@ describe('EXPIRE', () => {
   it.each([
     ['no', 'DEL'],
     ['yes', 'UNLINK'],
-  ])('in the past deletes the key, replicated under lazyfree-lazy-expire %s as %s', (lazy, name) => {
-    const configured = new FakeNode({ config: { 'lazyfree-lazy-expire': lazy } });
-    configured.run('SET', 'k', 'v');
-    configured.clear();
-    expect(configured.run('EXPIRE', 'k', '0')).toBe(1);
-    expect(configured.propagated).toEqual([[name, 'k']]);
-    expect(configured.events).toEqual(['g del k@0']);
-  });
+  ])(
+    'deletes the key for a time in the past, replicated under lazyfree-lazy-expire %s as %s',
+    (lazy, name) => {
+      const configured = new FakeNode({ config: { 'lazyfree-lazy-expire': lazy } });
+      configured.run('SET', 'k', 'v');
+      configured.clear();
+      expect(configured.run('EXPIRE', 'k', '0')).toBe(1);
+      expect(configured.propagated).toEqual([[name, 'k']]);
+      expect(configured.events).toEqual(['g del k@0']);
+    },
+  );
 
   it('GT and LT treat a key without TTL as infinite', () => {
     node.run('SET', 'k', 'v');
@@ -180,7 +183,7 @@ describe('DEL, KEYS, SCAN and expired keys', () => {
     expect(versioned.events).toEqual(events);
   });
 
-  it('during a pause DEL deletes and counts an expired key', () => {
+  it('DEL deletes and counts an expired key during a pause', () => {
     node.isPaused = true;
     expect(node.run('DEL', 'k')).toBe(1);
   });

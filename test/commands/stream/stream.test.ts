@@ -34,14 +34,14 @@ describe('stream IDs', () => {
     expect(parseStreamId(text)).toBe(id);
   });
 
-  it('of XADD may leave the sequence to the stream', () => {
+  it('XADD can leave the sequence number to the stream', () => {
     expect(parseAddedId('7-*')).toEqual({ kind: 'sequence', ms: 7n });
     expect(parseAddedId('7-1')).toEqual({ kind: 'given', id: streamId(7n, 1n) });
     expect(parseAddedId('7-1-*')).toBeNull();
     expect(parseAddedId('x-*')).toBeNull();
   });
 
-  it('of intervals may be left out', () => {
+  it('ranges accept incomplete IDs', () => {
     expect(parseIntervalStart('(5')).toBe(streamId(5n, 1n));
     expect(parseIntervalEnd('(5-0')).toBe(streamId(4n, 2n ** 64n - 1n));
     expect(parseIntervalEnd('5')).toBe(streamId(5n, 2n ** 64n - 1n));

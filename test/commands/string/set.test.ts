@@ -25,7 +25,7 @@ describe('SET', () => {
   it.each([
     ['7.0', ['SET', 'k', 'v', 'PXAT', '4102444800000']],
     ['7.2', ['SET', 'k', 'v', 'nx', 'pxat', '4102444800000', 'get']],
-  ] as const)('in %s is replicated as %j when it names that time itself', (version, propagated) => {
+  ] as const)('replicates in %s as %j when it names that time itself', (version, propagated) => {
     const versioned = new FakeNode({ version });
     versioned.run('SET', 'k', 'v', 'nx', 'pxat', '4102444800000', 'get');
     expect(versioned.propagated).toEqual([propagated]);
@@ -38,7 +38,7 @@ describe('SET', () => {
     expect(node.propagated).toEqual([['SET', 'GET', 'get', 'keepttl']]);
   });
 
-  it('that does not store changes nothing', () => {
+  it('changes nothing when it does not store', () => {
     node.run('SET', 'k', 'v');
     node.clear();
     expect(node.run('SET', 'k', 'w', 'NX')).toBeNull();
@@ -89,7 +89,7 @@ describe('GETDEL and GETEX', () => {
     expect(node.events).toEqual(['g expire k@0', 'g persist k@0', 'g del k@0']);
   });
 
-  it('on a replica a time in the past only sets the expiry', () => {
+  it('a time in the past only sets the expiry on a replica', () => {
     node.run('SET', 'k', 'v');
     node.isReplica = true;
     node.isWritableReplica = true;

@@ -152,7 +152,7 @@ describe('closing', () => {
     await expect(shareCluster(cluster)).rejects.toMatchObject(failure('STOPPED'));
   });
 
-  it('of sharing does not stop the cluster', async () => {
+  it('leaves the cluster running when sharing ends', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const port = cluster.nodes[0]!.port;
     await expect(shareCluster(cluster, { port })).rejects.toMatchObject(
