@@ -1,9 +1,6 @@
 /** Groups the modules of a start into few files: every file costs a look-up, a read and a table of exports. */
 import { resolve } from 'node:path';
 
-/** Re-exports the error replies of all commands, of which a start needs few. */
-const ERRORS = resolve('src/server/resp/errors/index.ts');
-
 /**
  * @param {Record<'imported' | 'started' | 'clusterStarted' | 'clusterNode' | 'connected' | 'served', readonly string[]>} roots the
  *   modules that these load: an import of the package, any start, the start of a cluster, a node in cluster mode, a client's first
@@ -46,19 +43,7 @@ export function startChunks(roots) {
 /** The files and all that they import statically. @param {readonly string[]} files @param {import('rolldown').PluginContext} bundler */
 function importedBy(files, bundler) {
   const ids = new Set(files.map((file) => resolve(file)));
-  const errors = (bundler.getModuleInfo(ERRORS)?.importedIds ?? []).map((id) => ({
-    id,
-    names: bundler.getModuleInfo(id)?.exports ?? [],
-  }));
-  for (const id of ids) {
-    const module = bundler.getModuleInfo(id);
-    for (const imported of module?.importedIds ?? []) {
-      if (imported !== ERRORS) ids.add(imported);
-      else {
-        const words = new Set(module?.code?.match(/\w+/g));
-        for (const group of errors) if (group.names.some((name) => words.has(name))) ids.add(group.id);
-      }
-    }
-  }
+  for (const id of ids)
+    for (const imported of bundler.getModuleInfo(id)?.importedIds ?? []) ids.add(imported);
   return ids;
 }

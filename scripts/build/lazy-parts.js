@@ -18,7 +18,6 @@ export const LAZY_PARTS = {
   'cluster-node': ['server/cluster/index'],
   'cluster-topology': ['kit/topologies/cluster/cluster-topology'],
   standalone: ['kit/topologies/standalone/standalone-topology'],
-  'server-failover': ['kit/topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.
   moves: within('kit/topologies/cluster', 'cluster-members cluster-views migrate-slot moves/failover'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
@@ -32,14 +31,10 @@ export const LAZY_PARTS = {
   everyday: ['server/commands/server/everyday'],
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
   'blocking-connections': ['server/io/blocking-sockets', 'server/virtual-network/blocking-connection'],
-  'long-double': ['server/resp/long-double'],
-  digests: within('server/structures', 'sha1 sha256'),
-  grisu: ['server/resp/grisu'],
-  timeline: ['kit/testkit/events/timeline'],
-  increx: ['server/commands/string/increx/index'],
-  xnack: ['server/commands/stream/xnack/index'],
-  codecs: within('server/rdb/codecs', 'hash-codec list-codec set-codec sorted-set-codec stream-codec'),
-  'newer-codecs': within('server/rdb/codecs', 'array-codec module-codec'),
+  codecs: within(
+    'server/rdb/codecs',
+    'array-codec hash-codec list-codec module-codec set-codec sorted-set-codec stream-codec',
+  ),
   inspection: ['server/commands/server/inspection'],
   'slot-migration': within('server/cluster/slot-migration', 'redis-migrations valkey-migrations'),
   'tcp-bus': [
