@@ -109,9 +109,9 @@ function portableComments() {
 
 /** All modules of the hooks, for the entries that are ES modules. @returns {import('rolldown').Plugin} */
 function ofHooks() {
-  const modules = readdirSync('src/hooks')
-    .map((name) => `src/hooks/${name}`)
-    .filter((path) => path !== FOR_BOTH.hooks && !IMPORTS_VITEST.test(path))
+  const modules = ['src/hooks', 'src/hooks/runners']
+    .flatMap((folder) => readdirSync(folder).map((name) => `${folder}/${name}`))
+    .filter((path) => path.endsWith('.ts') && path !== FOR_BOTH.hooks && !IMPORTS_VITEST.test(path))
     .map((path) => resolve(path));
   return {
     name: 'of-hooks',

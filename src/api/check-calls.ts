@@ -1,8 +1,12 @@
-/** The one path of every public call: topology, arguments, capabilities and permissions are checked before any effect. */
+/**
+ * The one path of every public call: topology, arguments, capabilities and permissions are checked before any effect, and a call
+ * that takes time gets its owner.
+ */
 
 import { invalid } from '../base/arguments.js';
 import { traced, tracedAsync } from '../base/call-site.js';
 import { RedisTestClusterError } from '../base/error.js';
+import type { PendingCalls } from './calls/pending-calls.js';
 import type { TopologyKind } from './capabilities.js';
 import { checkValue, expectationOf } from './check-value.js';
 import { argumentsOf, type Method, type Params, paramsOf, type Requirements, signatureOf } from './method.js';
@@ -27,11 +31,13 @@ export interface CallTarget {
 
 /**
  * Wraps the methods of a class that have a declaration. Call it in a static block.
+ * @param callsOf the pending calls of the handle's deployment.
  * @param targetOf omit it to check only the arguments.
  */
 export function checkCalls<Handle extends object>(
   { prototype }: { readonly prototype: Handle },
   prefix: '' | 'node.' | 'fault.' | 'move.',
+  callsOf: (handle: Handle) => PendingCalls,
   targetOf?: (handle: Handle) => CallTarget,
 ): void {
   for (const key of Object.getOwnPropertyNames(prototype)) {
@@ -40,9 +46,11 @@ export function checkCalls<Handle extends object>(
     if (declared === undefined || typeof body !== 'function' || (declared.only ?? 'process') !== 'process')
       continue;
     const call = `${key}()`;
-    const trace = declared.form === 'sync' ? traced : tracedAsync;
+    // The code of a failed test may still look at the nodes, and end its faults.
+    const isHarmless = declared.effect === 'none' || prefix === 'fault.';
     const checked = function (this: Handle, ...args: unknown[]): unknown {
-      return trace(call, checked, () => {
+      const calls = callsOf(this);
+      const run = (): unknown => {
         const target = targetOf?.(this);
         const method = methodOf(prefix + key, target?.topology.kind) ?? declared;
         const params = paramsOf(call, method, args);
@@ -54,6 +62,11 @@ export function checkCalls<Handle extends object>(
         return target !== undefined && mayOutliveStop && result instanceof Promise
           ? result.catch((error: unknown) => rethrow(call, target, error))
           : result;
+      };
+      if (declared.form !== 'sync') return tracedAsync(call, checked, (site) => calls.run(call, site, run));
+      return traced(call, checked, () => {
+        if (!isHarmless) calls.admit();
+        return run();
       });
     };
     Object.defineProperty(prototype, key, { value: Object.defineProperty(checked, 'name', { value: key }) });

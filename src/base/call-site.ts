@@ -1,8 +1,12 @@
 /** Makes an error name the call that failed and the caller's line, even if it arose in a timer or in another process. */
-import { RedisTestClusterError } from './error.js';
+import { isCancellation, RedisTestClusterError } from './error.js';
 
 /** The function that the user called. The stack starts below it. */
 type Entry = (...args: never[]) => unknown;
+
+export interface CallSite {
+  readonly stack?: string;
+}
 
 export function traced<T>(call: string, entry: Entry, run: () => T): T {
   try {
@@ -12,24 +16,37 @@ export function traced<T>(call: string, entry: Entry, run: () => T): T {
   }
 }
 
-export async function tracedAsync<T>(call: string, entry: Entry, run: () => T): Promise<Awaited<T>> {
+export function tracedAsync<T>(call: string, entry: Entry, run: (site: CallSite) => T): Promise<Awaited<T>> {
   // After the first await the caller is no longer on the stack.
   const site = siteOf(entry);
-  try {
-    return await run();
-  } catch (error) {
-    throw located(error, call, site);
-  }
+  let result: Promise<Awaited<T>> | undefined;
+  const settle = async (): Promise<Awaited<T>> => {
+    try {
+      return await run(site);
+    } catch (error) {
+      // The test that would have awaited it has ended.
+      if (isCancellation(error)) result?.catch(() => undefined);
+      throw located(error, call, site);
+    }
+  };
+  result = settle();
+  return result;
 }
 
-function siteOf(entry: Entry): { stack?: string } {
+/** The first frame in the user's own code, or else the first one. */
+export function callerLineOf({ stack = '' }: CallSite): string {
+  const frames = String(stack).match(/(?<=^\s+)at .*/gm) ?? [];
+  return frames.find((frame) => !/node_modules|[( ]node:|<anonymous>\)?$/.test(frame)) ?? frames[0] ?? '';
+}
+
+function siteOf(entry: Entry): CallSite {
   const site = {};
   Error.captureStackTrace?.(site, entry);
   return site;
 }
 
 /** Returns a copy, because several waits can fail with the same error. */
-function located(error: unknown, call: string, site: { stack?: string }): unknown {
+function located(error: unknown, call: string, site: CallSite): unknown {
   if (
     !(error instanceof RedisTestClusterError) ||
     error.name !== 'RedisTestClusterError' ||

@@ -1,5 +1,8 @@
 /** The deployments behind a fixture. Each running test has its own, and tests that run one after the other reuse the first. */
+
 import { type Deployment, RedisTestClusterError } from '../index.js';
+import { outsideTests } from './runners/fixture-lifetime.js';
+import { stopAfterCalls } from './runners/running-test.js';
 
 export interface Loan<Handle> {
   /** Resolves when the deployment has been reset. */
@@ -28,7 +31,7 @@ export class DeploymentPool<Handle extends Deployment> {
 
   borrow(): Loan<Handle> {
     const place = this.#places.find(({ users }) => users === 0 || this.#hasFixedPorts) ?? this.#addPlace();
-    const handle = place.free.then(() => this.#prepare(place));
+    const handle = outsideTests(() => place.free.then(() => this.#prepare(place)));
     let giveBack = (): void => undefined;
     const returned = new Promise<void>((resolve) => {
       giveBack = resolve;
@@ -40,7 +43,10 @@ export class DeploymentPool<Handle extends Deployment> {
   }
 
   async stop(): Promise<void> {
-    const stopOne = async ({ handle }: Place<Handle>) => (await handle?.catch(() => null))?.stop();
+    const stopOne = async ({ handle }: Place<Handle>): Promise<void> => {
+      const started = await handle?.catch(() => null);
+      if (started) await stopAfterCalls(started);
+    };
     await Promise.all(this.#places.splice(0).map(stopOne));
   }
 
@@ -54,7 +60,7 @@ export class DeploymentPool<Handle extends Deployment> {
     const used = await place.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
-        await used.reset({ rewind: true });
+        await used.reset({ rewind: true, cancel: true });
         return used;
       } catch (error) {
         // An earlier test stopped it, and perhaps another program has taken its port.

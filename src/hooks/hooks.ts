@@ -12,5 +12,4 @@ export {
 } from './shared-cluster.js';
 export type { BetweenTests, TestHooks } from './test-hooks.js';
 export { type UseClusterOptions, useCluster } from './use-cluster.js';
-export { type UseSentinelOptions, useSentinel } from './use-sentinel.js';
-export { type UseServerOptions, useServer } from './use-server.js';
+export { type UseSentinelOptions, type UseServerOptions, useSentinel, useServer } from './use-server.js';

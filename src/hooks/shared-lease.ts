@@ -2,6 +2,7 @@
  * A process's lease on a shared cluster. Test files that run in one process (Mocha, node --test without isolation) all begin
  * before the first test, so they share one lease. Their tests run one after the other anyway.
  */
+
 import type { HandoverMode, LeaseKind } from '../api/protocol.js';
 import {
   ADDRESS_VARIABLE,
@@ -9,6 +10,7 @@ import {
   type RemoteSentinelGroup,
   type RemoteServer,
 } from '../index.js';
+import { endCallsOf } from './runners/running-test.js';
 
 export type Remote = RemoteCluster | RemoteServer | RemoteSentinelGroup;
 export type Connect<Handle extends Remote> = (address: string | undefined) => Promise<Handle>;
@@ -39,7 +41,9 @@ export async function takeLease<Handle extends Remote>(
   const end = async (): Promise<void> => {
     if (--lease.users > 0) return;
     leases.delete(name);
-    await (await lease.cluster).close();
+    const cluster = await lease.cluster;
+    await endCallsOf(cluster);
+    await cluster.close();
   };
   try {
     return { cluster: (await lease.cluster) as Handle, end };

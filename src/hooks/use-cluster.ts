@@ -1,6 +1,7 @@
 /** A cluster for a test file (or a suite), started and stopped by the hooks of any test runner. */
 
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
+import { stopAfterCalls } from './runners/running-test.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
 import { startOptionsOf, useDeployment } from './use-deployment.js';
 
@@ -59,6 +60,6 @@ export function useCluster(
       isOptions || (first ?? second) === undefined
         ? startCluster(options)
         : startCluster(first as number | undefined, second as number | undefined, options),
-    end: (cluster) => cluster.stop(),
+    end: (handle) => stopAfterCalls(handle),
   });
 }

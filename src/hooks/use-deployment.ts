@@ -6,14 +6,10 @@ import { noted, oneOf, text } from '../api/schema.js';
 import { startOptions } from '../api/start-options.js';
 import type { Cluster } from '../index.js';
 import { handleProxy } from './handle-proxy.js';
-import { RunningTests } from './running-tests.js';
-import {
-  type BetweenTests,
-  hooksOf,
-  isInConcurrentJestTest,
-  optionsAmong,
-  type TestHooks,
-} from './test-hooks.js';
+import { ResetGuard } from './reset-guard.js';
+import { isInConcurrentJestTest } from './runners/in-jest.js';
+import type { WithCalls } from './runners/running-test.js';
+import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from './test-hooks.js';
 
 interface Usage<Handle> {
   readonly hooks: TestHooks | undefined;
@@ -35,17 +31,17 @@ export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
   return betweenTests !== 'flush' && betweenTests !== 'nothing';
 }
 
-export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'>>(
+export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'> & WithCalls>(
   call: string,
   prototype: Handle,
   { hooks, betweenTests, example, timeoutMs, begin, end }: Usage<Handle>,
 ): Handle {
   const snapshot = noted(v.looseObject({ format: text() }), { expects: 'a snapshot' });
   checkValue(call, v.union([oneOf('reset', 'flush', 'nothing'), snapshot]), betweenTests, 'betweenTests');
-  const { before, after, beforeEach } = hooksOf(call, example, hooks, betweenTests);
+  const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let beginning: Promise<Handle> | null = null;
-  before(async () => {
+  const start = async (): Promise<void> => {
     const own = begin();
     beginning = own;
     const handle = await own;
@@ -54,24 +50,27 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     current = handle;
     // Another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests))
-      await RunningTests.of(handle).cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
-  }, timeoutMs);
-  beforeEach?.(async (test) => {
+      await ResetGuard.of(handle).cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
+  };
+  const stop = async (): Promise<void> => {
+    beginning = null;
+    if (current !== null) await end(current);
+    current = null;
+  };
+  around(start, stop, timeoutMs);
+  beforeEach(async (test, isInHook) => {
     const handle = current;
     if (handle === null) return;
-    await RunningTests.of(handle).begin(call, test, async () => {
+    await test.use(handle);
+    if (betweenTests === 'nothing' || !isInHook) return;
+    await ResetGuard.of(handle).begin(call, test, async () => {
       await (betweenTests === 'flush' ? handle.flush() : handle.reset({ rewind: true }));
       if (typeof betweenTests === 'object') await handle.restore(betweenTests);
     });
   });
-  after(async () => {
-    beginning = null;
-    if (current !== null) await end(current);
-    current = null;
-  });
   return handleProxy(call, prototype, () => {
-    if (current !== null && beforeEach !== null && isInConcurrentJestTest())
-      RunningTests.of(current).warnOfConcurrency(call);
+    if (current !== null && betweenTests !== 'nothing' && isInConcurrentJestTest())
+      ResetGuard.of(current).warnOfConcurrency(call);
     return current;
   });
 }

@@ -1,6 +1,15 @@
-/** A standalone server for a test file or a suite, started and stopped by the hooks of any test runner. */
-import { Server, type ServerOptions, startServer } from '../index.js';
-import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
+/** A standalone server or a Sentinel group for a test file or a suite, started and stopped by the hooks of any test runner. */
+import { sentinelOptions } from '../api/start-options.js';
+import {
+  type SentinelGroup,
+  type SentinelOptions,
+  Server,
+  type ServerOptions,
+  startSentinel,
+  startServer,
+} from '../index.js';
+import { stopAfterCalls } from './runners/running-test.js';
+import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from './test-hooks.js';
 import { startOptionsOf, useDeployment } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions {
@@ -23,16 +32,57 @@ export interface UseServerOptions extends ServerOptions {
 export function useServer(options?: UseServerOptions, hooks?: TestHooks): Server;
 export function useServer(hooks: TestHooks, options?: UseServerOptions): Server;
 export function useServer(...given: readonly (UseServerOptions | TestHooks | undefined)[]): Server {
+  return usePrimary('useServer()', Server.prototype, startServer, [], given);
+}
+
+export interface UseSentinelOptions extends SentinelOptions {
+  /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
+  readonly betweenTests?: BetweenTests;
+}
+
+/**
+ * Starts a primary, replicas and Sentinels before the tests, resets them before each, and stops them after the last. Call it at the
+ * top of a file or in a describe block.
+ *
+ * @param options those of startSentinel(), and `betweenTests`.
+ * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
+ * @returns a proxy for the group. Use it only inside tests and hooks.
+ * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
+ * @example
+ * const group = useSentinel();
+ * test('...', async () => { await group.failover(); });
+ */
+export function useSentinel(options?: UseSentinelOptions, hooks?: TestHooks): SentinelGroup;
+export function useSentinel(hooks: TestHooks, options?: UseSentinelOptions): SentinelGroup;
+export function useSentinel(
+  ...given: readonly (UseSentinelOptions | TestHooks | undefined)[]
+): SentinelGroup {
+  // The class of the handle is loaded only by the start, so the proxy gets the prototype of its base class.
+  const prototype = Object.getPrototypeOf(Server.prototype) as SentinelGroup;
+  return usePrimary('useSentinel()', prototype, startSentinel, Object.keys(sentinelOptions()), given);
+}
+
+/** @param ownOptions the names of its options, besides those of every start. */
+function usePrimary<Handle extends Server | SentinelGroup>(
+  call: string,
+  prototype: Handle,
+  start: (options: object) => Promise<Handle>,
+  ownOptions: readonly string[],
+  given: readonly (object | undefined)[],
+): Handle {
   const hooks = given.find(areHooks);
-  const { betweenTests = 'reset', ...options }: UseServerOptions = startOptionsOf(
-    hooks,
-    given.find((one) => one !== hooks),
-  );
-  return useDeployment('useServer()', Server.prototype, {
+  const { betweenTests = 'reset', ...options }: { readonly betweenTests?: BetweenTests } = {
+    ...optionsAmong(hooks, ownOptions),
+    ...startOptionsOf(
+      hooks,
+      given.find((one) => one !== hooks),
+    ),
+  };
+  return useDeployment(call, prototype, {
     hooks,
     betweenTests,
-    example: 'useServer(hooks)',
-    begin: () => startServer(options),
-    end: (server) => server.stop(),
+    example: call.replace('()', '(hooks)'),
+    begin: () => start(options),
+    end: (handle) => stopAfterCalls(handle),
   });
 }

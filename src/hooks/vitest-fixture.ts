@@ -1,8 +1,12 @@
 /** Adds a deployment of any kind to a vitest `test` as a fixture. https://vitest.dev/guide/test-context */
-import type { TestAPI, TestContext } from 'vitest';
+
+import { randomUUID } from 'node:crypto';
+import type { RunnerTestSuite, TestAPI, TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import { DeploymentPool } from './deployment-pool.js';
 import { reportFailedTest } from './report-failed-test.js';
+import { vitestTestOf } from './runners/in-vitest.js';
+import { afterHooksOf, internals } from './vitest-internals.js';
 import { inVirtualTimeOf } from './vitest-virtual-time.js';
 
 type Use<Value> = (value: Value) => Promise<void>;
@@ -26,33 +30,75 @@ export function withDeployment<
   given: Options,
 ): TestAPI<Fixtures & { readonly [Key in Name]: Handle }> {
   const { scope = 'file', virtualTime = false, ...options } = given;
-  const poolName = `${name}Pool`;
-  // biome-ignore lint/correctness/noEmptyPattern: vitest reads from the pattern which fixtures this one needs.
-  const providePool = async ({}: object, use: Use<DeploymentPool<Handle>>): Promise<void> => {
-    const pool = new DeploymentPool(() => start(options), Boolean(given.port));
-    await use(pool);
-    await pool.stop();
-  };
+  const newPool = () => new DeploymentPool(() => start(options), Boolean(given.port));
+  // Vitest refuses scoped fixtures in a describe block, whose tests are all in one file anyway.
+  const block = internals.currentCollector().suite;
+  const {
+    poolOf,
+    source,
+    fixtures: ofPool,
+  } = scope === 'worker' && block === undefined ? poolOfWorker(newPool) : poolsOfFiles(newPool, block);
   const provide = (context: TestContext, use: Use<Handle>): Promise<void> =>
-    lend(Reflect.get(context, poolName) as DeploymentPool<Handle>, context, use);
+    lend(poolOf(context), context, use);
   // Vitest finds dependencies in the source text of the first parameter, which cannot have a computed name.
-  provide.toString = () => `({ ${poolName} }, use) => {}`;
+  provide.toString = () => `({ ${source} }, use) => {}`;
   // The object form also works in vitest 3.
-  const fixtures = {
-    [poolName]: [providePool, { scope }],
-    [name]: [provide, { auto: virtualTime !== false }],
-  };
+  const fixtures = { ...ofPool, [name]: [provide, { auto: virtualTime !== false }] };
   const extended = (api as unknown as TestAPI).extend<object>(fixtures) as never;
   return virtualTime === false
     ? extended
     : inVirtualTimeOf(extended, name, virtualTime === true ? {} : virtualTime);
 }
 
+interface Pools<Handle extends Deployment> {
+  poolOf(context: TestContext): DeploymentPool<Handle>;
+  /** The fixture that poolOf() reads, if any. */
+  readonly source: string;
+  readonly fixtures: object;
+}
+
+function poolOfWorker<Handle extends Deployment>(newPool: () => DeploymentPool<Handle>): Pools<Handle> {
+  // Vitest 3 keeps one value per name for the whole worker, in which this module may be loaded again.
+  const source = `pool${randomUUID().replaceAll('-', '')}`;
+  // biome-ignore lint/correctness/noEmptyPattern: vitest reads from the pattern which fixtures this one needs.
+  const provide = async ({}: object, use: Use<DeploymentPool<Handle>>): Promise<void> => {
+    const pool = newPool();
+    await use(pool);
+    await pool.stop();
+  };
+  return {
+    poolOf: (context) => Reflect.get(context, source) as DeploymentPool<Handle>,
+    source,
+    fixtures: { [source]: [provide, { scope: 'worker' }] },
+  };
+}
+
+/** @param block the describe block in which the fixture was made. Its end frees the ports for the next one. */
+function poolsOfFiles<Handle extends Deployment>(
+  newPool: () => DeploymentPool<Handle>,
+  block: RunnerTestSuite | undefined,
+): Pools<Handle> {
+  const pools = new WeakMap<RunnerTestSuite, DeploymentPool<Handle>>();
+  const poolOf = ({ task }: TestContext): DeploymentPool<Handle> => {
+    let suite = task.suite;
+    while (suite !== undefined && suite !== block) suite = suite.suite;
+    const owner = suite ?? task.file;
+    const known = pools.get(owner);
+    if (known !== undefined) return known;
+    const pool = newPool();
+    pools.set(owner, pool);
+    afterHooksOf(owner, () => pool.stop());
+    return pool;
+  };
+  return { poolOf, source: '', fixtures: {} };
+}
+
 async function lend<Handle extends Deployment>(
   pool: DeploymentPool<Handle>,
-  { onTestFinished }: TestContext,
+  context: TestContext,
   use: Use<Handle>,
 ): Promise<void> {
+  const test = vitestTestOf(context);
   const loan = pool.borrow();
   let handle: Handle | undefined;
   // The test's own onTestFinished() callbacks run after the teardown of fixtures and before this one. An aroundEach() hook ends later.
@@ -61,14 +107,15 @@ async function lend<Handle extends Deployment>(
     if (--holders === 0) loan.giveBack();
   };
   let isFinished = false;
-  onTestFinished(async ({ task }) => {
+  context.onTestFinished(async ({ task }) => {
     isFinished = true;
     if (handle !== undefined) await reportFailedTest(handle, task);
-    release();
   });
+  test.onEnd(release);
   handle = await loan.handle;
   if (isFinished) return await use(handle);
   holders++;
+  await test.use(handle);
   await use(handle);
   release();
 }

@@ -1,38 +1,37 @@
 /**
- * Stops a deployment when the vitest test or file that started it ends. Vitest's own hooks cannot do that: the global
+ * Stops a deployment when the vitest test, fixture or file that started it ends. Vitest's own hooks cannot do that: the global
  * onTestFinished() registers with whichever concurrent test began last, and afterAll() has no effect once tests run.
  */
 import type { RunnerTask, RunnerTestCase, RunnerTestFile, TestContext } from 'vitest';
 import * as vitest from 'vitest';
 import type { Deployment } from '../index.js';
 import { reportFailedTest } from './report-failed-test.js';
+import { FixtureLifetime, watchScopedFixtures } from './runners/fixture-lifetime.js';
+import { beforeVitestFunctions, ownVitestFunctions, vitestTestOf } from './runners/in-vitest.js';
+import { stopAfterCalls } from './runners/running-test.js';
 import type { Remote } from './shared-lease.js';
+import { afterHooksOf, internals, workerState } from './vitest-internals.js';
 
-/** The part of a worker's state that is used here. Vitest 3 to 5 have no public way to get the running file. */
-interface WorkerState {
-  readonly current?: RunnerTask;
-  readonly config: { readonly sequence: { readonly hooks: string } };
-}
+ownVitestFunctions(internals.Runner, internals.functionOf);
+watchScopedFixtures(vitest.test);
 
-interface FileHooks {
-  readonly afterAll: (() => Promise<void>)[];
-  readonly beforeEach: ((context: TestContext) => void)[];
-}
+type Started = Promise<Deployment | null>;
 
 /** Calls `start` and arranges the stop. The owner is determined first, because other tests begin and end meanwhile. */
 export async function startOwned<Handle extends Deployment>(start: () => Promise<Handle>): Promise<Handle> {
-  const worker = Reflect.get(globalThis, '__vitest_worker__') as WorkerState | undefined;
-  const file = worker?.current?.file;
-  if (worker === undefined || file?.result?.startTime === undefined) {
+  const file = workerState()?.current?.file;
+  if (file?.result?.startTime === undefined) {
     // Vitest is still collecting the tests.
     const handle = await start();
-    vitest.afterAll(() => handle.stop());
-    reportAfterEach(handle);
+    stopWithSuite(handle);
     return handle;
   }
+  const fixture = FixtureLifetime.current();
+  const callers = possibleCallers(file);
   const starting = start();
   const started = starting.catch(() => null);
-  if (!stopWithTests(possibleCallers(file), started)) await stopWithFile(file, worker, started);
+  if (fixture !== undefined) await stopWithFixture(fixture, callers, started);
+  else if (!(await stopWithTests(callers, started))) await stopWithFile(file, started);
   return await starting;
 }
 
@@ -41,6 +40,18 @@ export function reportAfterEach(deployment: Deployment | Remote): void {
   vitest.beforeEach(({ onTestFinished }) => {
     onTestFinished(({ task }) => reportFailedTest(deployment, task));
   });
+}
+
+/** Makes a test the owner of its calls, and writes a report if it fails. */
+async function useIn(context: TestContext, deployment: Deployment): Promise<void> {
+  const test = vitestTestOf(context);
+  context.onTestFinished(({ task }) => reportFailedTest(deployment, task));
+  await test.use(deployment);
+}
+
+async function stop(started: Started): Promise<void> {
+  const deployment = await started;
+  if (deployment !== null) await stopAfterCalls(deployment);
 }
 
 /** The running tests, any of which may be the caller. Empty if the caller may be a hook of a suite. */
@@ -57,46 +68,61 @@ function possibleCallers(file: RunnerTestFile): RunnerTestCase[] {
 }
 
 /** @returns false if there is no test that can take the callback. */
-function stopWithTests(tests: readonly RunnerTestCase[], started: Promise<Deployment | null>): boolean {
+async function stopWithTests(callers: readonly RunnerTestCase[], started: Started): Promise<boolean> {
   let left = 0;
   const onFinished = async ({ task }: TestContext): Promise<void> => {
     const deployment = await started;
     if (deployment !== null) await reportFailedTest(deployment, task);
-    if (--left === 0) await deployment?.stop();
+    if (--left === 0) await stop(started);
   };
-  for (const { context } of tests) {
+  const tests = callers.flatMap(({ context }) => {
     try {
+      const test = vitestTestOf(context);
       context.onTestFinished(onFinished);
       left++;
+      return [test];
     } catch {
       // That test is already running these callbacks.
+      return [];
     }
-  }
-  return left > 0;
+  });
+  if (tests.length === 0) return false;
+  const deployment = await started;
+  if (deployment !== null) for (const test of tests) await test.use(deployment);
+  return true;
 }
 
-async function stopWithFile(
-  file: RunnerTestFile,
-  { config }: WorkerState,
-  started: Promise<Deployment | null>,
+async function stopWithFixture(
+  fixture: FixtureLifetime,
+  callers: readonly RunnerTestCase[],
+  started: Started,
 ): Promise<void> {
-  const hooks = await hooksOf(file);
-  const stop = async (): Promise<void> => (await started)?.stop();
-  // After the file's own afterAll() hooks, which may still use it.
-  if (config.sequence.hooks === 'stack') hooks.afterAll.unshift(stop);
-  else hooks.afterAll.push(stop);
+  fixture.onEnd(() => stop(started));
+  const deployment = await started;
+  if (deployment === null) return;
+  // A fixture of the worker also serves later files, whose hooks do not exist yet.
+  const use = (context: object): Promise<void> => useIn(context as TestContext, deployment);
+  beforeVitestFunctions.add(use);
+  fixture.onEnd(async () => void beforeVitestFunctions.delete(use));
+  // One of them may have ended during the start.
+  for (const { context, result } of callers) if (result?.state === 'run') await use(context);
+}
+
+async function stopWithFile(file: RunnerTestFile, started: Started): Promise<void> {
+  afterHooksOf(file, () => stop(started));
   const deployment = await started;
   if (deployment !== null)
-    hooks.beforeEach.push(({ onTestFinished }) =>
-      onTestFinished(({ task }) => reportFailedTest(deployment, task)),
-    );
+    internals.hooksOf(file).beforeEach.unshift((context) => useIn(context, deployment));
 }
 
-async function hooksOf(file: RunnerTestFile): Promise<FileHooks> {
-  type GetHooks = (suite: RunnerTestFile) => FileHooks;
-  const runner = Reflect.get(vitest as object, 'TestRunner') as { getSuiteHooks: GetHooks } | undefined;
-  if (runner !== undefined) return runner.getSuiteHooks(file);
-  // In a variable, because vitest 5 lacks this entry and bundlers would look for it.
-  const entryOfVitest3 = ['vitest', 'suite'].join('/');
-  return ((await import(entryOfVitest3)) as { getHooks: GetHooks }).getHooks(file);
+function stopWithSuite(deployment: Deployment): void {
+  // A hook cannot be put behind the others before the tests run, and one that was defined earlier may still use the nodes.
+  let isMoved = false;
+  vitest.afterAll(() => (isMoved ? undefined : stopAfterCalls(deployment)));
+  const { suite } = internals.currentCollector();
+  vitest.beforeEach(({ task }) => {
+    if (!isMoved) afterHooksOf(suite ?? task.file, () => stopAfterCalls(deployment));
+    isMoved = true;
+    return useIn(task.context, deployment);
+  });
 }

@@ -35,8 +35,12 @@ import {
 import type { Remote } from './shared-lease.js';
 import type { TestHooks } from './test-hooks.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
-import { type UseSentinelOptions, useSentinel as useSentinelWith } from './use-sentinel.js';
-import { type UseServerOptions, useServer as useServerWith } from './use-server.js';
+import {
+  type UseSentinelOptions,
+  type UseServerOptions,
+  useSentinel as useSentinelWith,
+  useServer as useServerWith,
+} from './use-server.js';
 import { withDeployment } from './vitest-fixture.js';
 import { reportAfterEach, startOwned } from './vitest-lifetime.js';
 
@@ -44,8 +48,7 @@ export * from '../index.js';
 export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
-export type { UseSentinelOptions } from './use-sentinel.js';
-export type { UseServerOptions } from './use-server.js';
+export type { UseSentinelOptions, UseServerOptions } from './use-server.js';
 
 declare module 'vitest' {
   // The type parameters differ between releases of vitest, and only a declaration without any merges with all of them.
@@ -163,8 +166,8 @@ export interface ClusterFixtures {
 
 export interface ClusterTestOptions extends ClusterOptions {
   /**
-   * `'file'` (default): one per file. `'worker'`: the files of a worker share one; create the `test` outside of
-   * describe blocks then.
+   * `'file'` (default): one per file. `'worker'`: the files of a worker share one. A `test` that is created in a
+   * describe block has one for that block.
    */
   readonly scope?: 'file' | 'worker';
   /**
@@ -220,11 +223,14 @@ export function sentinelTest(options: SentinelTestOptions = {}): TestAPI<Sentine
   return withDeployment(base, 'group', startUnmanagedSentinel, options);
 }
 
-/** `test` with the fixtures `cluster` (3 masters, 1 replica each) and `server`. For other options see clusterTest() and serverTest(). */
-export const test: TestAPI<ClusterFixtures & ServerFixtures> = withDeployment(
-  clusterTest(),
-  'server',
-  startUnmanagedServer,
+/**
+ * `test` with the fixtures `cluster` (3 masters, 1 replica each), `server` and `group`. For other options see clusterTest(),
+ * serverTest() and sentinelTest().
+ */
+export const test: TestAPI<ClusterFixtures & ServerFixtures & SentinelFixtures> = withDeployment(
+  withDeployment(clusterTest(), 'server', startUnmanagedServer, {}),
+  'group',
+  startUnmanagedSentinel,
   {},
 );
 

@@ -107,7 +107,6 @@ describe('a shared cluster', () => {
 
   it('belongs to several that leave it in peace', async () => {
     const files = [file({ turn: 'shared' }), file({ turn: 'shared', betweenTests: 'flush' })] as const;
-    expect(files[0].hooks.names).not.toContain('beforeEach');
     for (const { hooks } of files) await hooks.run('beforeAll');
     await files[0].shared.nodeForSlot(42).command('SET', keyForSlot(42), 'value');
     await files[1].hooks.run('beforeEach');

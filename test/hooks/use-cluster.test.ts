@@ -55,10 +55,14 @@ describe('useCluster', () => {
     await hooks.run('afterAll');
   });
 
-  it('leaves the tests alone where they ask for that', () => {
+  it('leaves the tests alone where they ask for that', async () => {
     const hooks = new HandDrivenHooks();
-    useCluster(1, 0, { betweenTests: 'nothing' }, jestLike(hooks));
-    expect(hooks.names).not.toContain('beforeEach');
+    const cluster = useCluster(1, 0, { betweenTests: 'nothing' }, jestLike(hooks));
+    await hooks.run('beforeAll');
+    await cluster.nodeForKey('key').command('SET', 'key', 'value');
+    await hooks.run('beforeEach');
+    expect(await cluster.nodeForKey('key').command('GET', 'key')).toBe('value');
+    await hooks.run('afterAll');
   });
 
   it.each<[string, () => unknown, RegExp]>([

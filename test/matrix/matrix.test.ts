@@ -34,7 +34,7 @@ describe('the package', needs(registry()), () => {
     it.each(runners)('$name', { timeout: LIMIT_MS }, (runner) => {
       const { status, stdout, stderr } = runProject(runner, folder, folder);
       expect(stdout + stderr).toMatch(runner.success);
-      expect(status).toBe(0);
+      expect(status).toBe(runner.status ?? 0);
     });
   });
 

@@ -1,4 +1,5 @@
 /** What the package is tried with: runners and runtimes of several releases, and package managers. */
+import { lifeCycle } from '../package/life-cycle-runners.js';
 import { body, cjs, esm, type Runner, runners, VITEST } from '../package/runners.js';
 import { leastIsolated, otherModes, runnerSpecific } from '../package/scenario-runners.js';
 import { inVirtualTime, refusesVirtualTime, VIRTUAL_TIME_PACKAGES } from './virtual-time.js';
@@ -17,7 +18,7 @@ const NEWER_NODE = `node_modules/${NODE}/bin/node`;
 
 /** Those of the test suite that need these packages and no others. */
 function usual(...needs: readonly string[]): readonly Runner[] {
-  return [...runners, ...leastIsolated, ...runnerSpecific].filter(
+  return [...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle].filter(
     (runner) => runner.needs.join() === needs.join(),
   );
 }
@@ -126,9 +127,13 @@ export const rows: readonly Row[] = [
   },
   { name: 'mocha', packages: ['mocha@12'], runners: [...usual('mocha'), mochaInOneProcess] },
   { name: 'node:test', packages: [], runners: nodeTest },
-  { name: 'node:test of Node.js 24', packages: [`${NODE}@24`], runners: onNewerNode(nodeTest) },
+  ...[22, 24, 26].map((version) => ({
+    name: `node:test of Node.js ${version}`,
+    packages: [`${NODE}@${version}`],
+    runners: onNewerNode(nodeTest),
+  })),
   { name: 'every mode of the runners', packages: ['vitest@4', 'jest@30', 'mocha@12'], runners: otherModes },
-  ...[20, 22, 24].map((version) => ({
+  ...[20, 22, 24, 26].map((version) => ({
     name: `virtual time on Node.js ${version}`,
     packages: [...VIRTUAL_TIME_PACKAGES, `${NODE}@${version}`],
     runners: onNewerNode(inVirtualTime),

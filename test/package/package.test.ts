@@ -1,4 +1,5 @@
 /** The package as a user gets it: built, packed, installed from the tarball, and used from an ES module and from CommonJS. */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -30,6 +31,7 @@ import {
   needsGlobalSetup,
   USED_BY_EXAMPLES,
 } from './examples.js';
+import { lifeCycle } from './life-cycle-runners.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
 import { leastIsolated, runnerSpecific } from './scenario-runners.js';
@@ -544,14 +546,14 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 });
 
-describe.each([...runners, ...leastIsolated, ...runnerSpecific])(
+describe.each([...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle])(
   'a project tested by $name',
   withRegistry,
   (runner) => {
     it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
       const { status, stdout, stderr } = runProject(runner, project, root);
       expect(stdout + stderr).toMatch(runner.success);
-      expect(status).toBe(0);
+      expect(status).toBe(runner.status ?? 0);
     });
   },
 );

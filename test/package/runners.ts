@@ -15,6 +15,8 @@ export interface Runner {
   readonly env?: Readonly<Record<string, string>>;
   /** What its output says when both tests passed. */
   readonly success: RegExp;
+  /** Its exit code, if tests are meant to fail. */
+  readonly status?: number;
 }
 
 /** Two tests, by `test` and `assert`, of a `cluster` that is reset between them. */

@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { JEST, type Runner, VITEST } from './runners.js';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
-const FILES = Object.fromEntries(
+export const SCENARIO_FILES = Object.fromEntries(
   readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]),
 );
-const SCENARIOS = Object.keys(FILES).filter((name) => name.endsWith('.scenario.cjs'));
+const SCENARIOS = Object.keys(SCENARIO_FILES).filter((name) => name.endsWith('.scenario.cjs'));
 const TESTS = 17;
 const WARNING = 'RedisTestClusterWarning: useServer\\(\\): concurrent tests';
 
 function scenarios(name: string, needs: string[], command: string[], success: string): Runner {
   const files = {
-    ...FILES,
+    ...SCENARIO_FILES,
     'vitest.config.mjs': `export default { test: { globals: true, include: ['*.scenario.cjs'], testTimeout: 30000 } };`,
     'all.cjs': SCENARIOS.map((file) => `require('./${file}');`).join('\n'),
   };

@@ -180,6 +180,7 @@ export const NODE_METHODS = {
         flag(),
         'Also set the clock back to the start time, or to the present if there is none.',
       ),
+      cancel: optional(flag(), 'First end all pending calls, such as waits and armed failovers.'),
     }),
     allow: ['flush'],
   },

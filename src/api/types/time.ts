@@ -94,6 +94,13 @@ export interface ResetOptions {
    * afterEach(() => cluster.reset({ rewind: true }));
    */
   readonly rewind?: boolean;
+  /**
+   * First ends all pending calls, such as waits, armed failovers and `inVirtualTime()`, with the error `CANCELLED`. Without it (the
+   * default), they continue. The hooks and fixtures end the calls of each test by themselves.
+   * @example
+   * beforeEach(() => cluster.reset({ rewind: true, cancel: true }));
+   */
+  readonly cancel?: boolean;
 }
 
 /** Options of `when()`, which waits in real time. */

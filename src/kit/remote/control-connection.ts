@@ -1,6 +1,7 @@
 /** The client side of the control protocol. */
 
 import { ADDRESS_FORM } from '../../api/address.js';
+import { onCancel } from '../../api/calls/cancellation.js';
 import { type Answer, type ClusterStateMessage, PROTOCOL_VERSION, type Welcome } from '../../api/protocol.js';
 import { show } from '../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../base/error.js';
@@ -79,7 +80,7 @@ export class ControlConnection {
     onState(this.#state);
   }
 
-  /** Parameters and result are in their JSON form. */
+  /** Parameters and result are in their JSON form. A cancelled request is answered after its last step. */
   call(method: string, params: object): Promise<unknown> {
     if (!this.#isOpen) return Promise.reject(this.#lost());
     const id = ++this.#lastId;
@@ -87,6 +88,9 @@ export class ControlConnection {
       if (!this.#lines.send({ id, method, params })) throw tooLargeToSend(method, 'the request');
       this.#waiting.set(id, { resolve, reject });
       this.#lines.keepAlive(true);
+      onCancel(() => {
+        if (this.#waiting.has(id)) this.#lines.send({ cancel: id });
+      });
     });
   }
 

@@ -32,7 +32,7 @@ export interface RemoteCluster extends WrittenOut, Forwarded<Cluster, NotDerived
 export class RemoteCluster extends RemoteDeployment {
   static {
     acrossBuilds(RemoteCluster, 'RemoteCluster');
-    checkCalls(RemoteCluster, '');
+    checkCalls(RemoteCluster, '', ({ parts }) => parts.calls);
     forward(RemoteCluster, '', ({ call, nodes }, name, params) => {
       const { addresses } = params;
       return call(

@@ -1,6 +1,7 @@
 /** What the handles of all topologies in another process have in common. */
 
 import { asked } from '../../api/asked.js';
+import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import { checkCalls } from '../../api/check-calls.js';
 import type { HandoverMode, LeaseKind, Welcome } from '../../api/protocol.js';
 import { ShownCluster } from '../../api/shown.js';
@@ -55,19 +56,25 @@ function refuseVirtualTime(): Promise<never> {
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
 export abstract class RemoteDeployment extends ShownCluster implements AsyncDisposable {
   static {
-    checkCalls(RemoteDeployment, '');
+    checkCalls(RemoteDeployment, '', ({ parts }) => parts.calls);
     // Absent from the type, so that TypeScript reports the call.
     Object.defineProperty(RemoteDeployment.prototype, 'inVirtualTime', { value: refuseVirtualTime });
   }
 
   /** @internal */
-  declare readonly parts: { readonly nodes: RemoteNodes; readonly time: RemoteTime };
+  declare readonly parts: {
+    readonly nodes: RemoteNodes;
+    readonly time: RemoteTime;
+    readonly calls: PendingCalls;
+  };
 
   /** @internal */
   constructor(nodes: RemoteNodes) {
     super();
     // Not enumerable, so that assertions neither compare nor print it.
-    Object.defineProperty(this, 'parts', { value: { nodes, time: new RemoteTime(nodes) } });
+    Object.defineProperty(this, 'parts', {
+      value: { nodes, time: new RemoteTime(nodes), calls: nodes.calls },
+    });
   }
 
   /** @internal */

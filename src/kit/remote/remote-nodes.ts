@@ -2,6 +2,8 @@
 
 import * as v from 'valibot';
 import { ADDRESS_VARIABLE } from '../../api/address.js';
+import { BY_RESET } from '../../api/calls/cancelled-error.js';
+import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { TopologyKind } from '../../api/capabilities.js';
 import { checkFields } from '../../api/check-value.js';
 import { shortName } from '../../api/method.js';
@@ -16,6 +18,7 @@ import { tracedAsync } from '../../base/call-site.js';
 import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
+import { startRealTimer } from '../../server/io/natives.js';
 import { DEFAULT_VERSION } from '../../server/releases/releases.js';
 import { ControlConnection } from './control-connection.js';
 import type { Call } from './forward.js';
@@ -65,6 +68,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   server: ClusterStateMessage['server'];
   group: ClusterStateMessage['group'];
   /** Removed nodes too. */
+  readonly calls: PendingCalls = new PendingCalls(startRealTimer);
   readonly #byKey = new Map<string, RemoteNode>();
   readonly #connection: ControlConnection;
 
@@ -95,7 +99,9 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
 
   /** @param call as the user wrote it. */
   send<T>(call: string, method: string, params: object): Promise<T> {
-    return tracedAsync(call, this.send, async () => {
+    const exchange = async (): Promise<T> => {
+      // The other process cannot cancel a wait that takes its steps from this one.
+      if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
       const reply = await this.#connection.call(
         method,
         toJson(call, params, (value) => this.#encode(value)) as object,
@@ -103,7 +109,11 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       const result = fromJson(reply, (tag, value) => this.#decode(tag, value));
       if (method !== 'inFlight' && method !== 'fault.held') return result as T;
       return (result as { number: number }[]).map((held) => heldOf(this.call, held)) as T;
-    });
+    };
+    return tracedAsync(call, this.send, (site) =>
+      // The code of a failed test may still end its faults.
+      method === 'dispose' ? exchange() : this.calls.run(call, site, exchange),
+    );
   }
 
   close(): Promise<void> {

@@ -1,3 +1,4 @@
+import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { Welcome } from '../../api/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../../api/types/time.js';
 import { invalid } from '../../base/arguments.js';
@@ -59,7 +60,7 @@ export class RemoteTime {
     const limitMs = limitOf('when()', options) ?? DEFAULT_TIMEOUT_MS;
     const endMs = realNowMs() + limitMs;
     await this.refresh();
-    while (!(await condition())) {
+    while (!(await unlessCancelled(Promise.resolve(condition())))) {
       const leftMs = endMs - realNowMs();
       if (leftMs <= 0) throw await this.#timeout(`waited ${limitMs} ms of real time for ${what}`);
       const timeoutMs = Math.min(leftMs, RECHECK_MS);
@@ -78,7 +79,7 @@ export class RemoteTime {
     let tookMs = 0;
     for (;;) {
       const held = condition();
-      if (await held) return tookMs;
+      if (await unlessCancelled(Promise.resolve(held))) return tookMs;
       if (tookMs >= limitMs) return null;
       // An asynchronous condition may query more than the mirrored state, so it is checked at every instant.
       const until = typeof held === 'boolean' ? 'news' : 'instant';

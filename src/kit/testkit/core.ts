@@ -1,5 +1,6 @@
 /** The state that all parts of a deployment share. kit.ts adds the parts. */
 
+import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { NodeDirectory } from '../../api/node-directory.js';
 import type { ClusterLogEntry } from '../../api/types/events.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -33,6 +34,7 @@ export abstract class Core {
   readonly log: EventLog;
   /** All nodes, running or not. The array is changed in place. */
   readonly members: TestNode[] = [];
+  abstract readonly calls: PendingCalls;
   abstract readonly nodes: NodeDirectory<TestNode>;
   abstract readonly topology: Topology;
   readonly names: MessageNames = {

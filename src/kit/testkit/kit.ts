@@ -1,9 +1,11 @@
 /** Creates the parts that every deployment has and joins them. A part sees the core, and only the parts that its type names. */
 
+import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { Demands } from '../../api/check-calls.js';
 import { NodeDirectory } from '../../api/node-directory.js';
 import { assertAble } from '../../api/refusals.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
+import { startRealTimer } from '../../server/io/natives.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
 import type { Instance } from '../backends/backend.js';
 import { Clients } from './clients/clients.js';
@@ -13,6 +15,7 @@ import { Events } from './events/events.js';
 import { ActiveFaults } from './faults/active-faults.js';
 import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
+import { describeBlocked } from './lifecycle/waiting-report.js';
 import { NameTable } from './names/name-table.js';
 import { Addresses } from './nodes/addresses.js';
 import { TestNode } from './nodes/test-node.js';
@@ -22,6 +25,7 @@ import { Time } from './time/time.js';
 import type { Topology } from './topology.js';
 
 export class Kit<Formed extends Topology = Topology> extends Core {
+  readonly calls: PendingCalls = new PendingCalls(startRealTimer, () => describeBlocked([this]).join('\n'));
   readonly events: Events = new Events(this);
   readonly time: Time = new Time(this, () => whatIsInProgress(this));
   readonly faults: ActiveFaults = new ActiveFaults(this);

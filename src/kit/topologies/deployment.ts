@@ -55,7 +55,12 @@ export interface Services {
 /** The base class of `Cluster`, `Server` and `SentinelGroup`: nodes, time, faults, clients, events and data. */
 export abstract class Deployment extends ShownCluster implements AsyncDisposable {
   static {
-    checkCalls(Deployment, '', ({ parts }) => parts);
+    checkCalls(
+      Deployment,
+      '',
+      ({ parts }) => parts.calls,
+      ({ parts }) => parts,
+    );
   }
 
   /** The seed of all randomness. Pass it as the option `seed` to repeat a run. */

@@ -1,7 +1,8 @@
 /** The time for which an application runs on the clock of a deployment. Calls that overlap share it, and so does a whole file. */
+import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/cancellation.js';
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
-import { RedisTestClusterError } from '../../base/error.js';
+import { isCancellation, RedisTestClusterError } from '../../base/error.js';
 import { areTimersFaked, holdProcessFor } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application, type Host } from './application.js';
@@ -62,10 +63,12 @@ export async function inVirtualTime<Result>(
   const run = async (): Promise<Awaited<Result>> => {
     const scope = await Scope.open(kit, options);
     try {
+      assertNotCancelled();
       return await scope.run(action, timeoutMs, options);
     } catch (error) {
       // The error is the user's, who may compare it.
-      const hint = scope.isOutermostCall ? repeatHint(kit, scope.application.random) : null;
+      const hint =
+        scope.isOutermostCall && !isCancellation(error) ? repeatHint(kit, scope.application.random) : null;
       // biome-ignore lint/suspicious/noConsole: runners show it beside the failed test.
       if (hint !== null) console.error(`${CALL} failed. ${hint}`);
       throw error;
@@ -142,7 +145,10 @@ export class Scope implements DriverHost {
       this.#returnClocks();
       throw error;
     }
-    for (const one of this.#kits) scopes.set(one, this);
+    for (const one of this.#kits) {
+      scopes.set(one, this);
+      one.calls.describeVirtualTime = () => this.describePending();
+    }
     const driver = new Driver(this.#nodes, this.application, this);
     const running = inside(this.application, () => driver.run());
     (background === undefined ? holdProcessFor(running) : running).catch((error) => {
@@ -197,7 +203,10 @@ export class Scope implements DriverHost {
           },
         };
         this.#setRunning(running, true);
-        inside(application, async () => await action(time)).then((result) => {
+        onCancel(running.fail);
+        const outcome = inside(application, async () => await action(time));
+        refuseCallsOf(outcome);
+        outcome.then((result) => {
           this.#setRunning(running, false);
           resolve(result as Awaited<Result>);
         }, running.fail);
@@ -227,7 +236,10 @@ export class Scope implements DriverHost {
 
   close(): void {
     if (--this.#users > 0) return;
-    for (const kit of this.#kits) scopes.delete(kit);
+    for (const kit of this.#kits) {
+      scopes.delete(kit);
+      kit.calls.describeVirtualTime = null;
+    }
     this.application.leave();
     this.#returnClocks();
     if (this.#rejections.length > 0) this.closed = this.#endRejections();

@@ -2,6 +2,7 @@
  * The timers of code inside virtual time. setTimeout() is not replaced: each timer of Node.js that is created inside is taken
  * over, which also covers captured functions, node:timers/promises, AbortSignal.timeout() and socket timeouts.
  */
+import { isCancelled } from '../../api/calls/cancellation.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
@@ -79,7 +80,8 @@ export class Timers {
 
   /** @returns null for a timer that must stay real. */
   #originOf(resource: object, hook: Hook): Origin | null {
-    if (!DetachedTimeout.canDetach(resource)) return null;
+    // An action that goes on after its test has ended must not slow down the clock of the next one.
+    if (!DetachedTimeout.canDetach(resource) || isCancelled()) return null;
     const sites = captureCallSites(hook, STACK_FRAMES);
     const kind = runnerTimerOf(sites);
     if (kind === null) return { context: new SavedContext(), sites };
@@ -139,7 +141,8 @@ export class Timers {
   /** Takes back those that release() gave away or adoptLater() noted, and that are still pending. */
   readopt(): void {
     for (const [resource, { origin, remainingMs }] of this.#released)
-      if (new RunningTimeout(resource).isPending) this.#arm(this.#add(resource, origin), remainingMs);
+      if (new RunningTimeout(resource).isPending && !origin.context.runInAsyncScope(isCancelled))
+        this.#arm(this.#add(resource, origin), remainingMs);
     this.#released.clear();
   }
 

@@ -1,4 +1,5 @@
 /** advance(), waitFor() and the other waits of the handle while a driver moves the clock: they only say when to wake them. */
+import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { ClockOwner } from '../testkit/time/time-control.js';
 
@@ -60,6 +61,9 @@ export class Waits implements ClockOwner {
 
   #wait(durationMs: number, pace: Pace): Promise<void> {
     const dueAtMs = this.#pump.clock.steadyMs() + Math.floor(durationMs);
-    return new Promise((end) => this.#waits.add({ dueAtMs, pace, end }));
+    const wait: Wait = { dueAtMs, pace, end: () => undefined };
+    const ended = new Promise<void>((end) => this.#waits.add(Object.assign(wait, { end })));
+    // A cleanup may still let the sockets settle.
+    return durationMs === 0 ? ended : unlessCancelled(ended, () => this.#waits.delete(wait));
   }
 }

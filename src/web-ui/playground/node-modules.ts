@@ -9,6 +9,21 @@ export class StringDecoder {
   }
 }
 
+/** The playground cancels no call, so it need not know who is calling. */
+export class AsyncLocalStorage {
+  run<Result>(_store: unknown, run: () => Result): Result {
+    return run();
+  }
+
+  getStore(): undefined {
+    return undefined;
+  }
+
+  disable(): void {
+    // There is nothing to turn off.
+  }
+}
+
 export const threadId = 0;
 
 /** The playground has only IPv4 addresses. */

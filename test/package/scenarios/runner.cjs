@@ -6,6 +6,7 @@ const { Socket } = require('node:net');
 const isJest = typeof jest !== 'undefined';
 const isVitest = typeof vi !== 'undefined';
 const isNodeTest = typeof it === 'undefined';
+const isMocha = !(isJest || isVitest || isNodeTest);
 const hooks = isNodeTest ? require('node:test') : globalThis;
 
 function resetModules() {
@@ -22,6 +23,13 @@ function concurrently(name, declare) {
   else hooks.describe(name, all);
 }
 
+/** Declares a test with a timeout of its own. */
+function itWithin(timeoutMs, name, test) {
+  if (isNodeTest) hooks.it(name, { timeout: timeoutMs }, test);
+  else if (isMocha) hooks.it(name, test).timeout(timeoutMs);
+  else hooks.it(name, test, timeoutMs);
+}
+
 /** Sends a command through a socket and returns the raw reply. */
 function ask({ host, port }, line) {
   return new Promise((resolve, reject) => {
@@ -36,8 +44,10 @@ module.exports = {
   describe: (...args) => hooks.describe(...args),
   it: (...args) => hooks.it(...args),
   before: (run) => (hooks.beforeAll ?? hooks.before)(run),
+  after: (run) => (hooks.afterAll ?? hooks.after)(run),
   isNodeTest,
-  isMocha: !(isJest || isVitest || isNodeTest),
+  isMocha,
+  itWithin,
   resetModules,
   concurrently,
   ask,

@@ -1,5 +1,6 @@
 /** Time on real servers. Their clocks cannot be moved, so advance() ages their data, waits, or refuses. */
 
+import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { Abilities } from '../../../api/capabilities.js';
 import { assertAble, unsupported } from '../../../api/refusals.js';
 import {
@@ -61,10 +62,11 @@ export class ServerTime implements BackendTime {
     if (!waits) assertAble('advance()', this.#owner, { allow: ['expire'] });
     let waitedMs = isShort ? 0 : await this.#untilSkippable();
     for (let leftMs = durationMs; leftMs > 0; ) {
+      assertNotCancelled();
       const stepMs = Math.min(leftMs, Math.max(1, timers?.msToNext() ?? leftMs));
       const restMs = stepMs - waitedMs;
       waitedMs = Math.max(0, -restMs);
-      if (restMs > 0) await holdProcessFor(waits ? pause(restMs) : this.#skip(restMs));
+      if (restMs > 0) await holdProcessFor(waits ? unlessCancelled(pause(restMs)) : this.#skip(restMs));
       await timers?.advance(stepMs);
       leftMs -= stepMs;
       await this.settle();
@@ -123,6 +125,7 @@ export class ServerTime implements BackendTime {
     for (let pollMs = FIRST_POLL_MS; ; pollMs = Math.min(pollMs * GROWTH, LAST_POLL_MS)) {
       const startMs = realNowMs();
       await this.settle();
+      assertNotCancelled();
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
       // On a busy machine, polling must leave this process time to relay the heartbeats.

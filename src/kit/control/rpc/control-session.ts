@@ -1,6 +1,9 @@
 /** One client of a control server: dispatches its requests, and sends it changes of the nodes with the replies. */
+
 import { setMaxListeners } from 'node:events';
+import type { PendingCall } from '../../../api/calls/pending-call.js';
 import { checkValue } from '../../../api/check-value.js';
+import { shortName } from '../../../api/method.js';
 import {
   type HandoverMode,
   type LeaseKind,
@@ -11,7 +14,7 @@ import {
 } from '../../../api/protocol.js';
 import { oneOf, optional } from '../../../api/schema.js';
 import { fromJson, toJson } from '../../../api/value-codec.js';
-import { RedisTestClusterError } from '../../../base/error.js';
+import { isCancellation, RedisTestClusterError } from '../../../base/error.js';
 import { parseJson } from '../../../base/json.js';
 import { type JsonLines, LONGEST_LINE, tooLargeToSend } from '../../../server/io/json-lines.js';
 import { nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
@@ -50,6 +53,8 @@ export class ControlSession {
   readonly #pings = new Map<number, () => void>();
   /** Calls in progress. */
   readonly #calls = new Set<Promise<unknown>>();
+  /** The requests that the client can cancel, by id. */
+  readonly #cancellable = new Map<number, PendingCall>();
   readonly #caller = new AbortController();
   #lastPing = 0;
   #welcomed = false;
@@ -95,7 +100,10 @@ export class ControlSession {
   }
 
   async #onMessage(message: unknown): Promise<void> {
-    const { id, method, params, pong } = (message ?? {}) as Partial<Request> & { readonly pong?: number };
+    const { id, method, params, pong, cancel } = (message ?? {}) as Partial<Request> & {
+      readonly pong?: number;
+      readonly cancel?: number;
+    };
     this.#isLate = false;
     if (typeof pong === 'number') {
       this.#pings.get(pong)?.();
@@ -106,9 +114,14 @@ export class ControlSession {
       else this.#lines.destroy();
       return;
     }
+    if (typeof cancel === 'number' && method === undefined) {
+      const call = this.#cancellable.get(cancel);
+      if (call !== undefined) this.#owner.cluster.parts.calls.cancel(call, 'its caller has given up');
+      return;
+    }
     if (typeof id !== 'number') throw new RedisTestClusterError('PROTOCOL_ERROR', 'id must be a number');
     let answer: { result?: unknown } | { error: WireError };
-    const call = this.#call(method, params ?? {});
+    const call = this.#call(id, method, params ?? {});
     this.#calls.add(call);
     try {
       const result = await call;
@@ -117,6 +130,7 @@ export class ControlSession {
       answer = { error: wireError(error) };
     } finally {
       this.#calls.delete(call);
+      this.#cancellable.delete(id);
     }
     if (!this.#isOpen) return;
     const update = this.#stateUpdate();
@@ -124,7 +138,7 @@ export class ControlSession {
       this.#lines.send({ id, error: wireError(tooLargeToSend(String(method), 'the result')), ...update });
   }
 
-  async #call(method: unknown, given: unknown): Promise<unknown> {
+  async #call(id: number, method: unknown, given: unknown): Promise<unknown> {
     if (typeof given !== 'object' || given === null || Array.isArray(given))
       throw new RedisTestClusterError('INVALID_ARGUMENT', 'params must be an object: parameters have names');
     const params = fromJson(given, (tag, value) => this.#decode(tag, value)) as Readonly<
@@ -143,12 +157,18 @@ export class ControlSession {
         `${holder} holds an exclusive lease on the shared cluster; wait for yours with exclusive()`,
       );
     const hasUpdates = (): boolean => this.#stateText() !== this.#sentState;
-    return await dispatch(
-      { cluster, handles: this.#handles, signal: this.#caller.signal, hasUpdates },
-      name,
-      declared,
-      params,
-    );
+    const { calls } = cluster.parts;
+    try {
+      return await calls.run(`${shortName(name)}()`, {}, (call) => {
+        this.#cancellable.set(id, call);
+        const context = { cluster, handles: this.#handles, signal: this.#caller.signal, hasUpdates };
+        return dispatch(context, name, declared, params);
+      });
+    } catch (error) {
+      // The client's next request must not overtake the last steps.
+      if (isCancellation(error)) await calls.unwinding();
+      throw error;
+    }
   }
 
   #hello({ version, name }: Readonly<Record<string, unknown>>): Welcome {

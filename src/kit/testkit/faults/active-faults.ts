@@ -1,5 +1,6 @@
 /** The active faults of a deployment. */
 
+import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { Random } from '../../../server/time/random.js';
 import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
@@ -18,6 +19,10 @@ export class ActiveFaults implements FaultRegistry {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.random = new Random(kit.foundation.seed ^ FAULT_SEED);
+  }
+
+  get calls(): PendingCalls {
+    return this.#kit.calls;
   }
 
   get active(): readonly Fault[] {

@@ -1,5 +1,6 @@
 /** The handle of a fault: it counts the hits and ends the fault. */
 
+import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { checkCalls } from '../../../api/check-calls.js';
 import { BoundedLog } from '../../../base/bounded-log.js';
 import { type LimitOptions, limitOf } from '../../../base/limit.js';
@@ -8,6 +9,7 @@ import { truncateFields } from '../events/truncation.js';
 
 /** What a fault needs of the list of active faults. */
 export interface FaultRegistry {
+  readonly calls: PendingCalls;
   begin(fault: Fault): void;
   end(fault: Fault, remove: () => void): void;
   when(condition: () => boolean, what: () => string, timeoutMs?: number): Promise<void>;
@@ -22,7 +24,7 @@ export interface FaultRegistry {
  */
 export class Fault<Hit = unknown> implements Disposable {
   static {
-    checkCalls(Fault, 'fault.');
+    checkCalls(Fault, 'fault.', (fault) => fault.#registry.calls);
   }
 
   /** What it does, as the timeline shows it. */

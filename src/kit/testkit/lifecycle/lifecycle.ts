@@ -1,5 +1,7 @@
 /** The handle's flush(), reset() and stop(). */
 
+import { uninterrupted } from '../../../api/calls/cancellation.js';
+import { BY_RESET } from '../../../api/calls/cancelled-error.js';
 import type { ResetOptions } from '../../../api/types/time.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn } from '../../../server/io/natives.js';
@@ -53,9 +55,10 @@ export class Lifecycle {
   }
 
   /** Calls that overlap share one reset. */
-  reset({ rewind = false }: ResetOptions = {}): Promise<void> {
+  reset({ rewind = false, cancel = false }: ResetOptions = {}): Promise<void> {
+    if (cancel) this.#kit.calls.cancelAll(BY_RESET);
     this.#rewinds = rewind || (this.#rewinds && this.#resetting !== null);
-    this.#resetting ??= this.#reset().finally(() => {
+    this.#resetting ??= uninterrupted(() => this.#reset()).finally(() => {
       this.#resetting = null;
     });
     return this.#resetting;
@@ -64,6 +67,9 @@ export class Lifecycle {
   async #reset(): Promise<void> {
     const baseline = this.#baseline;
     if (baseline === null) return;
+    // Their last steps may still change the nodes.
+    const unwinding = this.#kit.calls.unwinding();
+    if (unwinding !== null) await unwinding;
     this.#kit.faults.disposeAll();
     if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
     for (const node of this.#kit.members) {

@@ -1,6 +1,8 @@
 /** The handle of one node. */
 
 import type { Duplex } from 'node:stream';
+import { unlessCancelled } from '../../../api/calls/cancellation.js';
+import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { type CallTarget, checkCalls } from '../../../api/check-calls.js';
 import { ShownNode } from '../../../api/shown.js';
 import type {
@@ -50,6 +52,7 @@ export interface NodeRoles {
 
 /** What a node needs of the kit. The parts import this file, so their types cannot be imported here. */
 interface NodeOwner extends CallTarget {
+  readonly calls: PendingCalls;
   readonly pump: RealTimePump;
   readonly members: readonly TestNode[];
   readonly topology: NodeRoles & CallTarget['topology'] & { readonly dataNodes: readonly TestNode[] };
@@ -95,7 +98,12 @@ interface NodeOwner extends CallTarget {
  */
 export class TestNode extends ShownNode {
   static {
-    checkCalls(TestNode, 'node.', (node) => node.#owner);
+    checkCalls(
+      TestNode,
+      'node.',
+      (node) => node.#owner.calls,
+      (node) => node.#owner,
+    );
   }
 
   readonly #owner: NodeOwner;
@@ -194,7 +202,7 @@ export class TestNode extends ShownNode {
    * await node.command('CLUSTER', 'INFO');
    */
   async command(...args: readonly CommandArgument[]): Promise<CommandReply> {
-    return await this.#client.run(args);
+    return await unlessCancelled(this.#client.run(args), () => this.forgetConnection());
   }
 
   /**
@@ -204,7 +212,7 @@ export class TestNode extends ShownNode {
    * await node.command('RESTORE', 'copy', 0, dump);
    */
   async commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply> {
-    const [reply] = await this.#client.runAllForBytes([args]);
+    const [reply] = await unlessCancelled(this.#client.runAllForBytes([args]), () => this.forgetConnection());
     return reply as BufferReply;
   }
 

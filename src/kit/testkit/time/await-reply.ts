@@ -1,5 +1,6 @@
 /** Waits for the reply to a command of the test kit's own, which a node may hold back: CLIENT PAUSE, DEBUG SLEEP, a slow link. */
 
+import { unlessCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -25,13 +26,14 @@ export async function awaitReply<Reply>(
   const done = reply.then(end, end);
   await Promise.race([done, nextLoopTurn()]);
   if (!isDone && pump.mode === 'flowing') {
-    await new Promise<void>((resolve) => {
+    const patience = new Promise<void>((resolve) => {
       const timer = startRealTimer(PATIENCE_MS, resolve);
       void done.then(() => timer.cancel()).then(resolve);
     });
+    await unlessCancelled(patience);
   }
   const hasArrived = async (): Promise<boolean> => {
-    await nextLoopTurn();
+    await unlessCancelled(nextLoopTurn());
     return isDone;
   };
   if (isDone || (await new TimeControl(pump).advanceUntil(hasArrived, LIMIT_MS))) return await reply;

@@ -1,5 +1,6 @@
 /** Waits on the clients' clock for what they do. Conditions are checked after every input of the nodes, and periodically. */
 
+import { boundToCall, unlessCancelled } from '../../../api/calls/cancellation.js';
 import { isPromise } from '../../../base/at-once.js';
 import { holdProcessFor, startClientTimer } from '../../../server/io/natives.js';
 
@@ -13,6 +14,7 @@ export class RealTimeWaits {
 
   /** Keeps the process alive meanwhile. @returns whether the condition held in time. */
   wait(condition: () => boolean | Promise<boolean>, timeoutMs: number): Promise<boolean> {
+    let abandon = (): void => undefined;
     const outcome = new Promise<boolean>((resolve, reject) => {
       const end = (settle: () => void): void => {
         this.#waits.delete(wait);
@@ -21,17 +23,18 @@ export class RealTimeWaits {
         settle();
       };
       const fail = (error: unknown): void => end(() => reject(error));
-      const wait = { fail, check: checkOf(condition, () => end(() => resolve(true)), fail) };
+      const wait = { fail, check: checkOf(boundToCall(condition), () => end(() => resolve(true)), fail) };
       const poll = (): void => {
         recheck = startClientTimer(RECHECK_MS, poll);
         wait.check();
       };
       const timeout = startClientTimer(Math.min(timeoutMs, LONGEST_MS), () => end(() => resolve(false)));
       let recheck = startClientTimer(RECHECK_MS, poll);
+      abandon = () => end(() => resolve(false));
       this.#waits.add(wait);
       wait.check();
     });
-    return holdProcessFor(outcome);
+    return holdProcessFor(unlessCancelled(outcome, abandon));
   }
 
   check(): void {

@@ -1,5 +1,6 @@
 /** Fast-forward: fires what is due in order, and lets sockets settle wherever something went over them. */
 
+import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn } from '../../../server/io/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -74,7 +75,7 @@ export class TimeControl implements BackendTime {
     const targetMs = this.nowMs + aheadMs;
     await this.#withTimelyExpiry(() =>
       timers === null
-        ? this.#advance(targetMs, skipsIdle, () => true)
+        ? this.#advance(targetMs, skipsIdle, goesOnUnlessCancelled)
         : this.#advanceInStep(targetMs, timers, undefined, skipsIdle),
     );
     await this.settle(timers);
@@ -157,6 +158,7 @@ export class TimeControl implements BackendTime {
   async #begin(timers: SteppedTimers | null): Promise<void> {
     this.#mostTurns = MAX_TURNS;
     await this.settle(timers);
+    assertNotCancelled();
   }
 
   /**
@@ -174,6 +176,7 @@ export class TimeControl implements BackendTime {
     const blindStepMs = Math.max(1, Math.ceil(totalMs / BLIND_STEPS));
     let fakeMs = 0;
     for (let elapsedMs = 0; elapsedMs < totalMs && !this.#pump.isStopped; ) {
+      assertNotCancelled();
       const toFake = timers.msToNext();
       const fakeDueMs = toFake === null ? totalMs : fakeMs + (toFake ?? blindStepMs);
       // A clock that follows the faked Date advances with it.
@@ -214,7 +217,11 @@ export class TimeControl implements BackendTime {
     try {
       await advance();
     } finally {
-      if (--this.#advances === 0) this.idleTime?.expireOnTime(false);
+      if (--this.#advances === 0) {
+        this.idleTime?.expireOnTime(false);
+        // The next advance must not make up for one that was cancelled.
+        this.#targetMs = 0;
+      }
     }
   }
 
@@ -243,6 +250,11 @@ export class TimeControl implements BackendTime {
     this.#sinceTurn = 0;
     return nextLoopTurn();
   }
+}
+
+function goesOnUnlessCancelled(): boolean {
+  assertNotCancelled();
+  return true;
 }
 
 function assertBeforeTheEnd(fromMs: number, durationMs: number): void {

@@ -1,7 +1,9 @@
 /** The time of a cluster, and waiting for what happens in it. */
 
+import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
 import { invalid } from '../../../base/arguments.js';
+import { isPromise } from '../../../base/at-once.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../../base/duration.js';
 import { limitOf } from '../../../base/limit.js';
 import { TimersInStep } from '../../../server/io/fake-timers.js';
@@ -93,7 +95,7 @@ export class Time {
   async runUntil(condition: Condition, options: WaitOptions = {}, call = 'runUntil()'): Promise<boolean> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
     const held = await withPredicate(this.#kit, condition, (holds) =>
-      this.#control.advanceUntil(holds, limitMs, inStep(options)),
+      this.#control.advanceUntil(cancellable(holds), limitMs, inStep(options)),
     );
     this.#kit.assertRunning();
     return held;
@@ -203,6 +205,15 @@ export class Time {
     this.#virtual.turnsElsewhere.add(turn);
     return () => void this.#virtual.turnsElsewhere.delete(turn);
   }
+}
+
+/** Every backend asks the condition after each step, so this ends the wait of a cancelled call. */
+function cancellable(holds: () => boolean | Promise<boolean>): () => boolean | Promise<boolean> {
+  return () => {
+    assertNotCancelled();
+    const answer = holds();
+    return isPromise(answer) ? unlessCancelled(answer) : answer;
+  };
 }
 
 function inStep({ timers }: StepOptions): TimersInStep | null {

@@ -1,5 +1,6 @@
 /** Adds, removes and replaces nodes, and redistributes their slots. */
 
+import { uninterrupted, unlessCancelled } from '../../../api/calls/cancellation.js';
 import { invalid, show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { readVersion } from '../../../server/releases/read-version.js';
@@ -41,7 +42,7 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
     if (instance.settled !== undefined) await instance.settled();
     kit.addresses.assign(node);
   } catch (error) {
-    await node.kill();
+    await uninterrupted(() => node.kill());
     await instance.ports.close();
     kit.topology.drop(instance);
     if (error instanceof ConfigError)
@@ -142,7 +143,7 @@ export async function rollingReplace(
     await removeNode(kit, replaced);
     await kit.time.waitFor('ok');
     steps.push({ replaced, by });
-    await onStep?.({ replaced, by });
+    await unlessCancelled(Promise.resolve(onStep?.({ replaced, by })));
   }
   return steps;
 }

@@ -41,7 +41,12 @@ import type { SlotMove } from './moves/slot-move.js';
 export class Cluster extends Deployment {
   static {
     acrossBuilds(Cluster, 'Cluster');
-    checkCalls(Cluster, '', ({ parts }) => parts);
+    checkCalls(
+      Cluster,
+      '',
+      ({ parts }) => parts.calls,
+      ({ parts }) => parts,
+    );
   }
 
   /** @internal */

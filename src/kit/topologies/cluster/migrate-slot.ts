@@ -1,6 +1,7 @@
 /** Starts the migration of one slot, key by key or atomically. */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
+import { uninterrupted } from '../../../api/calls/cancellation.js';
 import { checkValue } from '../../../api/check-value.js';
 import { movePoint } from '../../../api/methods/topology.js';
 import { invalid } from '../../../base/arguments.js';
@@ -24,7 +25,7 @@ export async function migrateSlotAtomically(
   try {
     await move.begin(options.pauseAt);
   } catch (error) {
-    await move.abort().catch(() => undefined);
+    await uninterrupted(() => move.abort()).catch(() => undefined);
     throw error;
   }
   return move;
@@ -43,7 +44,8 @@ export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions):
     else await move.continueTo(pauseAt);
   } catch (error) {
     // The caller gets no handle with which to abort it.
-    if (move.state !== 'node-dst' && move.state !== 'node-src') await move.abort().catch(() => undefined);
+    if (move.state !== 'node-dst' && move.state !== 'node-src')
+      await uninterrupted(() => move.abort()).catch(() => undefined);
     throw error;
   }
   return move;

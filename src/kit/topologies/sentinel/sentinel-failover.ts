@@ -1,5 +1,6 @@
 /** Makes the Sentinels fail over, and waits for their result. */
 
+import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import type { FailoverResultOf } from '../../../api/types/topology.js';
 import { invalid } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
@@ -40,6 +41,7 @@ export async function failOver(
   const { topology, time, links } = kit;
   const { mode = 'force', to, oldMaster } = options;
   await time.settle();
+  assertNotCancelled();
   const plan = planOf(kit, options);
   const { demoted, candidates } = plan;
   const startMs = time.now();

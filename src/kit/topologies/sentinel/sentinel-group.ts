@@ -26,7 +26,12 @@ import { SentinelTopology } from './sentinel-topology.js';
  */
 export class SentinelGroup extends Deployment {
   static {
-    checkCalls(SentinelGroup, '', ({ parts }) => parts);
+    checkCalls(
+      SentinelGroup,
+      '',
+      ({ parts }) => parts.calls,
+      ({ parts }) => parts,
+    );
   }
 
   /** @internal */

@@ -1,5 +1,6 @@
 /** Promotes a replica of a standalone server with the commands that an operator would use. */
 
+import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import type { FailoverResultOf } from '../../../api/types/topology.js';
 import { invalid } from '../../../base/arguments.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
@@ -23,6 +24,7 @@ export async function failOver(
 ): Promise<FailoverResultOf<TestNode, Partition>> {
   const { topology, time, links, members } = kit;
   await time.settle();
+  assertNotCancelled();
   const demoted = topology.primary;
   const promoted = candidateOf(kit, options.to);
   const isReachable = demoted.state === 'running' && !links.separates('replication', demoted, promoted);

@@ -26,7 +26,12 @@ import { StandaloneTopology } from './standalone-topology.js';
 export class Server extends Deployment {
   static {
     acrossBuilds(Server, 'Server');
-    checkCalls(Server, '', ({ parts }) => parts);
+    checkCalls(
+      Server,
+      '',
+      ({ parts }) => parts.calls,
+      ({ parts }) => parts,
+    );
   }
 
   /** @internal */

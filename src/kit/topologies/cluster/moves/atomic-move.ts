@@ -37,7 +37,7 @@ const LIMIT_MS = 60_000;
  */
 export class AtomicMove implements AsyncDisposable {
   static {
-    checkCalls(AtomicMove, 'move.');
+    checkCalls(AtomicMove, 'move.', (move) => move.#kit.calls);
   }
 
   readonly slot: number;

@@ -1,5 +1,6 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
 
+import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
 import { SlotBitmap, slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
 import { nextLoopTurn, realNowMs } from '../../../../server/io/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
@@ -40,6 +41,7 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
     const slots = candidates.slice(0, end < 0 ? undefined : end).slice(0, isEmpty ? undefined : GROUP_SIZE);
     kit.assertRunning();
+    assertNotCancelled();
     if (!isEmpty) await moveGroup(kit, from, to, slots);
     else if (from.instance.builtIn === null) await moveEmptyGroupOnServers(kit, from, to, slots);
     else {

@@ -18,7 +18,7 @@ import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
  */
 export class SlotMove implements AsyncDisposable {
   static {
-    checkCalls(SlotMove, 'move.');
+    checkCalls(SlotMove, 'move.', (move) => move.#kit.calls);
   }
 
   readonly slot: number;

@@ -1,18 +1,18 @@
 /** Tracks the tests that are using a deployment, so that a hook never resets it under one of them. */
-import type { StartingTest } from './test-hooks.js';
+import type { RunningTest } from './runners/running-test.js';
 
 /** By deployment: suites of one process share the handle of a shared cluster. */
-const trackers = new WeakMap<object, RunningTests>();
+const trackers = new WeakMap<object, ResetGuard>();
 
-export class RunningTests {
-  readonly #running = new Set<StartingTest>();
+export class ResetGuard {
+  readonly #running = new Set<RunningTest>();
   /** The latest preparation. It never rejects. */
   #prepared: Promise<unknown> = Promise.resolve();
   #hasHadTests = false;
   #hasWarned = false;
 
-  static of(deployment: object): RunningTests {
-    const tracker = trackers.get(deployment) ?? new RunningTests();
+  static of(deployment: object): ResetGuard {
+    const tracker = trackers.get(deployment) ?? new ResetGuard();
     trackers.set(deployment, tracker);
     return tracker;
   }
@@ -26,10 +26,11 @@ export class RunningTests {
    * Runs `prepare` for a test, unless another test is running.
    * @param call names the hook in the warning about concurrent tests.
    */
-  async begin(call: string, test: StartingTest, prepare: () => Promise<void>): Promise<void> {
+  async begin(call: string, test: RunningTest, prepare: () => Promise<void>): Promise<void> {
     const others = [...this.#running].filter(({ identity }) => identity !== test.identity);
     this.#hasHadTests = true;
-    if (test.onEnd(() => this.#running.delete(test))) this.#running.add(test);
+    test.onEnd(() => this.#running.delete(test));
+    if (test.willEnd) this.#running.add(test);
     if (others.length === 0) return await this.#run(prepare);
     if (!others.every((other) => isSubtest(test, other))) this.warnOfConcurrency(call);
     await this.#prepared;
@@ -52,6 +53,6 @@ export class RunningTests {
   }
 }
 
-function isSubtest(test: StartingTest, parent: StartingTest): boolean {
+function isSubtest(test: RunningTest, parent: RunningTest): boolean {
   return parent.path !== undefined && test.path?.startsWith(`${parent.path} > `) === true;
 }

@@ -1,0 +1,120 @@
+/** The pending calls of one handle, and whom they belong to. Every asynchronous method passes through run(). */
+import { type CallSite, callerLineOf } from '../../base/call-site.js';
+import { currentCall, currentCaller, runAs, trackCallers } from './caller.js';
+import { cancelled } from './cancelled-error.js';
+import { type Caller, type Owner, PendingCall } from './pending-call.js';
+
+/** Real time for which the last steps of cancelled calls are waited for. Only a real server that hangs needs it. */
+const MAX_UNWIND_MS = 5000;
+
+type StartTimer = (delayMs: number, run: () => void) => { cancel(): void };
+
+export class PendingCalls {
+  /** The running tests that use this handle. */
+  readonly owners = new Set<Owner>();
+  /** Takes the place of `describeNodes` while the application is in virtual time. */
+  describeVirtualTime: (() => string) | null = null;
+  readonly #describeNodes: () => string;
+  /** Each with a promise that resolves after its last step. */
+  readonly #pending = new Map<PendingCall, Promise<void>>();
+  readonly #startRealTimer: StartTimer;
+
+  /** @param describeNodes what else a test may be waiting for, as lines of text. */
+  constructor(startRealTimer: StartTimer, describeNodes = (): string => '') {
+    this.#startRealTimer = startRealTimer;
+    this.#describeNodes = describeNodes;
+  }
+
+  /** Refuses what the code of a cancelled call or of a failed test still asks for. @throws RedisTestClusterError CANCELLED */
+  admit(): void {
+    const caller = currentCaller();
+    if (caller?.kind === 'call' && caller.cancellation !== null) throw caller.cancellation;
+    if (caller?.kind === 'test' && caller.isAbandoned)
+      throw cancelled('the test that made this call has failed and ended');
+  }
+
+  /** Rejects as soon as the call is cancelled. Its steps then stop at their next wait: see cancellation.ts. */
+  run<Result>(
+    name: string,
+    site: CallSite,
+    steps: (call: PendingCall) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      this.admit();
+      const caller = currentCaller();
+      const call = new PendingCall(name, site, caller, this.#ownersFor(caller));
+      call.isShielded = caller?.kind === 'call' && caller.isShielded;
+      call.onCancel(reject);
+      const stopTracking = trackCallers();
+      const end = (): void => {
+        call.end();
+        this.#pending.delete(call);
+        stopTracking();
+      };
+      // Registered before its first step, which may make further calls.
+      this.#pending.set(call, Promise.resolve());
+      const outcome = runAs(call, () => {
+        try {
+          return Promise.resolve(steps(call));
+        } catch (error) {
+          return Promise.reject(error);
+        }
+      });
+      this.#pending.set(call, outcome.then(end, end));
+      outcome.then(resolve, reject);
+    });
+  }
+
+  /** Cancels the calls of which `owner` is the last owner. @param reason completes "cancelled, because". */
+  cancelOwnedBy(owner: Owner, reason: string): void {
+    this.#cancel(reason, ({ owners }) => owners.delete(owner) && owners.size === 0);
+  }
+
+  /** Cancels one call, and those that it has made. */
+  cancel(call: PendingCall, reason: string): void {
+    this.#cancel(reason, (one) => one.isPartOf(call));
+  }
+
+  /** Cancels every call, except those from within which this is called. */
+  cancelAll(reason: string): void {
+    const current = currentCall();
+    this.#cancel(reason, (call) => current?.isPartOf(call) !== true);
+  }
+
+  /** Resolves when the cancelled calls have taken their last steps. Null if there are none. */
+  unwinding(): Promise<void> | null {
+    const current = currentCall();
+    const ends = [...this.#pending].flatMap(([call, end]) =>
+      call.cancellation === null || current?.isPartOf(call) === true ? [] : [end],
+    );
+    if (ends.length === 0) return null;
+    return new Promise((resolve) => {
+      const limit = this.#startRealTimer(MAX_UNWIND_MS, resolve);
+      void Promise.all(ends).then(() => {
+        limit.cancel();
+        resolve();
+      });
+    });
+  }
+
+  /** What a test that has timed out may be waiting for. */
+  describe(): string {
+    const lines = [...this.#pending.keys()]
+      .filter((call) => call.cancellation === null && !call.isStep)
+      .map(({ name, site }) => `  ${name} ${callerLineOf(site)}`);
+    const calls = lines.length === 0 ? ['pending calls: none'] : ['pending calls:', ...new Set(lines)];
+    return [...calls, (this.describeVirtualTime ?? this.#describeNodes)()].join('\n').trimEnd();
+  }
+
+  /** Where the runner does not tell which test is calling, a call belongs to all that are running. */
+  #ownersFor(caller: Caller): Iterable<Owner> {
+    if (caller?.kind === 'call' && this.#pending.has(caller)) return caller.owners;
+    if (caller?.kind === 'test' && this.owners.has(caller)) return [caller];
+    return caller?.kind === 'file' ? [] : this.owners;
+  }
+
+  #cancel(reason: string, applies: (call: PendingCall) => boolean): void {
+    const calls = [...this.#pending.keys()].filter(applies);
+    for (const call of calls) call.cancel(cancelled(reason));
+  }
+}

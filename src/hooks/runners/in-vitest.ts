@@ -1,0 +1,100 @@
+/** The running test in vitest, from what vitest passes to hooks. This file does not import vitest. */
+import { createRequire } from 'node:module';
+import { addToError, RunningTest } from './running-test.js';
+
+/** The fields of a test of vitest that are used here. */
+interface VitestTask {
+  readonly context: VitestContext;
+  readonly result?: { readonly errors?: readonly unknown[] | undefined } | undefined;
+}
+
+interface VitestContext {
+  readonly task: object;
+  readonly signal?: AbortSignal;
+  onTestFinished(callback: () => Promise<void>): void;
+}
+
+interface VitestSuite {
+  readonly result?: { readonly hooks?: { readonly beforeAll?: string } };
+}
+
+interface VitestRunnerClass {
+  readonly prototype: object;
+}
+
+const tests = new WeakMap<object, RunningTest>();
+const hookedRunners = new WeakSet<object>();
+/** Called before the function of every test. */
+export const beforeVitestFunctions = new Set<(context: VitestContext) => Promise<void>>();
+
+export function isVitestContext(given: unknown): given is VitestContext {
+  return typeof Object(given).onTestFinished === 'function';
+}
+
+/** @param context of a test that has not begun its onTestFinished() callbacks. */
+export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): RunningTest {
+  const known = tests.get(task);
+  if (known !== undefined) return known;
+  const test = new RunningTest();
+  const errors = (): readonly unknown[] => (task as VitestTask).result?.errors ?? [];
+  // Those of earlier attempts.
+  const earlier = errors().length;
+  const fail = (error: unknown): void =>
+    addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message)));
+  const onAbort = (): void => fail(signal?.reason);
+  // These callbacks run after the hooks and fixtures, and the first one runs last.
+  onTestFinished(async () => {
+    signal?.removeEventListener('abort', onAbort);
+    if (errors().length > earlier) fail(errors()[earlier]);
+    tests.delete(task);
+    await test.end();
+  });
+  signal?.addEventListener('abort', onAbort);
+  tests.set(task, test);
+  return test;
+}
+
+/** Makes vitest run each test's function through RunningTest.run(). A runner with a runTask() of its own is left alone. */
+export function ownVitestFunctions(
+  { prototype }: VitestRunnerClass,
+  functionOf: (task: never) => () => unknown,
+): void {
+  if (hookedRunners.has(prototype)) return;
+  hookedRunners.add(prototype);
+  const inherited = Reflect.get(prototype, 'runTask') as ((task: VitestTask) => unknown) | undefined;
+  Reflect.set(prototype, 'runTask', async function (this: unknown, task: VitestTask): Promise<void> {
+    const test = vitestTestOf(task.context);
+    for (const prepare of beforeVitestFunctions) await prepare(task.context);
+    await test.run(() =>
+      inherited === undefined ? functionOf(task as never)() : inherited.call(this, task),
+    );
+  });
+}
+
+/** The same for code that must not import vitest. It does nothing in other runners. */
+export function ownFunctionsOfGlobalVitest(): void {
+  const { __vitest_index__: index, __vitest_worker__: worker } = globalThis as {
+    __vitest_index__?: { TestRunner?: VitestRunnerClass & { getTestFn(task: never): () => unknown } };
+    __vitest_worker__?: { filepath?: string; config: { pool?: string } };
+  };
+  if (index?.TestRunner !== undefined) ownVitestFunctions(index.TestRunner, index.TestRunner.getTestFn);
+  // In a vm, require() would load a second copy of vitest 3.
+  else if (worker?.filepath !== undefined && worker.config.pool?.startsWith('vm') !== true) {
+    try {
+      const load = createRequire(worker.filepath);
+      ownVitestFunctions(load('vitest/runners').VitestTestRunner, load('vitest/suite').getFn);
+    } catch {
+      // Pending calls still end with their test. Only those that it makes later are not refused.
+    }
+  }
+}
+
+/** The suite among the arguments of a beforeAll() or afterAll() hook of vitest. */
+export function vitestSuiteAmong(args: readonly unknown[]): VitestSuite | undefined {
+  return args.find((arg) => Object(arg).type === 'suite' && Array.isArray(Object(arg).tasks)) as VitestSuite;
+}
+
+/** After the afterAll() hooks, vitest calls the functions that the beforeAll() hooks returned, if none of them failed. */
+export function callsCleanupsOf(suite: VitestSuite | undefined): boolean {
+  return suite?.result?.hooks?.beforeAll === 'pass';
+}

@@ -1,0 +1,132 @@
+/** Registers hooks so that they behave alike in every runner: the nodes start before the user's later hooks and stop after all. */
+import { AsyncResource } from 'node:async_hooks';
+import { currentJestTest, followJest, onConcurrentJestTest, runLastInJest } from './in-jest.js';
+import { isMochaContext, mochaTestOf, runLastInMocha } from './in-mocha.js';
+import { holdingNodeTestHooks, isInNodeTestHook, isNodeTestContext, nodeTestOf } from './in-node-test.js';
+import {
+  callsCleanupsOf,
+  isVitestContext,
+  ownFunctionsOfGlobalVitest,
+  vitestSuiteAmong,
+  vitestTestOf,
+} from './in-vitest.js';
+import { RunningTest } from './running-test.js';
+
+type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
+type Work = () => Promise<void>;
+
+interface RunnerHooks {
+  readonly before: Hook;
+  readonly after: Hook;
+  readonly beforeEach: Hook | undefined;
+  readonly afterEach: Hook | undefined;
+  /** Its hooks are named as in Jest, vitest and Bun, and take a timeout as their second argument. */
+  readonly isLikeJest: boolean;
+}
+
+export interface FoundHooks {
+  /**
+   * Runs `begin` before the tests of the file or suite, and `end` after its other after-hooks.
+   * @param timeoutMs replaces the runner's timeout for `begin`.
+   */
+  around(begin: Work, end: Work, timeoutMs?: number): void;
+  /** Does nothing if the hook was not passed. @param run `isInHook` is false for a concurrent test of Jest, which has no hooks. */
+  beforeEach(run: (test: RunningTest, isInHook: boolean) => Promise<void>): void;
+}
+
+// The hooks below declare no parameter: Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
+export function registrationOf(hooks: RunnerHooks): FoundHooks {
+  const isJest = hooks.isLikeJest && followJest();
+  ownFunctionsOfGlobalVitest();
+  let moveEndBehindOthers = (): void => undefined;
+  return {
+    around: (begin, end, timeoutMs) => {
+      moveEndBehindOthers = registerAround(hooks, begin, end, timeoutMs);
+    },
+    beforeEach: (run) => {
+      const { beforeEach } = hooks;
+      if (beforeEach === undefined) return;
+      const counted = countedTests(isJest ? undefined : hooks);
+      let isFirst = true;
+      if (isJest) onConcurrentJestTest.add((test) => run(test, false));
+      beforeEach(function (this: unknown) {
+        // A file with a top-level await may have defined hooks after the start.
+        if (isFirst && isInNodeTestHook()) moveEndBehindOthers();
+        isFirst = false;
+        // biome-ignore lint/complexity/noArguments: see above.
+        return run(testOf(this, arguments[0]) ?? counted(), true);
+      });
+    },
+  };
+}
+
+/** @returns a function that defines the after-hook again, for node:test, which runs them in the order of their definition. */
+function registerAround(
+  hooks: RunnerHooks,
+  begin: Work,
+  end: Work,
+  timeoutMs: number | undefined,
+): () => void {
+  const { before, after, isLikeJest } = hooks;
+  // node:test adds a hook to the suite of the async resource that defines it.
+  const suite = new AsyncResource('redis-test-cluster');
+  let latestHook = 0;
+  const defineAfterHook = (): void => {
+    const own = ++latestHook;
+    const hook = async function (this: unknown): Promise<void> {
+      // biome-ignore lint/complexity/noArguments: see above.
+      if (own !== latestHook || callsCleanupsOf(vitestSuiteAmong([...arguments]))) return;
+      if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
+    };
+    runLastInJest(hook);
+    suite.runInAsyncScope(() => after(hook));
+  };
+  const beforeHook = async function (
+    this: { timeout?(ms: number): unknown } | undefined,
+  ): Promise<Work | undefined> {
+    // node:test has no default timeout.
+    if (timeoutMs !== undefined && !isLikeJest && typeof this?.timeout === 'function')
+      this.timeout(timeoutMs);
+    const isNodeTest = isInNodeTestHook();
+    await holdingNodeTestHooks(begin);
+    if (isNodeTest) defineAfterHook();
+    // biome-ignore lint/complexity/noArguments: see above.
+    return vitestSuiteAmong([...arguments]) === undefined ? undefined : end;
+  };
+  const timeout = timeoutMs !== undefined && isLikeJest ? [timeoutMs] : [];
+  (before as (...args: unknown[]) => unknown)(beforeHook, ...timeout);
+  defineAfterHook();
+  return defineAfterHook;
+}
+
+/** @param self and @param context are what a beforeEach hook was called with. */
+function testOf(self: unknown, context: unknown): RunningTest | undefined {
+  if (isVitestContext(context)) return vitestTestOf(context);
+  if (isNodeTestContext(context)) return nodeTestOf(context);
+  return isMochaContext(self) ? mochaTestOf(self) : currentJestTest();
+}
+
+/** Bun does not tell a hook which test it runs for, so beginnings and ends are only counted. */
+function countedTests(hooks: RunnerHooks | undefined): () => RunningTest {
+  const afterEach = hooks?.isLikeJest === true ? hooks.afterEach : undefined;
+  if (afterEach === undefined) return () => Object.assign(new RunningTest(), { willEnd: false });
+  const running: RunningTest[] = [];
+  let ended: RunningTest[] = [];
+  afterEach(async () => {
+    const test = running.pop();
+    if (test === undefined) return;
+    test.release();
+    ended.push(test);
+    // It is not known which of them has ended, so their calls last until all have.
+    if (running.length > 0) return;
+    const all = ended;
+    ended = [];
+    for (const one of all) await one.end();
+  });
+  return () => {
+    // Every hook of one test finds the same number of other tests running.
+    const test = new RunningTest(running.length);
+    running.push(test);
+    return test;
+  };
+}

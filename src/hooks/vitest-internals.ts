@@ -1,0 +1,53 @@
+/** What vitest 3.2 exports from `vitest/suite` and `vitest/runners`, and later releases as members of `TestRunner`. */
+import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
+import * as vitest from 'vitest';
+
+interface SuiteHooks {
+  readonly afterAll: (() => Promise<void>)[];
+  readonly beforeEach: ((context: TestContext) => unknown)[];
+}
+
+interface Internals {
+  readonly Runner: { readonly prototype: object };
+  hooksOf(suite: RunnerTestSuite): SuiteHooks;
+  functionOf(task: never): () => unknown;
+  /** The collector of the describe block that is being defined. At the top of a file it has no suite. */
+  currentCollector(): { readonly suite?: RunnerTestSuite };
+}
+
+/** The part of a worker's state that is used here. Vitest 3 to 5 have no public way to get the running file. */
+interface WorkerState {
+  readonly current?: RunnerTask;
+  readonly config: { readonly sequence: { readonly hooks: string } };
+}
+
+export const internals: Internals = await loadInternals();
+
+export function workerState(): WorkerState | undefined {
+  return Reflect.get(globalThis, '__vitest_worker__') as WorkerState | undefined;
+}
+
+/** Runs `stop` after the suite's own afterAll() hooks. Unlike afterAll(), it works while tests run. */
+export function afterHooksOf(suite: RunnerTestSuite, stop: () => Promise<void>): void {
+  const { afterAll } = internals.hooksOf(suite);
+  if (workerState()?.config.sequence.hooks === 'stack') afterAll.unshift(stop);
+  else afterAll.push(stop);
+}
+
+async function loadInternals(): Promise<Internals> {
+  const Runner = Reflect.get(vitest as object, 'TestRunner');
+  if (Runner !== undefined) {
+    const { getSuiteHooks, getTestFn, getCurrentSuite } = Runner;
+    return { Runner, hooksOf: getSuiteHooks, functionOf: getTestFn, currentCollector: getCurrentSuite };
+  }
+  // Computed, because vitest 5 lacks these entries and bundlers would look for them.
+  const load = (entry: string) => import(['vitest', entry].join('/'));
+  const { getHooks, getFn, getCurrentSuite } = await load('suite');
+  const { VitestTestRunner } = await load('runners');
+  return {
+    Runner: VitestTestRunner,
+    hooksOf: getHooks,
+    functionOf: getFn,
+    currentCollector: getCurrentSuite,
+  };
+}
