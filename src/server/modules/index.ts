@@ -5,12 +5,14 @@ import type { RedisVersion } from '../releases/releases.js';
 import { inValkey, perRelease, since } from '../releases/since.js';
 import { bloomModule } from './bloom/module.js';
 import { jsonModule } from './json/module.js';
+import { timeSeriesModule } from './timeseries/module.js';
 import { vectorSetModule } from './vector-set/module.js';
 
 /** By their names in the option `modules`. */
 const OPTIONAL_MODULES = {
   json: jsonModule,
   bloom: bloomModule,
+  timeseries: timeSeriesModule,
 };
 
 /** Valkey reports its scripting engine as a module. */

@@ -76,6 +76,12 @@ export function mayReadEveryKey(
   });
 }
 
+/** For a key that a command finds by itself. */
+export function mayReadKey({ user }: AclClient, key: ByteString): boolean {
+  if (user == null || user.isUnrestricted) return true;
+  return user.allSelectors.some((selector) => selector.allKeys || allowsKey(selector, key, ['access']));
+}
+
 /** A PSUBSCRIBE pattern must equal a rule literally. */
 export function allowsChannel(
   patterns: readonly ByteString[],

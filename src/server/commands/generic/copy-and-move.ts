@@ -77,7 +77,9 @@ function runCopy(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (isTaken && !replaces) return 0;
   if (isModuleValue(value) && !value.moduleType.allowsCopy) return NOT_FOR_MODULE_KEY;
   if (isTaken) target.delete(to);
-  target.set(to, copyOfValue(copiedPart(context, value)));
+  const copied = copyOfValue(copiedPart(context, value));
+  if (isModuleValue(copied)) copied.onCopied?.();
+  target.set(to, copied);
   if (expiresAtMs !== null) target.setExpiry(to, expiresAtMs);
   target.signalModified(to);
   notifyIn(context, target, 'copy_to', to);

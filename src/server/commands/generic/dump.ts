@@ -8,7 +8,7 @@ import {
   versionOfPayload,
 } from '../../rdb/dump-payload.js';
 import { isForeignType } from '../../rdb/rdb-file.js';
-import { RdbFormatError } from '../../rdb/rdb-format-error.js';
+import { RdbFormatError, UnsupportedValueError } from '../../rdb/rdb-format-error.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -127,6 +127,7 @@ function valueOfPayload(context: CommandContext, bulk: Bulk): StoredValue | Erro
   try {
     return readDumpPayload(payload, valueLimitsOf(context.node));
   } catch (error) {
+    if (error instanceof UnsupportedValueError) return new ErrorReply(`ERR ${error.message}`);
     if (error instanceof RdbFormatError) return BAD_DATA_FORMAT;
     throw error;
   }

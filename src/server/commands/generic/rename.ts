@@ -1,5 +1,5 @@
 /** RENAME and RENAMENX. https://redis.io/docs/latest/commands/rename/ */
-import { typeOfValue } from '../../keyspace/values/stored-value.js';
+import { isModuleValue, typeOfValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NO_SUCH_KEY } from '../../resp/errors/index.js';
 import { OK, type Reply } from '../../resp/reply.js';
@@ -24,6 +24,7 @@ function renameKey(context: CommandContext, argv: readonly ByteString[], replace
   db.set(to, value);
   if (expiresAtMs !== null) db.setExpiry(to, expiresAtMs);
   db.delete(from);
+  if (isModuleValue(value)) value.onRenamed?.(from, to, (key) => db.peekStored(key));
   db.signalRenamed(from, to);
   context.notify('g', 'rename_from', from);
   context.notify('g', 'rename_to', to);

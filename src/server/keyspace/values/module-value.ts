@@ -51,6 +51,12 @@ export abstract class ModuleValue {
   /** Writes what `moduleType.read` reads. */
   abstract write(fields: ModuleWriter): void;
 
+  /** Called on the new value that COPY has made. */
+  onCopied?(): void;
+
+  /** Called after RENAME, for a value that other keys of its database refer to. */
+  onRenamed?(from: ByteString, to: ByteString, valueAt: (key: ByteString) => unknown): void;
+
   /** For DEBUG DIGEST: the elements in any order, each as its parts. Without it, the written fields are hashed. */
   digestElements?(): Iterable<readonly (ByteString | Uint8Array)[]>;
 }

@@ -1,0 +1,96 @@
+/** Keeps the destinations of a series' rules up to date. */
+import type { CommandContext } from '../../commands/context.js';
+import type { Span } from './arguments.js';
+import { Bucket, bucketStart, shownStart } from './bucket.js';
+import { destinationsOf, type Keyed, type Link, sourceOf } from './links.js';
+import { withNeighbours } from './range.js';
+import type { Sample } from './samples.js';
+import type { Rule, Series } from './series.js';
+
+/** Call it after a sample was stored that is newer than all others. */
+export function compactAppended(context: CommandContext, source: Keyed, sample: Sample): void {
+  for (const { rule, key, series } of destinationsOf(context, source)) {
+    const start = bucketStart(sample.time, rule);
+    if (rule.hasBegun && start > rule.open.start) {
+      const closed = rule.open;
+      closed.after = sample;
+      const result = resultOf(rule, closed);
+      if (result !== undefined) {
+        series.store(result);
+        context.db.signalModified(key, 0);
+        context.notify('d', 'ts.add:dest', key);
+      }
+      rule.open = new Bucket(start);
+      rule.open.before = closed.last;
+    }
+    rule.hasBegun = true;
+    rule.open.start = start;
+    rule.open.add(sample);
+  }
+}
+
+/** Call it after a late or repeated sample was stored. */
+export function compactChanged(context: CommandContext, source: Keyed, time: bigint): void {
+  for (const link of destinationsOf(context, source)) {
+    const { rule } = link;
+    const start = bucketStart(time, rule);
+    if (start >= newestStart(source.series, rule)) rule.open = bucketAt(source.series, rule, start);
+    else {
+      computeAgain(source.series, link, start);
+      context.db.signalModified(link.key, 0);
+    }
+  }
+}
+
+/** Call it after the samples were deleted. The buckets at both ends are computed again, and the newest one is open again. */
+export function compactDeleted(context: CommandContext, source: Keyed, { from, to }: Span): void {
+  for (const link of destinationsOf(context, source)) {
+    const { rule, series, key } = link;
+    const [first, last, open] = [
+      bucketStart(from, rule),
+      bucketStart(to, rule),
+      newestStart(source.series, rule),
+    ];
+    for (const start of new Set([first, last])) if (start < open) computeAgain(source.series, link, start);
+    series.delete({ from: first + rule.duration, to: last - 1n });
+    if (last >= open) {
+      series.delete({ from: open, to: rule.open.start });
+      rule.open = bucketAt(source.series, rule, open);
+      rule.hasBegun &&= source.series.newest !== undefined;
+    }
+    context.db.signalModified(key, 0);
+  }
+}
+
+/** What LATEST adds to a destination: the result of the bucket that is still open. */
+export function openSampleOf(context: CommandContext, destination: Keyed): Sample | undefined {
+  const link = sourceOf(context, destination);
+  return link?.rule.hasBegun ? resultOf(link.rule, link.rule.open) : undefined;
+}
+
+function newestStart(source: Series, rule: Rule): bigint {
+  return bucketStart(source.newest?.time ?? 0n, rule);
+}
+
+function bucketAt(source: Series, { duration, aggregator }: Rule, start: bigint): Bucket {
+  const bucket = new Bucket(start);
+  const span = { from: start, to: start + duration - 1n };
+  for (const sample of source.within(span)) bucket.add(sample);
+  return aggregator === 'twa' ? withNeighbours(bucket, source, span) : bucket;
+}
+
+function computeAgain(source: Series, { rule, series }: Link, start: bigint): void {
+  const result = resultOf(rule, bucketAt(source, rule, start));
+  if (result !== undefined) series.backfill(result);
+  else series.delete({ from: shownStart(start), to: shownStart(start) });
+}
+
+function resultOf({ aggregator, duration }: Rule, bucket: Bucket): Sample | undefined {
+  if (!bucket.feeds(aggregator)) return undefined;
+  const { start } = bucket;
+  const value =
+    aggregator === 'twa'
+      ? bucket.timeWeightedAverage({ from: shownStart(start), to: start + duration })
+      : bucket.result(aggregator);
+  return { time: shownStart(start), value };
+}

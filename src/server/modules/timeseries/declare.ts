@@ -1,0 +1,56 @@
+/** What the commands of this module share: their declaration and the lookup of keys. */
+import type { Command } from '../../commands/command.js';
+import type { CommandFlag, KeySpec } from '../../commands/command-facts.js';
+import type { CommandContext } from '../../commands/context.js';
+import { moduleCategory } from '../../commands/known-module.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { WRONG_TYPE } from '../../resp/errors/index.js';
+import type { Reply } from '../../resp/reply.js';
+import { refuse, refuseWith, replyOf } from './arguments.js';
+import { Series } from './series.js';
+
+interface Declaration {
+  readonly name: string;
+  readonly summary: string;
+  readonly arity: number;
+  readonly flags: readonly CommandFlag[];
+  readonly keySpecs: readonly KeySpec[];
+  /** It has the ACL category `fast`. */
+  readonly isFast?: true;
+  /** @param args those after the name. */
+  run(context: CommandContext, args: readonly ByteString[]): Reply;
+}
+
+export function command({ isFast, run, ...facts }: Declaration): Command {
+  const { name, flags } = facts;
+  return {
+    ...facts,
+    since: '1.0.0',
+    group: 'module',
+    flags: flags.includes('module') ? flags : [...flags, 'module'],
+    aclCategories: name.startsWith('ts.')
+      ? [
+          flags.includes('write') ? 'write' : 'read',
+          ...(isFast ? ['fast' as const] : []),
+          moduleCategory('timeseries'),
+        ]
+      : [],
+    run: (context, argv) => replyOf(name, () => run(context, argv.slice(1))),
+  };
+}
+
+/** Null: no key. Undefined: a key of another type. */
+export function peekSeries({ db, command }: CommandContext, key: ByteString): Series | null | undefined {
+  const value = command.isWrite ? db.lookupWrite(key) : db.lookupRead(key);
+  if (value === undefined) return null;
+  return value instanceof Series ? value : undefined;
+}
+
+export function findSeries(context: CommandContext, key: ByteString): Series | null {
+  const series = peekSeries(context, key);
+  return series === undefined ? refuseWith(`ERR ${WRONG_TYPE.text}`) : series;
+}
+
+export function getSeries(context: CommandContext, key: ByteString): Series {
+  return findSeries(context, key) ?? refuse('the key does not exist');
+}

@@ -1,0 +1,34 @@
+/** The other ends of a series' compaction rules. A rule whose other key is gone, or no longer names this one, does not count. */
+import type { CommandContext } from '../../commands/context.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { type Rule, Series } from './series.js';
+
+export interface Keyed {
+  readonly key: ByteString;
+  readonly series: Series;
+}
+
+/** A rule, and the series at its other end. */
+export interface Link extends Keyed {
+  readonly rule: Rule;
+}
+
+function otherEnd({ db, command }: CommandContext, key: ByteString): Series | null {
+  // A write deletes an expired key first, so that replicas see the same rules.
+  const value = command.isWrite ? db.lookupWrite(key) : db.peek(key);
+  return value instanceof Series ? value : null;
+}
+
+export function destinationsOf(context: CommandContext, source: Keyed): Link[] {
+  return source.series.rules.flatMap((rule) => {
+    const series = otherEnd(context, rule.destination);
+    return series?.source === source.key ? [{ rule, key: rule.destination, series }] : [];
+  });
+}
+
+export function sourceOf(context: CommandContext, destination: Keyed): Link | null {
+  const key = destination.series.source;
+  const series = key === null ? null : otherEnd(context, key);
+  const rule = series?.rules.find((one) => one.destination === destination.key);
+  return key === null || !series || !rule ? null : { rule, key, series };
+}

@@ -1,0 +1,131 @@
+/** The arguments that TS.RANGE, TS.MRANGE and their reverse forms share. */
+import type { ByteString } from '../../resp/byte-string.js';
+import { parseDouble } from '../../resp/double.js';
+import { parseBigInteger } from '../../resp/integer.js';
+import {
+  integer,
+  notNegative,
+  oneOf,
+  refuse,
+  refuseArity,
+  type Span,
+  spanOf,
+  type Words,
+} from './arguments.js';
+import { AGGREGATORS, type Aggregator, type Grid } from './bucket.js';
+
+export interface Aggregation extends Grid {
+  readonly aggregators: readonly Aggregator[];
+  readonly fillsEmpty: boolean;
+  /** What BUCKETTIMESTAMP adds to the start. */
+  readonly shift: bigint;
+}
+
+export interface RangeQuery extends Span {
+  readonly isReversed: boolean;
+  readonly isLatest: boolean;
+  readonly count: number;
+  readonly aggregation: Aggregation | null;
+  /** In ascending order. */
+  readonly times: readonly bigint[] | null;
+  readonly values: { readonly min: number; readonly max: number } | null;
+}
+
+const MAX_AGGREGATORS = 16;
+/** Redis ignores further ones. */
+const MAX_FILTER_TIMES = 128;
+/** The halves of a bucket that each word of BUCKETTIMESTAMP adds. */
+const POSITIONS = new Map(
+  Object.entries({ '-': 0n, start: 0n, low: 0n, '~': 1n, mid: 1n, '+': 2n, end: 2n, high: 2n }),
+);
+
+/** @param args from the start of the range on. */
+export function parseRange(args: Words, isReversed: boolean): RangeQuery {
+  const span = spanOf(args.texts[0], args.texts[1]);
+  const count = countIn(args);
+  const aggregation = aggregationIn(args);
+  const alignment = alignmentIn(args, span, aggregation !== null);
+  return {
+    ...span,
+    isReversed,
+    isLatest: args.has('latest'),
+    count,
+    aggregation: aggregation && { ...aggregation, alignment },
+    values: valuesIn(args),
+    times: timesIn(args),
+  };
+}
+
+/** The two arguments after AGGREGATION. */
+export function parseBuckets([names, length]: readonly ByteString[]): Pick<
+  Aggregation,
+  'aggregators' | 'duration'
+> {
+  const duration = integer(length, "Couldn't parse AGGREGATION");
+  const aggregators = (names ?? '')
+    .split(',', MAX_AGGREGATORS + 1)
+    .map((name) => oneOf(AGGREGATORS, name) ?? refuse('Unknown aggregation type'));
+  if (aggregators.length > MAX_AGGREGATORS) refuse(`at most ${MAX_AGGREGATORS} aggregators can be given`);
+  return duration > 0n ? { aggregators, duration } : refuse('bucketDuration must be greater than zero');
+}
+
+function countIn({ words, texts }: Words): number {
+  // It is also the name of an aggregator.
+  const at = words.findIndex(
+    (word, index) => word === 'count' && !['aggregation', 'reduce'].includes(words[index - 1] ?? ''),
+  );
+  if (at < 0) return Number.POSITIVE_INFINITY;
+  const count = integer(texts[at + 1] ?? refuse('COUNT argument is missing'), "Couldn't parse COUNT");
+  return count > 0n ? Number(count) : refuse('Invalid COUNT value');
+}
+
+function aggregationIn({ words, texts }: Words): Omit<Aggregation, 'alignment'> | null {
+  const at = words.indexOf('aggregation');
+  if (at < 0) return null;
+  const buckets = parseBuckets(texts.slice(at + 1, at + 3));
+  const [emptyAt, positionAt] = [words.indexOf('empty'), words.indexOf('buckettimestamp')];
+  if (![-1, at + 3, at + 5].includes(emptyAt))
+    refuse('EMPTY flag should be the 3rd or 5th flag after AGGREGATION flag');
+  if (![-1, at + 3, at + 4].includes(positionAt))
+    refuse('BUCKETTIMESTAMP flag should be the 3rd or 4th flag after AGGREGATION flag');
+  const position = positionAt < 0 ? '-' : (words[positionAt + 1] ?? refuseArity());
+  const halves = POSITIONS.get(position) ?? refuse('unknown BUCKETTIMESTAMP parameter');
+  return { ...buckets, fillsEmpty: emptyAt >= 0, shift: (buckets.duration * halves) / 2n };
+}
+
+function alignmentIn({ words, texts }: Words, { from, to }: Span, hasAggregation: boolean): bigint {
+  const at = words.indexOf('align');
+  if (at < 0) return 0n;
+  const word = words[at + 1] ?? refuseArity();
+  const [isStart, isEnd] = [word === 'start' || word === '-', word === 'end' || word === '+'];
+  const alignment = isStart ? from : isEnd ? to : notNegative(word, 'unknown ALIGN parameter');
+  if (!hasAggregation) refuse('ALIGN parameter can only be used with AGGREGATION');
+  if (isStart && texts[0] === '-') refuse('start alignment can only be used with explicit start timestamp');
+  if (isEnd && texts[1] === '+') refuse('end alignment can only be used with explicit end timestamp');
+  return alignment;
+}
+
+function valuesIn(args: Words): RangeQuery['values'] {
+  const given = args.after('filter_by_value');
+  if (given === null) return null;
+  const [min, max] = given;
+  if (min === undefined || max === undefined)
+    return refuse('FILTER_BY_VALUE one or more arguments are missing');
+  return {
+    min: parseDouble(min) ?? refuse("Couldn't parse MIN"),
+    max: parseDouble(max) ?? refuse("Couldn't parse MAX"),
+  };
+}
+
+function timesIn(args: Words): RangeQuery['times'] {
+  const given = args.after('filter_by_ts');
+  if (given === null) return null;
+  const times = new Set<bigint>();
+  for (const text of given.slice(0, MAX_FILTER_TIMES)) {
+    const time = parseBigInteger(text);
+    if (time === null || time < 0n) break;
+    times.add(time);
+  }
+  if (times.size === 0) refuse('FILTER_BY_TS one or more arguments are missing');
+  return [...times].sort((a, b) => Number(a - b));
+}

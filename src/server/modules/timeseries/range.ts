@@ -1,0 +1,144 @@
+/** Reads a range of one series: the span, FILTER_BY_TS, FILTER_BY_VALUE, aggregation and COUNT, in this order. */
+import { earlier, later, MAX_TIME, refuse, type Span } from './arguments.js';
+import { Bucket, bucketStart, type Grid, isNumber, NO_SAMPLE, shownStart } from './bucket.js';
+import type { Aggregation, RangeQuery } from './range-query.js';
+import type { Sample } from './samples.js';
+import type { Series } from './series.js';
+
+/** With one value for each aggregator. */
+export interface Row {
+  readonly time: bigint;
+  readonly values: readonly number[];
+}
+
+const MAX_EMPTY_BUCKETS = 1_000_000;
+
+/** Counts the values that EMPTY makes up for one command, since they are not bounded by the data. */
+export class EmptyBudget {
+  #left = MAX_EMPTY_BUCKETS;
+
+  spend(values: number): void {
+    this.#left -= values;
+    if (this.#left < 0)
+      refuse(
+        `built-in nodes fill at most ${MAX_EMPTY_BUCKETS} EMPTY buckets in one reply; use longer buckets, a shorter range or COUNT`,
+      );
+  }
+}
+
+export const rowOf = ({ time, value }: Sample): Row => ({ time, values: [value] });
+
+/** @param open the open bucket of a destination, with LATEST. */
+export function readRange(
+  series: Series,
+  open: Sample | undefined,
+  query: RangeQuery,
+  budget: EmptyBudget,
+): Row[] {
+  const passesNewest = series.newest === undefined || query.to > series.newest.time;
+  if (passesNewest && losesReverseBuckets(series, open, query)) return [];
+  const samples = filtered(series, passesNewest ? open : undefined, query);
+  if (query.aggregation !== null) return aggregate(series, samples, query, query.aggregation, budget);
+  const rows: Row[] = [];
+  for (const sample of samples) if (rows.push(rowOf(sample)) >= query.count) break;
+  return rows;
+}
+
+/** Redis finds no buckets in a reverse range with LATEST that passes the newest sample of a destination and misses its open bucket. */
+function losesReverseBuckets({ source }: Series, open: Sample | undefined, query: RangeQuery): boolean {
+  const { isReversed, isLatest, aggregation, to, times, values } = query;
+  if (!isReversed || !isLatest || aggregation === null || source === null) return false;
+  return times === null && values === null && (open === undefined || open.time > to);
+}
+
+/** Gives the bucket the samples of the series that are next to the span, for twa. */
+export function withNeighbours(bucket: Bucket, series: Series, { from, to }: Span): Bucket {
+  bucket.before = firstNumber(series.within({ from: 0n, to: from - 1n }, true));
+  bucket.after = firstNumber(series.within({ from: to + 1n, to: MAX_TIME }));
+  return bucket;
+}
+
+function firstNumber(samples: Iterable<Sample>): Sample {
+  for (const sample of samples) if (isNumber(sample)) return sample;
+  return NO_SAMPLE;
+}
+
+function* filtered(series: Series, open: Sample | undefined, query: RangeQuery): Generator<Sample, void> {
+  const { from, to, isReversed, times, values } = query;
+  const isWanted = ({ value }: Sample): boolean =>
+    values === null || (value >= values.min && value <= values.max);
+  const extra =
+    open && open.time >= from && open.time <= to && (times?.includes(open.time) ?? true) && isWanted(open)
+      ? [open]
+      : [];
+  const spans = times
+    ?.filter((time) => time >= from && time <= to)
+    .map((time) => ({ from: time, to: time })) ?? [query];
+  if (isReversed) yield* extra;
+  for (const span of isReversed ? spans.reverse() : spans)
+    for (const sample of series.within(span, isReversed)) if (isWanted(sample)) yield sample;
+  if (!isReversed) yield* extra;
+}
+
+/** Each bucket with the sample that has ended it. */
+function* bucketsOf(samples: Iterable<Sample>, grid: Grid): Generator<[Bucket, Sample | undefined], void> {
+  let bucket: Bucket | null = null;
+  let end = 0n;
+  for (const sample of samples) {
+    if (bucket === null || sample.time >= end || sample.time < bucket.start) {
+      if (bucket !== null) yield [bucket, sample];
+      bucket = new Bucket(bucketStart(sample.time, grid));
+      end = bucket.start + grid.duration;
+    }
+    bucket.add(sample);
+  }
+  if (bucket !== null) yield [bucket, undefined];
+}
+
+function aggregate(
+  series: Series,
+  samples: Iterable<Sample>,
+  query: RangeQuery,
+  aggregation: Aggregation,
+  budget: EmptyBudget,
+): Row[] {
+  const { aggregators, duration, fillsEmpty, shift } = aggregation;
+  const step = query.isReversed ? -duration : duration;
+  const [behind, ahead] = query.isReversed ? (['after', 'before'] as const) : (['before', 'after'] as const);
+  const rows: Row[] = [];
+  let last = Number.NaN;
+  let previous: Bucket | undefined;
+
+  /** Within the range, the neighbours are the samples that have passed the filters. */
+  const timeWeighted = (bucket: Bucket, following?: Sample): number => {
+    const [from, end] = [later(bucket.start, query.from), bucket.start + duration];
+    withNeighbours(bucket, series, { from, to: earlier(end - 1n, query.to) });
+    if (bucket.count > 0 && previous !== undefined) bucket[behind] = previous.last;
+    if (bucket.count > 0 && following !== undefined) bucket[ahead] = following;
+    return bucket.timeWeightedAverage({ from, to: earlier(end, query.to) });
+  };
+  const add = (bucket: Bucket, following?: Sample): void => {
+    if (bucket.count > 0) last = bucket.last.value;
+    const values = aggregators.map((aggregator) =>
+      aggregator === 'twa'
+        ? timeWeighted(bucket, following)
+        : aggregator === 'last'
+          ? last
+          : bucket.result(aggregator),
+    );
+    rows.push({ time: shownStart(bucket.start) + shift, values });
+  };
+
+  for (const [bucket, following] of bucketsOf(samples, aggregation)) {
+    if (fillsEmpty && previous !== undefined) {
+      const count = Math.min(Number((bucket.start - previous.start) / step) - 1, query.count - rows.length);
+      budget.spend(count * aggregators.length);
+      for (let index = 1; index <= count; index++) add(new Bucket(previous.start + BigInt(index) * step));
+    }
+    if (rows.length < query.count && (fillsEmpty || aggregators.some((one) => bucket.feeds(one))))
+      add(bucket, following);
+    if (rows.length >= query.count) break;
+    previous = bucket;
+  }
+  return rows;
+}
