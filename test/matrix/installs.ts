@@ -27,7 +27,7 @@ export const managers: readonly Manager[] = [
     add: (place) => ['install', '--no-audit', '--no-fund', place],
   },
   {
-    name: 'pnpm',
+    name: 'pnpm 10',
     package: 'pnpm@10.34.9',
     program: 'node_modules/.bin/pnpm',
     add: (place) => ['add', place],
@@ -35,6 +35,13 @@ export const managers: readonly Manager[] = [
     files: (place) => ({
       'pnpm-workspace.yaml': `onlyBuiltDependencies:\n  - 'redis-test-cluster@${place}'\n`,
     }),
+  },
+  {
+    name: 'pnpm 12',
+    package: 'pnpm@12',
+    program: 'node_modules/.bin/pnpm',
+    add: (place) => ['add', place],
+    files: (place) => ({ 'pnpm-workspace.yaml': `allowBuilds:\n  'redis-test-cluster@${place}': true\n` }),
   },
   {
     name: 'yarn 1',

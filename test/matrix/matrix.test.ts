@@ -42,9 +42,9 @@ describe('the package', needs(registry()), () => {
     const use = async (place: string): Promise<void> =>
       installAndUse(manager, await folderWith([manager.package]), mkdtempSync(join(work, 'project-')), place);
 
-    it('from the packed file', { timeout: LIMIT_MS }, () => use(`file:${packed}`));
+    it('works from the packed file', { timeout: LIMIT_MS }, () => use(`file:${packed}`));
 
-    it.skipIf(manager.isWithoutGit === true)('from a git URL', { timeout: LIMIT_MS }, async () =>
+    it.skipIf(manager.isWithoutGit === true)('works from a git URL', { timeout: LIMIT_MS }, async () =>
       use(await lastCommit()),
     );
   });
