@@ -1,5 +1,5 @@
 /** The time that code inside sees. It is the nodes' time, except while it is frozen. */
-import { realMonotonicMs } from '../../server/io/natives.js';
+import { realMonotonicMs, realNowMs } from '../../server/io/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 
 /** A loop that waits by reading the clock gets one millisecond for this many reads, which is about real speed. */
@@ -17,6 +17,9 @@ const SLOWDOWN = 20;
 const SHORT_PATIENCE_MS = 2;
 /** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
 const FIXED_START_MS = 86_400_000;
+
+/** keepRealTime() makes up a lag below this, which comes from the start of the nodes. A larger one was asked for. */
+const MAX_CAUGHT_UP_MS = 1000;
 
 /** Two readings of one moment. */
 interface RealTimeOrigin {
@@ -44,6 +47,7 @@ export class ApplicationClock {
   #followed: RealTimeOrigin | null = null;
   /** It follows real time only for a busy loop. */
   #isLooping = false;
+  #keepsRealTime = false;
   #loopStartMs = 0;
   #patienceMs = PATIENCE_MS;
 
@@ -96,8 +100,20 @@ export class ApplicationClock {
     this.syncWithRealTime();
   }
 
+  /** While set, it follows real time without a break, so that it agrees with the clocks of other processes. */
+  keepRealTime(isKept: boolean): void {
+    if (isKept === this.#keepsRealTime) return;
+    this.leaveRealTime();
+    this.#keepsRealTime = isKept;
+    if (!isKept) return;
+    const lagMs = realNowMs() - this.dateMs;
+    const caughtUpMs = lagMs > 0 && lagMs < MAX_CAUGHT_UP_MS ? lagMs : 0;
+    this.#followed = { realMs: realMonotonicMs() - caughtUpMs, monotonicMs: this.monotonicMs };
+  }
+
   leaveRealTime(): void {
     this.syncWithRealTime();
+    if (this.#keepsRealTime) return;
     this.#followed = null;
     this.#isLooping = false;
   }
@@ -131,6 +147,7 @@ export class ApplicationClock {
   }
 
   detach(): void {
+    this.#keepsRealTime = false;
     this.leaveRealTime();
     this.#holdStill();
     this.#nodes = null;

@@ -14,7 +14,7 @@ import { patchNames } from './named-sockets.js';
 import { wireStateOf } from './node-internals.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
 import { Patches } from './patches.js';
-import { RealSockets } from './real-sockets.js';
+import { patchOutsidePeers, RealSockets } from './real-sockets.js';
 import { RealWork } from './real-work.js';
 import { SeededRandomness } from './seeded-randomness.js';
 import { leadsTo, patchSockets } from './sockets.js';
@@ -56,7 +56,7 @@ export class Application implements ApplicationParts {
   readonly clock = new ApplicationClock();
   readonly timers = new Timers(this.clock, (run) => this.#inside(run));
   readonly work = new RealWork(() => enterCallback(this));
-  readonly sockets = new RealSockets();
+  readonly sockets: RealSockets = new RealSockets(this);
   readonly connections = new Connections(
     (run) => this.#inside(run),
     () => this.#exchangeWithoutScope(),
@@ -207,6 +207,7 @@ function installLasting(): void {
   lastingPatches.onUndo(syncBuiltinESMExports);
   trackAsyncResources(lastingPatches);
   patchSockets(lastingPatches);
+  patchOutsidePeers(lastingPatches, active);
   patchNames(lastingPatches);
 }
 

@@ -2,6 +2,7 @@
  * Moves the clock when everything inside is waiting. Each round lets the application run until it is quiet, then does the first
  * of these that applies: wait for real work, deliver bytes and fire timers, end a wait of the test, move the clock.
  */
+import type { OutsidePeers } from '../../api/types/time.js';
 import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
 import type { Application } from './application.js';
 import { inside } from './context.js';
@@ -47,8 +48,7 @@ const FIRST_PROBE_MS = 1000;
 export interface DriverOptions {
   /** Real time for which real work stops the clock. After it, time flows at real speed. */
   readonly maxHoldMs: number;
-  /** Peers outside send nothing but replies. */
-  readonly onlyReplies: boolean;
+  readonly outsidePeers: OutsidePeers;
   readonly roundTripMs: number;
   /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
   readonly isWholeFile: boolean;
@@ -137,8 +137,8 @@ export class Driver {
 
   #round(quiet: number): 'again' | 'acted' | 'sleep' {
     const { clock, sockets, timers } = this.#application;
-    const { onlyReplies, isWholeFile } = this.#host.options;
-    const { work, peers } = sockets.inspect(onlyReplies);
+    const { isWholeFile } = this.#host.options;
+    const { work, peers } = sockets.inspect();
     work.push(...this.#application.work.pending);
     // Their timers are real, so stopping ours would change the order of events.
     const holding = isWholeFile ? work.filter(({ hasOwnClock }) => hasOwnClock !== true) : work;
@@ -271,5 +271,5 @@ export class Driver {
 /** @returns undefined if real speed is intended. */
 function reasonOf(work: readonly Work[], peers: readonly string[]): string | undefined {
   if (work.some(({ isIntended }) => isIntended)) return undefined;
-  return work[0]?.what ?? `an open connection to ${peers[0]}`;
+  return work[0]?.what ?? peers[0];
 }

@@ -108,7 +108,9 @@ export class FileScope implements Background {
     const { seed, isSeedGiven } = this.#kit.foundation;
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
     const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
-    return [this.#hang, repeat].filter((line) => line !== null).join('\n');
+    return [this.#hang, this.application.sockets.noteOnFailure(), repeat]
+      .filter((line) => line !== null)
+      .join('\n');
   }
 
   /** Pending timers run out in real time. The deployments keep running. */

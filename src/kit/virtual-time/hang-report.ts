@@ -9,7 +9,7 @@ import type { PendingTimer } from './timers.js';
 const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?wrapped\b|runInAsyncScope/;
 
 export function describePending(kits: readonly Kit[], application: Application): string {
-  const { work, peers } = application.sockets.inspect(false);
+  const { work, peers } = application.sockets.inspect();
   const real = [...application.work.pending, ...work].map(({ what }) => what);
   const outside =
     kits.flatMap(({ members }) => members).reduce((sum, node) => sum + node.connectionCount, 0) -
@@ -18,7 +18,7 @@ export function describePending(kits: readonly Kit[], application: Application):
   return [
     section('pending timers', application.timers.pending.map(describeTimer)),
     blocked,
-    section('real work', [...real, ...peers.map((peer) => `an open connection to ${peer}`)]),
+    section('real work', [...real, ...peers]),
     ...faults,
     ...(outside > 0
       ? [`${outside} connection(s) to the nodes were opened outside. Their clients run in real time.`]

@@ -1,6 +1,10 @@
 /** The sockets of the operating system that code inside virtual time uses: to its own servers, and to peers outside. */
-import type { Socket } from 'node:net';
-import { type WireState, wireStateOf } from './node-internals.js';
+import { Socket } from 'node:net';
+import type { OutsidePeers } from '../../api/types/time.js';
+import { Databases, type DatabaseUser } from './databases/databases.js';
+import { patchTlsUpgrades } from './databases/socket-tap.js';
+import { SOCKET_WRITE, type WireState, wireStateOf } from './node-internals.js';
+import type { Patches } from './patches.js';
 import type { Work } from './real-work.js';
 
 interface Tracked {
@@ -17,15 +21,40 @@ interface Tracked {
 export interface SocketWork {
   /** Bytes that are on their way, and replies that are awaited. */
   readonly work: Work[];
-  /** Peers outside that can send at any time. */
+  /** Reasons for real speed: peers outside that can send at any time. */
   readonly peers: string[];
 }
 
 const IN_FLIGHT: Work = { what: 'bytes on a socket', isSelfContained: true };
 const CONNECTING: Work = { what: 'a connection attempt', isSelfContained: false };
 
+/** @param active the applications that are on a virtual clock, at any later time. */
+export function patchOutsidePeers(
+  patches: Patches,
+  active: Iterable<{ readonly sockets: RealSockets }>,
+): void {
+  patchTlsUpgrades(patches);
+  patches.wrap(Socket.prototype, SOCKET_WRITE, (real, self, args) => {
+    for (const { sockets } of active) sockets.onWriteAnywhere(self as Socket);
+    return real.apply(self, args);
+  });
+}
+
 export class RealSockets {
+  /** Set by the scope that the application is in. */
+  rule: OutsidePeers = 'real-time';
   readonly #sockets = new Map<Socket, Tracked>();
+  readonly #databases: Databases;
+
+  constructor(application: DatabaseUser) {
+    this.#databases = new Databases(application);
+  }
+
+  /** Call it before the socket connects. */
+  onConnect(socket: Socket): void {
+    this.add(socket, false);
+    if (this.rule === 'databases') this.#databases.follow(socket);
+  }
 
   add(socket: Socket, isAccepted: boolean): Tracked {
     const tracked = this.#sockets.get(socket) ?? {
@@ -45,9 +74,21 @@ export class RealSockets {
     if (state !== null) this.add(socket, false).readAtLastWrite = state.bytesRead;
   }
 
-  /** @param onlyReplies peers outside send nothing but replies. */
-  inspect(onlyReplies: boolean): SocketWork {
+  /** A driver sends a queued request from the handler of a reply, which runs outside if the socket was opened there. */
+  onWriteAnywhere(socket: Socket): void {
+    if (this.rule === 'replies-only' && this.#sockets.get(socket)?.readAtLastWrite != null)
+      this.onWrite(socket);
+  }
+
+  /** What to tell the user when a test has failed, if the clock of a database is off. */
+  noteOnFailure(): string | null {
+    return this.#databases.noteOnFailure();
+  }
+
+  inspect(): SocketWork {
     const result: SocketWork = { work: [], peers: [] };
+    const { clockInUse } = this.#databases;
+    if (this.rule === 'databases' && clockInUse !== null) result.peers.push(clockInUse);
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {
       const [one] = ends as [End];
@@ -64,11 +105,27 @@ export class RealSockets {
       } else if (one.tracked.isPaired) {
         // The other end has closed.
         if (awaitsEnd(one)) result.work.push(IN_FLIGHT);
-      } else {
-        addOutsidePeer(result, client ?? one, onlyReplies);
+      } else if (this.rule !== 'databases' || !this.#addDatabase(result, ends)) {
+        addOutsidePeer(result, client ?? one, this.rule);
       }
     }
     return result;
+  }
+
+  /**
+   * An owed reply does not stop the clock: at real speed, query timeouts and waits for locks end as they do in real time.
+   * @param ends a socket, and the TLS socket around it. @returns false for any other peer.
+   */
+  #addDatabase({ peers }: SocketWork, ends: readonly End[]): boolean {
+    for (const { socket } of ends) {
+      const why = this.#databases.whyActive(socket);
+      if (why === undefined) continue;
+      if (why !== null) peers.push(why);
+      else if (ends.some((end) => end.socket.writableEnded))
+        peers.push(`a closing connection to ${nameOf(socket)}`);
+      return true;
+    }
+    return false;
   }
 
   /** @param work gets the sockets that are still connecting and have something to send. */
@@ -104,14 +161,18 @@ function awaitsEnd({ socket, state }: End): boolean {
   return state.isReading && !socket.readableEnded && socket.readableLength === 0;
 }
 
+function nameOf({ remoteAddress, remotePort }: Socket): string {
+  return remotePort === undefined ? 'a pipe' : `${remoteAddress}:${remotePort}`;
+}
+
 /** An unref()ed socket is idle in a pool, as those of fetch() are. */
 function addOutsidePeer(
   { work, peers }: SocketWork,
   { socket, tracked, state }: End,
-  onlyReplies: boolean,
+  rule: OutsidePeers,
 ): void {
-  const name = socket.remotePort === undefined ? 'a pipe' : `${socket.remoteAddress}:${socket.remotePort}`;
-  if (state.hasRef && !onlyReplies) peers.push(name);
+  const name = nameOf(socket);
+  if (state.hasRef && rule !== 'replies-only') peers.push(`an open connection to ${name}`);
   else if (!tracked.isAccepted && tracked.readAtLastWrite === state.bytesRead)
     work.push({ what: `a reply from ${name}`, isSelfContained: false });
 }

@@ -19,7 +19,12 @@ const GLIDE =
   'valkey-glide keeps its sockets and timers in native code, so they cannot run in virtual time. Use it with advance() and waitFor(), and close it before this call.';
 /** The default timeout, in addition to the longest timer and to all advances. */
 export const SPARE_MS = 3_600_000;
-const DEFAULTS: DriverOptions = { maxHoldMs: 2000, onlyReplies: false, roundTripMs: 0, isWholeFile: false };
+const DEFAULTS: DriverOptions = {
+  maxHoldMs: 2000,
+  outsidePeers: 'real-time',
+  roundTripMs: 0,
+  isWholeFile: false,
+};
 /** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
 const WARN_AFTER_MS = 2500;
 
@@ -145,6 +150,7 @@ export class Scope implements DriverHost {
       this.#returnClocks();
       throw error;
     }
+    this.#applyOutsidePeers();
     for (const one of this.#kits) {
       scopes.set(one, this);
       one.calls.describeVirtualTime = () => this.describePending();
@@ -260,6 +266,7 @@ export class Scope implements DriverHost {
   }
 
   get wantsRealSpeed(): boolean {
+    if (this.options.outsidePeers === 'always-real-time') return true;
     const ruler = this.#ruler;
     return ruler !== undefined && (this.#hasGlideClient || ruler.wantsRealSpeed);
   }
@@ -300,8 +307,12 @@ export class Scope implements DriverHost {
   onRealSpeed(reason: string, realMs: number): void {
     if (hasWarned || realMs < WARN_AFTER_MS) return;
     hasWarned = true;
+    const forDatabases =
+      this.options.outsidePeers === 'databases'
+        ? ''
+        : " For PostgreSQL, MySQL or MongoDB, set outsidePeers: 'databases'.";
     process.emitWarning(
-      `${this.#background === undefined ? CALL : 'virtual time'}: time passes at real speed because of ${reason}. For a peer that only answers requests, such as a database, set outsidePeers: 'replies-only'. For a process or a worker that idles, call its unref().`,
+      `${this.#background === undefined ? CALL : 'virtual time'}: time passes at real speed because of ${reason}.${forDatabases} For a process or a worker that idles, call its unref().`,
       'RedisTestClusterWarning',
     );
   }
@@ -319,7 +330,15 @@ export class Scope implements DriverHost {
       (all, { options }) => withOptions(all, options),
       this.#ownOptions,
     );
+    // An action can end after its scope, when the application belongs to the next one.
+    if (this.isOpen) this.#applyOutsidePeers();
     if (isRunning) this.application.clock.leaveRealTime();
+  }
+
+  #applyOutsidePeers(): void {
+    const { outsidePeers } = this.options;
+    this.application.sockets.rule = outsidePeers;
+    this.application.clock.keepRealTime(outsidePeers === 'always-real-time');
   }
 
   #lookForGlide(): void {
@@ -365,7 +384,7 @@ function withOptions(base: DriverOptions, { maxHold, outsidePeers, roundTrip }: 
   return {
     ...base,
     ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
-    ...(outsidePeers !== undefined && { onlyReplies: outsidePeers === 'replies-only' }),
+    ...(outsidePeers !== undefined && { outsidePeers }),
     ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
   };
 }

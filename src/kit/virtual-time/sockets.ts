@@ -23,7 +23,7 @@ export function patchSockets(patches: Patches): void {
     const target = targetOf(options);
     const application = target?.application ?? current();
     const connectReally = (given: unknown[]): unknown => {
-      application?.sockets.add(socket, false);
+      application?.sockets.onConnect(socket);
       return real.apply(socket, given);
     };
     if (target === null) return connectReally(args);

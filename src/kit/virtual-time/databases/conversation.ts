@@ -1,0 +1,49 @@
+/** Follows the plain text of one connection, to know whether a database may send anything on it. */
+import { MongoDb, startsMongoDb } from './mongodb.js';
+import { MySql, startsMySql } from './mysql.js';
+import { Postgres, startsPostgres } from './postgres.js';
+import { CannotFollow, type OnStatement, OWES_REPLY, type Protocol } from './protocol.js';
+
+export type Direction = 'requests' | 'replies';
+
+export class Conversation {
+  readonly #onStatement: OnStatement;
+  /** Undefined before the first bytes; null if those were not of a database. */
+  #protocol: Protocol | null | undefined;
+  #doubt: string | null = null;
+
+  constructor(onStatement: OnStatement) {
+    this.#onStatement = onStatement;
+  }
+
+  /** Null unless the peer is known to be a database. */
+  get product(): string | null {
+    return this.#protocol?.name ?? null;
+  }
+
+  /** Why the database may send something, as the end of "the database, which …". Null: it will not. */
+  get whyActive(): string | null {
+    const protocol = this.#protocol;
+    if (!protocol) return null;
+    const isPartial = protocol.requests.isInsideMessage || protocol.replies.isInsideMessage;
+    return this.#doubt ?? protocol.owed ?? (isPartial ? OWES_REPLY : null);
+  }
+
+  add(direction: Direction, bytes: Buffer): void {
+    if (bytes.length === 0) return;
+    if (this.#protocol === undefined) this.#protocol = this.#recognize(direction, bytes);
+    if (this.#doubt !== null) return;
+    try {
+      this.#protocol?.[direction].add(bytes);
+    } catch (error) {
+      // The driver gets the same bytes, and reports what is wrong with them.
+      this.#doubt = error instanceof CannotFollow ? error.message : 'has exchanged a malformed message';
+    }
+  }
+
+  #recognize(direction: Direction, first: Buffer): Protocol | null {
+    if (direction === 'replies') return startsMySql(first) ? new MySql(this.#onStatement) : null;
+    if (startsPostgres(first)) return new Postgres(this.#onStatement);
+    return startsMongoDb(first) ? new MongoDb(this.#onStatement) : null;
+  }
+}

@@ -1,0 +1,108 @@
+/** The databases that one application talks to: whether the clock may jump beside them, and how far their clocks are off. */
+import type { Socket } from 'node:net';
+import { escaped } from '../../../base/arguments.js';
+import { realNowMs } from '../../../server/io/natives.js';
+import type { ApplicationClock } from '../application-clock.js';
+import { Conversation } from './conversation.js';
+import { tapSocket } from './socket-tap.js';
+import { type Invitation, invitationIn, useOfClock } from './statements.js';
+
+/** A smaller difference between the clocks is not reported. */
+const MIN_GAP_MS = 1000;
+const WAY_OUT = "set outsidePeers: 'always-real-time'";
+
+export interface DatabaseUser {
+  activity: number;
+  readonly clock: ApplicationClock;
+  readonly isActive: boolean;
+}
+
+interface Connection {
+  readonly conversation: Conversation;
+  /** Connections are numbered in the order in which they were opened. */
+  readonly number: number;
+  /** Such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
+  name: string | null;
+  invitation: Invitation | null;
+}
+
+export class Databases {
+  /** Set for good once a statement has calculated with a database's clock. Each jump would falsify the next such statement. */
+  clockInUse: string | null = null;
+  readonly #application: DatabaseUser;
+  readonly #connections = new WeakMap<Socket, Connection>();
+  /** By product, since one server can have several addresses. It applies to the connections up to that number. */
+  readonly #invitations = new Map<string | null, Invitation & { readonly upTo: number }>();
+  #opened = 0;
+  #lastUsed: string | null = null;
+
+  constructor(application: DatabaseUser) {
+    this.#application = application;
+  }
+
+  /** Call it before the socket connects. */
+  follow(socket: Socket): void {
+    const conversation = new Conversation((statement) => this.#onStatement(connection, statement));
+    const connection: Connection = { conversation, number: ++this.#opened, name: null, invitation: null };
+    this.#connections.set(socket, connection);
+    tapSocket(socket, (direction, bytes) => {
+      conversation.add(direction, bytes);
+      if (conversation.product === null) return;
+      connection.name ??= `${conversation.product} at ${addressOf(socket)}`;
+      this.#lastUsed = connection.name;
+      // The driver may need more turns of the event loop to hand the reply on.
+      this.#application.activity++;
+    });
+  }
+
+  /** @returns why the database at this socket may send something; null if it will not; undefined for any other peer. */
+  whyActive(socket: Socket): string | null | undefined {
+    const connection = this.#connections.get(socket);
+    if (connection === undefined || connection.name === null) return undefined;
+    const { conversation, number, name } = connection;
+    const shared = this.#invitations.get(conversation.product);
+    const invitation =
+      connection.invitation ?? (shared !== undefined && number <= shared.upTo ? shared : null);
+    const why = invitation ? `can send at any time after "${invitation.word}"` : conversation.whyActive;
+    return why === null ? null : `${name}, which ${why}`;
+  }
+
+  /** A column default of now() and another writer cannot be seen on the socket, so any failed test may be their victim. */
+  noteOnFailure(): string | null {
+    const gap = this.#gap();
+    if (this.#lastUsed === null || gap === null) return null;
+    return `The clock of ${this.#lastUsed} is ${gap} virtual time. If this test depends on that clock, or on another program that writes to the database, ${WAY_OUT}.`;
+  }
+
+  #onStatement(connection: Connection, statement: string): void {
+    const { product } = connection.conversation;
+    const invitation = invitationIn(statement);
+    if (invitation?.reach === 'own') connection.invitation = invitation;
+    else if (invitation !== null && this.#invitations.get(product)?.reach !== 'all') {
+      const upTo = invitation.reach === 'all' ? Number.POSITIVE_INFINITY : this.#opened;
+      this.#invitations.set(product, { ...invitation, upTo });
+    }
+    if (this.clockInUse !== null || !this.#application.isActive) return;
+    const use = useOfClock(statement);
+    if (use === null) return;
+    const what = `uses the clock of ${connection.name ?? product} ("${escaped(use)}")`;
+    this.clockInUse = `a statement that ${what}`;
+    const gap = this.#gap();
+    if (gap !== null)
+      process.emitWarning(
+        `A statement ${what}, which is ${gap} virtual time. Pass the time as a parameter, or ${WAY_OUT}.`,
+        'RedisTestClusterWarning',
+      );
+  }
+
+  /** Such as "40 s behind". */
+  #gap(): string | null {
+    const gapMs = this.#application.clock.dateMs - realNowMs();
+    if (Math.abs(gapMs) < MIN_GAP_MS) return null;
+    return `${Math.round(Math.abs(gapMs) / 1000)} s ${gapMs > 0 ? 'behind' : 'ahead of'}`;
+  }
+}
+
+function addressOf({ remoteAddress, remotePort }: Socket): string {
+  return remotePort === undefined ? 'a Unix socket' : `${remoteAddress}:${remotePort}`;
+}

@@ -1,0 +1,54 @@
+/** Counts the requests of the MongoDB wire protocol against their last replies. */
+import {
+  CannotFollow,
+  Framer,
+  MAX_REPLY_BYTES,
+  MAX_REQUEST_BYTES,
+  type OnStatement,
+  OWES_REPLY,
+  type Protocol,
+  SENT_UNASKED,
+} from './protocol.js';
+
+const [OP_QUERY, OP_COMPRESSED, OP_MSG] = [2004, 2012, 2013];
+const MORE_TO_COME = 1 << 1;
+/** The driver clears its pool if this reply takes 40 s, so the clock must not jump over it. */
+const OWES_HELLO = 'streams heartbeats to the driver (add serverMonitoringMode=poll to its URL)';
+
+const messageLength = (start: Buffer): number | null => (start.length < 4 ? null : start.readInt32LE(0));
+const opCodeOf = (message: Buffer): number => message.readInt32LE(12);
+const hasMoreToCome = (message: Buffer): boolean =>
+  opCodeOf(message) === OP_MSG && (message.readInt32LE(16) & MORE_TO_COME) !== 0;
+
+export function startsMongoDb(request: Buffer): boolean {
+  return (
+    request.length >= 16 && request.readInt32LE(8) === 0 && [OP_QUERY, OP_MSG].includes(opCodeOf(request))
+  );
+}
+
+export class MongoDb implements Protocol {
+  readonly name = 'MongoDB';
+  readonly requests = new Framer(MAX_REQUEST_BYTES, messageLength, (message) => this.#onRequest(message));
+  readonly replies = new Framer(MAX_REPLY_BYTES, messageLength, (message) => {
+    if (!hasMoreToCome(message) && --this.#open < 0) throw new CannotFollow(SENT_UNASKED);
+  });
+  readonly #onStatement: OnStatement;
+  #open = 0;
+  #isMonitor = false;
+
+  constructor(onStatement: OnStatement) {
+    this.#onStatement = onStatement;
+  }
+
+  get owed(): string | null {
+    return this.#open === 0 ? null : this.#isMonitor ? OWES_HELLO : OWES_REPLY;
+  }
+
+  #onRequest(message: Buffer): void {
+    if (opCodeOf(message) === OP_COMPRESSED) throw new CannotFollow('uses compression');
+    // Documents are not SQL, so only this word is passed on.
+    if (message.includes('$$NOW')) this.#onStatement('$$NOW');
+    this.#isMonitor = message.includes('maxAwaitTimeMS\0') && message.includes('topologyVersion\0');
+    if (!hasMoreToCome(message)) this.#open++;
+  }
+}

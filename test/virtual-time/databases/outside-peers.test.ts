@@ -1,0 +1,146 @@
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { OutsidePeers } from '../../../src/index.js';
+import { realNowMs } from '../../../src/server/io/natives.js';
+import { listening, PATIENT, server, sleep } from '../helpers.js';
+import { POSTGRES_STARTUP, postgres } from './messages.js';
+
+const DAY_MS = 86_400_000;
+
+/** Answers every request like PostgreSQL, in two parts with a pause between them. */
+function pausingDatabase(): Promise<number> {
+  const listener = createServer((socket) => {
+    socket.on('error', () => undefined).setNoDelay();
+    socket.on('data', () => {
+      socket.write(postgres('N'));
+      setTimeout(() => socket.write(postgres('Z')), 10);
+    });
+  });
+  return listening(listener);
+}
+
+async function ask(socket: Socket, request: Buffer): Promise<void> {
+  socket.write(request);
+  for (let reply = ''; !reply.includes('Z'); ) reply = String(await once(socket, 'data'));
+}
+
+async function session(port: number, ...statements: string[]): Promise<Socket> {
+  const socket = connect(port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  await ask(socket, POSTGRES_STARTUP);
+  for (const statement of statements) await ask(socket, postgres('Q', statement));
+  return socket;
+}
+
+async function inside<Result>(
+  action: (port: number) => Promise<Result>,
+  outsidePeers: OutsidePeers = 'databases',
+) {
+  const port = await pausingDatabase();
+  return (await server()).inVirtualTime(() => action(port), {
+    ...PATIENT,
+    outsidePeers,
+    timeout: 10 * DAY_MS,
+  });
+}
+
+/** Real time can only be slower than virtual time by load, so this cannot fail falsely. */
+async function expectRealSpeed(): Promise<void> {
+  const startMs = realNowMs();
+  await sleep(100);
+  expect(realNowMs() - startMs).toBeGreaterThan(50);
+}
+
+const race = (work: Promise<unknown>) =>
+  Promise.race([work.then(() => 'answered'), sleep(DAY_MS, 'timed out', { ref: false })]);
+
+describe("outsidePeers: 'databases'", () => {
+  it('waits for a reply that pauses, and jumps while the connection is idle', () =>
+    inside(async (port) => {
+      const socket = await session(port);
+      await sleep(DAY_MS);
+      expect(await race(ask(socket, postgres('Q', 'SELECT 1')))).toBe('answered');
+      await sleep(DAY_MS);
+    }));
+
+  it('runs at real speed beside another protocol', () =>
+    inside(async (port) => {
+      const socket = connect(port, '127.0.0.1');
+      await ask(socket, Buffer.from('hello'));
+      await expectRealSpeed();
+      socket.destroy();
+    }));
+
+  it('runs at real speed after KILL until the connections of that moment have closed', () =>
+    inside(async (port) => {
+      const victim = await session(port);
+      (await session(port, 'KILL 1')).destroy();
+      await session(port);
+      await expectRealSpeed();
+      victim.destroy();
+      await sleep(DAY_MS);
+    }));
+
+  it('stops jumping for good after a comparison with now(), in that application only', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    await inside(async (port) => {
+      await sleep(DAY_MS);
+      (await session(port, 'SELECT 1 WHERE a < now()')).destroy();
+      await expectRealSpeed();
+    });
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringMatching(/\("< now\(\)"\), which is 86\d{3} s behind virtual time.*'always-real-time'/),
+      'RedisTestClusterWarning',
+    );
+    await inside(async (port) => {
+      await session(port);
+      await sleep(DAY_MS);
+    });
+  });
+
+  it('names the database in the report of a timeout', async () => {
+    const port = await pausingDatabase();
+    const hangs = async () => once(await session(port, 'LISTEN jobs'), 'never');
+    const run = (await server()).inVirtualTime(hangs, {
+      ...PATIENT,
+      outsidePeers: 'databases',
+      timeout: 500,
+    });
+    await expect(run).rejects.toThrow(`PostgreSQL at 127.0.0.1:${port}, which `);
+  });
+});
+
+describe('the other values of outsidePeers', () => {
+  it('keeps real speed beside an idle database by default', async () => {
+    const port = await pausingDatabase();
+    await (await server()).inVirtualTime(() => session(port).then(expectRealSpeed), PATIENT);
+  });
+
+  it("neither jumps nor stops with 'always-real-time'", async () => {
+    await (await server()).inVirtualTime(
+      async ({ hold }) => {
+        await expectRealSpeed();
+        await hold(sleep(10));
+        const [realMs, virtualMs] = [Math.floor(realNowMs()), Date.now()];
+        expect(virtualMs).toBeGreaterThanOrEqual(realMs);
+      },
+      { ...PATIENT, outsidePeers: 'always-real-time' },
+    );
+  });
+
+  it("waits with 'replies-only' for a request that the handler of a reply sends from outside", async () => {
+    const port = await listening(
+      createServer((peer) => peer.on('data', () => setTimeout(() => peer.write('r'), 10))),
+    );
+    const socket = connect(port, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    await once(socket, 'connect');
+    let replies = 0;
+    socket.on('data', () => (++replies < 3 ? socket.write('q') : socket.emit('done')));
+    const action = () => socket.write('q') && race(once(socket, 'done'));
+    expect(await (await server()).inVirtualTime(action, { ...PATIENT, outsidePeers: 'replies-only' })).toBe(
+      'answered',
+    );
+  });
+});

@@ -1,0 +1,193 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Conversation, type Direction } from '../../../src/kit/virtual-time/databases/conversation.js';
+import { invitationIn, useOfClock } from '../../../src/kit/virtual-time/databases/statements.js';
+import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
+
+type Step = readonly [Direction, Buffer];
+const send = (bytes: Buffer): Step => ['requests', bytes];
+const get = (bytes: Buffer): Step => ['replies', bytes];
+
+function following(steps: readonly Step[], statements: string[] = []): Conversation {
+  const conversation = new Conversation((text) => statements.push(text));
+  for (const step of steps) conversation.add(...step);
+  return conversation;
+}
+
+/** A reply is owed from the first byte of the exchange until its last, however the bytes are cut. */
+function expectOwedUntilEnd(start: readonly Step[], exchange: readonly Step[]): void {
+  for (const size of [1, 3, 7, 1000]) {
+    const conversation = following(start);
+    const seen = [conversation.whyActive];
+    for (const [direction, bytes] of exchange) {
+      for (let at = 0; at < bytes.length; at += size) {
+        conversation.add(direction, bytes.subarray(at, at + size));
+        seen.push(conversation.whyActive);
+      }
+    }
+    expect(seen).toEqual([null, ...Array(seen.length - 2).fill('owes a reply'), null]);
+  }
+}
+
+const POSTGRES = [send(POSTGRES_STARTUP), get(postgres('RSKZ'))];
+
+describe('the PostgreSQL reader', () => {
+  it.for([
+    ['a query with a notice and two results', 'Q', 'NTDCTDCZ'],
+    ['a failed query', 'Q', 'EZ'],
+    ['a pipeline', 'PBDESBES', '12TDCZ2DCZ'],
+    ['an error in a pipeline', 'PBESBES', 'EZ2CZ'],
+    ['a cursor without Sync', 'PBDEH', '12TDDs'],
+    ['an error without Sync', 'PDH', 'E'],
+    ['COPY', 'Q', 'HddcCZ'],
+  ])('waits for the end of %s', ([, requests = '', replies = '']) => {
+    expectOwedUntilEnd(POSTGRES, [send(postgres(requests, 'text')), get(postgres(replies, 'x'.repeat(70)))]);
+  });
+
+  it('expects nothing for requests that the server discards after an error', () => {
+    const failed = [...POSTGRES, send(postgres('PH')), get(postgres('E')), send(postgres('BEH'))];
+    expectOwedUntilEnd(failed, [send(postgres('S')), get(postgres('Z'))]);
+  });
+
+  it('waits through the TLS request and authentication', () => {
+    const steps = [
+      send(POSTGRES_SSL_REQUEST),
+      get(Buffer.from('S')),
+      send(POSTGRES_STARTUP),
+      get(postgres('R')),
+    ];
+    expect(following([...steps, send(postgres('p')), get(postgres('RSK'))]).whyActive).toBe('owes a reply');
+    expect(following([...steps, send(postgres('p')), get(postgres('RSKZ'))]).whyActive).toBeNull();
+  });
+
+  it('gives up for good after a notification, also inside a reply', () => {
+    expect(following([...POSTGRES, send(postgres('Q')), get(postgres('CAZ'))]).whyActive).toMatch(
+      /not asked for/,
+    );
+  });
+
+  it('reports statements, and not their parameters', () => {
+    const statements: string[] = [];
+    following([...POSTGRES, send(postgres('P', 'SELECT $1')), send(postgres('B', 'now() + 1'))], statements);
+    expect(statements.slice(1)).toEqual(['SELECT $1']);
+  });
+});
+
+const OK = [0, 0, 0, 2, 0, 0, 0];
+const MORE = [0, 252, 1, 1, 0, 10, 0, 0, 0];
+const EOF = [0xfe, 0, 0, 2, 0];
+const [COLUMN, ROW, ERROR] = [[3, 1, 1, 1], [0], [0xff, 1, 1]];
+
+function mysqlStart(capabilities: number): Step[] {
+  const response = Buffer.alloc(32);
+  response.writeUInt32LE(capabilities);
+  return [get(mysql(0, [10, 0])), send(mysql(1, response)), get(mysql(2, [1, 3], OK))];
+}
+
+describe('the MySQL reader', () => {
+  it.for([
+    ['rows', 0x03, [[1], COLUMN, EOF, ROW, ROW, EOF]],
+    ['several results', 0x03, [MORE, [1], COLUMN, EOF, [0xfe, 0, 0, 10, 0], OK]],
+    ['an error among rows', 0x17, [[1], COLUMN, EOF, ROW, ERROR]],
+    ['a local file', 0x03, [[0xfb, 97], OK]],
+    ['PREPARE', 0x16, [[0, 1, 0, 0, 0, 1, 0, 2, 0], COLUMN, COLUMN, EOF, COLUMN, EOF]],
+    ['PING', 0x0e, [OK]],
+  ] as const)('waits for the end of %s', ([, command, replies]) => {
+    expectOwedUntilEnd(mysqlStart(0), [send(mysql(0, [command, 97])), get(mysql(1, ...replies))]);
+  });
+
+  it('follows results without EOF packets', () => {
+    const replies = mysql(1, [1], COLUMN, ROW, [0xfe, ...MORE.slice(1)], OK);
+    expectOwedUntilEnd(mysqlStart(1 << 24), [send(mysql(0, [0x03])), get(replies)]);
+  });
+
+  it('does not take a row of 16 MB for the end', () => {
+    const rows = mysql(1, [1], COLUMN, EOF, Buffer.alloc(0xff_ff_ff, 0xfe), EOF);
+    const conversation = following([...mysqlStart(0), send(mysql(0, [0x03])), get(rows)]);
+    expect(conversation.whyActive).toBe('owes a reply');
+    conversation.add('replies', mysql(6, EOF));
+    expect(conversation.whyActive).toBeNull();
+  });
+
+  it('gives up on compression and on unknown commands', () => {
+    expect(following(mysqlStart(1 << 5)).whyActive).toBe('uses compression');
+    expect(following([...mysqlStart(0), send(mysql(0, [0x12]))]).whyActive).toMatch(/unknown command 18/);
+  });
+});
+
+const MONGODB = [send(mongodb()), get(mongodb())];
+
+describe('the MongoDB reader', () => {
+  it('waits for the last reply of a stream, and for none to an unacknowledged write', () => {
+    expectOwedUntilEnd([...MONGODB, send(mongodb(2))], [send(mongodb()), get(mongodb(2)), get(mongodb())]);
+  });
+
+  it('names the option that ends streamed heartbeats, and gives up on compression', () => {
+    const hello = mongodb(0, 'topologyVersion\0maxAwaitTimeMS\0');
+    expect(following([...MONGODB, send(hello), get(mongodb(2))]).whyActive).toMatch(
+      /serverMonitoringMode=poll/,
+    );
+    expect(following([...MONGODB, send(mongodb(0, '', 2012))]).whyActive).toBe('uses compression');
+  });
+});
+
+describe('a conversation', () => {
+  it('takes no other protocol for a database', () => {
+    for (const step of [
+      send(Buffer.from('GET / HTTP/1.1\r\n\r\n')),
+      get(Buffer.from('220 mail\r\n')),
+      send(Buffer.of(0)),
+    ])
+      expect(following([step, send(POSTGRES_STARTUP)]).product).toBeNull();
+  });
+
+  it('stays active after any bytes that were not asked for', () => {
+    const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 }).map((one) => Buffer.from(one));
+    const steps = fc.array(fc.tuple(fc.constantFrom('requests', 'replies'), bytes));
+    const start = fc.constantFrom<Step[]>(POSTGRES, mysqlStart(0), MONGODB);
+    const property = fc.property(
+      start,
+      bytes,
+      steps,
+      (first, unasked, rest) => following([...first, get(unasked), ...rest]).whyActive !== null,
+    );
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+});
+
+describe('the search in statements', () => {
+  it.for([
+    'DELETE FROM s WHERE expires <= NOW()',
+    "SELECT now() - interval '1 day'",
+    'WHERE due < (CURRENT_TIMESTAMP(3))',
+    'WHERE now()::date > day',
+    'WHERE now() BETWEEN a AND b',
+    'SELECT TIMESTAMPDIFF(SECOND, created, NOW())',
+    'SELECT extract(epoch from clock_timestamp())',
+    '$$NOW',
+  ])('finds the clock in %s', (statement) => {
+    expect(useOfClock(statement)).not.toBeNull();
+  });
+
+  it.for([
+    'UPDATE t SET at = now() -- touch',
+    'CREATE TABLE t (at timestamp DEFAULT CURRENT_TIMESTAMP)',
+    'WHERE a < snow()',
+  ])('finds no calculation in %s', (statement) => {
+    expect(useOfClock(statement)).toBeNull();
+  });
+
+  it.for([
+    ['/* app */ LISTEN "jobs"', 'own'],
+    ['KILL 12', 'open'],
+    ['SELECT pg_terminate_backend(1)', 'open'],
+    ['DROP DATABASE d WITH (FORCE)', 'open'],
+    ['SET GLOBAL wait_timeout = 1', 'all'],
+    ["SET idle_session_timeout TO '1s'", 'all'],
+    ['SET idle_in_transaction_session_timeout = 0', undefined],
+    ['SET innodb_lock_wait_timeout = 5', undefined],
+    ["INSERT INTO t VALUES ('to kill a mockingbird', 'listen up')", undefined],
+  ])('tells which connections %s affects', ([statement = '', reach]) => {
+    expect(invitationIn(statement)?.reach).toBe(reach);
+  });
+});
