@@ -48,6 +48,17 @@ describe('a whole file in virtual time', () => {
     expect(columns.paidAt).toBe(Date);
   });
 
+  it('is kept alive by an open client, and not by the clock', async () => {
+    const timers = () => process.getActiveResourcesInfo().filter((type) => type === 'Timeout').length;
+    await redis.ping();
+    const held = timers();
+    redis.stream.unref();
+    await new Promise(setImmediate);
+    expect(timers()).toBe(held - 1);
+    redis.stream.ref();
+    expect(timers()).toBe(held);
+  });
+
   it('takes a millisecond for a round trip, and what a nested call asks for', async () => {
     const tenCommands = async () => {
       for (let count = 0; count < 10; count++) await redis.ping();

@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
+import { realMonotonicMs } from '../../src/server/io/natives.js';
 import { beforeTimeout, client, listening, PATIENT, server, sleep, timed } from './helpers.js';
 
 const EMPTY_WASM = new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]);
@@ -156,16 +157,15 @@ describe('real work inside inVirtualTime()', () => {
 
   it('flows at real speed while a socket to a peer outside is open', async () => {
     const [redis, port] = [await server(), await listening(slowServer())];
-    const realStartMs = Date.now();
-    const virtualMs = await redis.inVirtualTime(async () => {
+    await redis.inVirtualTime(async () => {
       const socket = connect(port, '127.0.0.1');
-      const elapsedMs = await timed(() => sleep(60));
+      await once(socket, 'connect');
+      const realStartMs = realMonotonicMs();
+      expect(await timed(() => sleep(60))).toBe(60);
+      expect(realMonotonicMs() - realStartMs).toBeGreaterThanOrEqual(55);
       socket.destroy();
       await sleep(86_400_000);
-      return elapsedMs;
     }, PATIENT);
-    expect(virtualMs).toBe(60);
-    expect(Date.now() - realStartMs).toBeGreaterThanOrEqual(55);
   });
 
   it("waits only for replies with outsidePeers: 'replies-only', also on a socket from outside", async () => {

@@ -1,4 +1,5 @@
 /** The clocks of the runtime as code inside virtual time sees them. Code outside gets the originals. */
+import { Server } from 'node:net';
 import { realMonotonicMs } from '../../server/io/natives.js';
 import type { ApplicationClock } from './application-clock.js';
 import { current } from './context.js';
@@ -120,4 +121,21 @@ function patchDateHeader(patches: Patches): void {
     if (clock === undefined) store();
     else addDateHeader(self as object, new Date(clock.dateMs).toUTCString(), store);
   });
+
+  // The class of a server's HTTP/2 streams is not exported.
+  let hasStreams = false;
+  patches.wrap(Server.prototype, 'emit', (real, self, args) => {
+    if (args[0] === 'stream' && !hasStreams) {
+      hasStreams = true;
+      patches.wrap(Object.getPrototypeOf(args[1]), 'respond', whenInside(respondWithDate));
+    }
+    return real.apply(self, args);
+  });
+}
+
+function respondWithDate(...[{ clock }, args, respond]: Parameters<Inside>): unknown {
+  const [headers = {}, options] = args as [object?, { sendDate?: boolean }?];
+  const hasDate = Object.keys(headers).some((name) => name.toLowerCase() === 'date');
+  if (hasDate || options?.sendDate === false || Array.isArray(headers)) return respond(...args);
+  return respond({ ...headers, date: new Date(clock.dateMs).toUTCString() }, options);
 }

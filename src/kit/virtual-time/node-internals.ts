@@ -1,4 +1,7 @@
-/** Every use of an undocumented part of Node.js, and a check that this runtime has them. */
+/**
+ * Every use of an undocumented part of Node.js, and a check that this runtime has them. Each names its file in the repository of
+ * Node.js, and the major releases on which test/virtual-time has passed. "20 to 26" means 20, 22, 24 and 26.
+ */
 import { createHook } from 'node:async_hooks';
 import type { Http2Stream } from 'node:http2';
 import net, { type Socket } from 'node:net';
@@ -10,6 +13,7 @@ import { outsideVirtualTime, startClientTimer } from '../../server/io/natives.js
 /** The longest delay of a timer, about 25 days. */
 const NEVER_MS = 2 ** 31 - 1;
 
+/** `Timeout` in lib/internal/timers.js, 20 to 26. Its constructor calls the async hooks before the timer is put in a list. */
 interface TimeoutFields extends NodeJS.Timeout {
   _idleTimeout: number;
   _idleStart: number | null;
@@ -37,7 +41,10 @@ export class DetachedTimeout {
     };
   }
 
-  /** False for the one timer behind the timeouts of every fetch() in the process, which other tests depend on. */
+  /**
+   * False for the one timer behind the timeouts of every fetch() in the process, which other tests depend on: `TICK_MS` and
+   * `onTick()` in deps/undici/src/lib/util/timers.js, 20 to 26.
+   */
   static canDetach(resource: object): boolean {
     const { _idleTimeout: delayMs, _onTimeout: callback } = resource as TimeoutFields;
     return !(delayMs === 499 && callback.name === 'onTick');
@@ -115,15 +122,17 @@ export class RunningTimeout {
   }
 }
 
+/** The handle of a socket: src/stream_base.cc and src/handle_wrap.cc, 20 to 26. */
 interface StreamHandle {
   readonly bytesRead: number;
   readonly bytesWritten: number;
   readonly reading?: boolean;
-  /** The TCP handle below TLS. */
+  /** The TCP handle below TLS: lib/_tls_wrap.js in 20, lib/internal/tls/wrap.js in 22 to 26. */
   readonly _parent?: StreamHandle;
   hasRef?(): boolean;
 }
 
+/** lib/net.js, 20 to 26. `_isStdio` is from lib/internal/bootstrap/switches/is_main_thread.js, `_undestroy` from lib/internal/streams/readable.js. */
 interface SocketFields extends Socket {
   _handle: StreamHandle | null;
   readonly _isStdio?: boolean;
@@ -131,10 +140,10 @@ interface SocketFields extends Socket {
   _undestroy(): void;
 }
 
-/** The method of net.Socket that every write to the operating system passes. */
+/** The method of net.Socket that every write to the operating system passes: lib/net.js, 20 to 26. */
 export const SOCKET_WRITE = '_writeGeneric';
 
-/** The options and the listener in the arguments of socket.connect() or tls.connect(). */
+/** The options and the listener in the arguments of socket.connect() or tls.connect(): lib/net.js, 20 to 26. */
 export function connectArguments(args: unknown[]): [Record<string, unknown>, (() => void) | null] {
   const { _normalizeArgs } = net as unknown as { _normalizeArgs(args: unknown[]): unknown };
   return (Array.isArray(args[0]) ? args[0] : _normalizeArgs(args)) as ReturnType<typeof connectArguments>;
@@ -177,7 +186,7 @@ export interface SocketDriver {
 const DRIVEN =
   '_read _write _writev _final _destroy resetAndDestroy ref unref pending bytesRead bytesWritten _getsockname';
 
-/** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed. */
+/** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed: lib/net.js, 20 to 26. */
 export function driveSocket(socket: Socket, driver: SocketDriver): void {
   const fields = socket as SocketFields;
   if (socket.destroyed) fields._undestroy();
@@ -226,7 +235,7 @@ function releaseSocket(socket: Socket): void {
   for (const name of DRIVEN.split(' ')) Reflect.deleteProperty(socket, name);
 }
 
-/** unref() on a socket without a handle waits for 'connect', and then calls the method of the prototype. */
+/** unref() on a socket without a handle waits for 'connect', and then calls the method of the prototype: lib/net.js, 20 to 26. */
 export function wasUnreferenced(socket: Socket): boolean {
   return socket.listeners('connect').includes(net.Socket.prototype.unref);
 }
@@ -235,6 +244,7 @@ export function markConnecting(socket: Socket): void {
   Object.assign(socket, { connecting: true });
 }
 
+/** `localPort` asks `_getsockname()`, and `remotePort` reads `_peername`: lib/net.js, 20 to 26. */
 export function markConnected(socket: Socket, local: Endpoint, remote: Endpoint): void {
   Object.assign(socket, { connecting: false, _getsockname: () => local, _peername: remote });
   restartIdleTimeout(socket);
@@ -244,7 +254,10 @@ export function restartIdleTimeout(socket: Socket): void {
   (socket as SocketFields)._unrefTimer();
 }
 
-/** Gives a TLS socket that `create` wraps around a driven socket the addresses and the ref() of that socket. */
+/**
+ * Gives a TLS socket that `create` wraps around a driven socket the addresses and the ref() of that socket. TLS passes them on to
+ * the handle of lib/internal/js_stream_socket.js, which has none: `proxiedMethods` beside `_parent` above, 20 to 26.
+ */
 export function withAddressesOf<Result>(socket: Socket, create: () => Result): Result {
   const copy = (name: string) => (out: object) => {
     Object.assign(out, Reflect.get(socket, name).call(socket));
@@ -268,12 +281,12 @@ export function withAddressesOf<Result>(socket: Socket, create: () => Result): R
   }
 }
 
-/** A synchronous crypto job has no callback, and never ends as an async resource. */
+/** A synchronous crypto job has no callback, and never ends as an async resource: lib/internal/crypto/random.js and others, 20 to 26. */
 export function isAsyncCryptoJob(job: object): boolean {
   return 'ondone' in job;
 }
 
-/** Requests of the fs module have a callback. The reads that Node.js makes for a Blob or a web stream have none. */
+/** Requests of lib/fs.js have a callback. The reads of src/node_file.cc for a Blob or a web stream have none, 20 to 26. */
 export function isFileStreamRead(type: string, request: object): boolean {
   return type === 'FSREQCALLBACK' && !('oncomplete' in request);
 }
@@ -284,14 +297,17 @@ function hidden(owner: object | undefined, description: string): object | undefi
   return key && (Reflect.get(owner ?? {}, key) ?? undefined);
 }
 
-/** The input stays in the handle after an error, and while the stream waits for its reader with a `_read` of its own. */
+/**
+ * The input stays in the handle after an error, and while the stream waits for its reader with a `_read` of its own:
+ * `processChunk()` and `processCallback()` in lib/zlib.js, 20 to 26.
+ */
 export function isCompressing(zlibHandle: object): boolean {
   if (Reflect.get(zlibHandle, 'buffer') == null) return false;
   const stream = hidden(zlibHandle, 'owner_symbol') as Readable | undefined;
   return stream === undefined || (!stream.destroyed && stream._read === Object.getPrototypeOf(stream)._read);
 }
 
-/** @returns null for a stream of a server. */
+/** `kSocket` in lib/internal/http2/core.js, 20 to 26. @returns null for a stream of a server. */
 export function socketOfHttp2Request(streamHandle: object): Socket | null {
   const { session } = (hidden(streamHandle, 'owner_symbol') ?? {}) as Partial<Http2Stream>;
   return session === undefined || !('request' in session)
@@ -299,7 +315,7 @@ export function socketOfHttp2Request(streamHandle: object): Socket | null {
     : ((hidden(session, 'socket') as Socket) ?? null);
 }
 
-/** The socket below a server's HTTP/1 request, HTTP/2 request or HTTP/2 stream. That of HTTP/2 is otherwise behind a proxy. */
+/** The socket below a server's HTTP/1 request, HTTP/2 request or HTTP/2 stream. That of HTTP/2 is otherwise behind a proxy: `kSocket` as above. */
 export function socketOfRequest(request: unknown): Socket | null {
   const { stream = request, socket } = Object(request) as { stream?: unknown; socket?: Socket };
   const { session } = Object(stream) as Partial<Http2Stream>;
@@ -307,7 +323,10 @@ export function socketOfRequest(request: unknown): Socket | null {
   return found instanceof net.Socket ? found : null;
 }
 
-/** The method of a response that turns its headers into the text `_header`, and adds the real date if `sendDate` is set. */
+/**
+ * The method of a response that turns its headers into the text `_header`, and adds the real date if `sendDate` is set:
+ * lib/_http_outgoing.js in 20 to 24, lib/internal/http/outgoing.js in 26.
+ */
 export const STORE_HEADER = '_storeHeader';
 
 /** @param store calls that method. */
@@ -324,12 +343,12 @@ export function addDateHeader(response: object, date: string, store: () => void)
     fields._header = fields._header.replace(/\r\n(connection:|\r\n$)/i, `\r\nDate: ${date}$&`);
 }
 
-/** The argument for keepsProcessAlive() of a Worker, a ChildProcess or a MessagePort. */
+/** The argument for keepsProcessAlive() of a Worker, a ChildProcess or a MessagePort: lib/internal/worker.js and lib/internal/child_process.js, 20 to 26. */
 export function handleOf(owner: object): object {
   return hidden(owner, 'kHandle') ?? Reflect.get(owner, '_handle') ?? owner;
 }
 
-/** The thread of module.register(). Its replies are read without an event. */
+/** The thread of module.register(). Its replies are read without an event: lib/internal/worker.js, 20 to 26. */
 export function isLoaderThread(worker: object): boolean {
   return worker.constructor.name === 'InternalWorker';
 }
@@ -347,12 +366,13 @@ export function collectGarbage(): void {
   gc();
 }
 
-/** For the async resource of a child process, a pipe, a worker thread or a UDP socket: it is open, not unref()ed, and not stdio. */
+/** For the async resource of a child process, a pipe, a worker thread or a UDP socket: it is open, not unref()ed, and not stdio. See StreamHandle. */
 export function keepsProcessAlive(handle: object): boolean {
   const fields = handle as { readonly fd?: number; hasRef?(): boolean };
   return fields.hasRef?.() === true && (fields.fd ?? 3) > 2;
 }
 
+/** `WorkerGlobalState` of vitest 3.2 to 5. */
 interface VitestWorker {
   /** From vitest 4 on. */
   readonly resolvingModules?: ReadonlySet<string>;
@@ -384,7 +404,7 @@ export function assertKnownRuntime(): void {
     bun === undefined ? (deno === undefined ? `Node.js ${node}` : `Deno ${deno}`) : `Bun ${bun}`;
   throw new RedisTestClusterError(
     'UNSUPPORTED',
-    `inVirtualTime(): the timers or sockets of ${runtime} cannot be put on a virtual clock. Use Node.js 20, 22 or 24, or use advance() with fake timers.`,
+    `inVirtualTime(): the timers or sockets of ${runtime} cannot be put on a virtual clock. Use Node.js 20, 22, 24 or 26, or use advance() with fake timers.`,
   );
 }
 
@@ -398,7 +418,7 @@ function hasKnownSockets(): boolean {
   return socket.remotePort === 1 && socket.localPort === 1 && Reflect.get(socket, '_handle') === null;
 }
 
-/** Detaches a timer, and checks that Node.js has scheduled it for never, and that it can be run and cleared. */
+/** Detaches a timer, and checks that Node.js has scheduled it for never, and that it can be run and cleared. Its neighbour is a timer or a `TimersList`. */
 function hasKnownTimers(): boolean {
   const seen: { detached: DetachedTimeout; timeout: object }[] = [];
   const hook = createHook({

@@ -1,0 +1,120 @@
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { Redis } from 'ioredis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startServer } from '../../src/index.js';
+import { client, server, sleep, timed } from './helpers.js';
+
+describe('a client from an earlier call of inVirtualTime()', () => {
+  it('works in the next call after it has reconnected in between', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(async () => {
+      const created = client(redis);
+      await created.ping();
+      await redis.primary.kill();
+      return created;
+    });
+    const isBack = new Promise((resolve) => app.once('ready', resolve));
+    await redis.reset();
+    await isBack;
+    expect(await redis.inVirtualTime(() => app.set('cart', 'book'))).toBe('OK');
+  });
+
+  it('works in the next call if the first did not wait for it to connect', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(() => client(redis));
+    await once(app, 'ready');
+    expect(await redis.inVirtualTime(() => app.incr('visits'))).toBe(1);
+  });
+
+  it('brings a timer that it has set in between into the next call', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(async () => {
+      const created = new Redis(redis.url, { retryStrategy: () => 600_000 }).on('error', () => undefined);
+      await created.ping();
+      return created;
+    });
+    onTestFinished(() => app.disconnect());
+    const isWaiting = new Promise((resolve) => app.once('reconnecting', resolve));
+    redis.resetConnections();
+    await isWaiting;
+    expect(await redis.inVirtualTime(() => timed(() => app.ping()))).toBe(600_000);
+  });
+
+  it('finds the Date that it has saved', async () => {
+    const redis = await server();
+    const saved = await redis.inVirtualTime(() => Date);
+    expect(await redis.inVirtualTime(() => saved === Date)).toBe(true);
+  });
+});
+
+describe('random values without the option seed', () => {
+  it('differ after reset(), and repeat with what a failure prints', async () => {
+    await using redis = await startServer();
+    const print = vi.spyOn(console, 'error').mockImplementation(() => undefined);
+    onTestFinished(() => print.mockRestore());
+    const ids = [await redis.inVirtualTime(() => randomUUID())];
+    await redis.reset();
+    const failing = redis.inVirtualTime(() => {
+      ids.push(randomUUID());
+      throw new Error('mine');
+    });
+    await expect(failing).rejects.toThrow(/^mine$/);
+    expect(ids[1]).not.toBe(ids[0]);
+
+    const [nodesSeed, seed] = String(print.mock.calls).match(/\d+/g)?.map(Number) as [number, number];
+    expect(nodesSeed).toBe(redis.seed);
+    expect(await (await server({ seed: nodesSeed })).inVirtualTime(() => randomUUID(), { seed })).toBe(ids[1]);
+  });
+});
+
+describe('roundTrip', () => {
+  const pings = (app: Redis, count: number) =>
+    timed(async () => {
+      for (let sent = 0; sent < count; sent++) await app.ping();
+    });
+
+  it.for<[number | string | undefined, number]>([
+    [undefined, 0],
+    [0.1, 2],
+    ['0.5ms', 10],
+    [3, 60],
+    ['1s', 20_000],
+  ])('adds up: %s for each of 20 commands is %i ms', async ([roundTrip, expectedMs]) => {
+    const redis = await server();
+    const measure = async () => {
+      const app = client(redis);
+      await app.ping();
+      return pings(app, 20);
+    };
+    expect(await redis.inVirtualTime(measure, roundTrip === undefined ? {} : { roundTrip })).toBe(expectedMs);
+  });
+
+  it('is paid once by a pipeline, by each connection for itself, and lets timers fire on the way', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const [one, other] = [client(redis), client(redis)];
+        await Promise.all([one.ping(), other.ping()]);
+        expect(await timed(() => one.pipeline().ping().ping().exec())).toBe(100);
+        const times = [pings(one, 1), sleep(30).then(() => pings(other, 1)), timed(() => sleep(70))];
+        expect(await Promise.all(times)).toEqual([100, 100, 70]);
+      },
+      { roundTrip: 100 },
+    );
+  });
+
+  it('does not make advance() overshoot', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.ping();
+        const reply = app.set('key', 'value');
+        expect(await timed(() => redis.advance(10))).toBe(10);
+        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
+      },
+      { roundTrip: 100 },
+    );
+  });
+});
