@@ -9,7 +9,9 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { Random } from '../../src/server/time/random.js';
+import { SLOW } from '../support/slow.js';
 import { listed, pick, TAG, Witness, writeUnderFaults } from './lost-writes-law.js';
+import { isStore, TokenClient, tokensIn, tokensOn } from './lost-writes-tokens.js';
 
 const SEEDS = Array.from({ length: Number(process.env.LOST_WRITES_SEEDS ?? 8) }, (_, index) => index + 1);
 const STILL = { clock: 'manual' } as const;
@@ -19,7 +21,10 @@ async function outcome(handle: Cluster | Server, promoted: TestNode) {
   return { lost: listed(handle), left: ((await promoted.command('KEYS', '*')) as string[]).sort() };
 }
 
-describe.each(SEEDS)('with the random faults of seed %i', (seed) => {
+for (const seed of SEEDS)
+  describe(`with the random faults of seed ${seed}`, seed === 1 ? {} : SLOW, () => lawsOf(seed));
+
+function lawsOf(seed: number): void {
   it("failover({ mode: 'crash' }) loses the same writes as kill() and a wait", async () => {
     const run = async (crash: (cluster: Cluster, master: TestNode) => Promise<unknown>) => {
       await using cluster = await startCluster({ ...STILL, seed, nodeTimeout: '2s' });
@@ -33,6 +38,42 @@ describe.each(SEEDS)('with the random faults of seed %i', (seed) => {
       await cluster.waitFor({ node: master.replicas[0]!, role: 'master' });
     });
     expect(await run((cluster, master) => cluster.failover(master, { mode: 'crash' }))).toEqual(byHand);
+  });
+
+  it('lostWrites() follows values that are moved, consumed, expired, evicted or never acknowledged', async () => {
+    const random = new Random(seed);
+    const options = { ...STILL, seed, version: '8.8', replicas: 1 } as const;
+    await using handle = await pick(random, [
+      () => startCluster({ ...options, nodeTimeout: '2s' }),
+      () => startServer(options),
+      () => startSentinel({ ...options, downAfter: '2s' }),
+    ])();
+    const primary = (): TestNode => ('primary' in handle ? handle.primary : handle.nodeForKey(TAG));
+    const client = new TokenClient(random);
+    for (let round = 0; round < 3; round++) {
+      const old = primary();
+      const behindFrom = random.below(30);
+      for (let step = 0; step < 40; step++) {
+        const replica = old.replicas[0]!;
+        if (step === behindFrom) pick(random, [() => replica.lag('2s'), () => replica.pauseReplication()])();
+        if (random.below(10) === 0) await handle.advance(200);
+        await client.act(old);
+      }
+      await handle.advance(200);
+      const [before, earlier] = [await tokensOn(old), handle.lostWrites()];
+      if (random.below(4) === 0) await old.restart();
+      else if ('primary' in handle) await handle.failover({ mode: 'crash', oldMaster: 'replica' });
+      else await handle.failover(old, { mode: 'crash', oldMaster: 'replica' });
+      handle.heal();
+      await handle.waitFor('ok');
+      const after = await tokensOn(primary());
+      const stores = handle
+        .lostWrites()
+        .filter((write) => !earlier.includes(write) && isStore([write.command]));
+      expect(stores.flatMap(({ args }) => tokensIn(args.join())).sort()).toEqual(
+        [...before].filter((token) => !after.has(token) && client.acknowledged.has(token)).sort(),
+      );
+    }
   });
 
   it('a standalone pair and a cluster shard lose the same writes in a forced failover', async () => {
@@ -114,4 +155,4 @@ describe.each(SEEDS)('with the random faults of seed %i', (seed) => {
       expect(listed(handle).sort()).toEqual((await witness.missingOn(primary())).sort());
     },
   );
-});
+}

@@ -1,4 +1,5 @@
 /** lostWrites(): which acknowledged writes are gone, and why that was possible. */
+import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startServer, type TestNode } from '../../src/index.js';
 import { START_TIME, startStill } from './testkit.js';
@@ -213,6 +214,67 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites()).toEqual([]);
   });
 
+  it('omits a write that the shard still has when its old master first hears of an empty successor', async () => {
+    const options = { seed: 87, version: 'valkey-9.1', replicas: 2, nodeTimeout: '2s' } as const;
+    const cluster = await startStill({ ...options, config: { appendonly: 'yes' } });
+    const { nodes } = cluster;
+    const node = (index: number): TestNode => nodes[index]!;
+    await node(0).restart();
+    await node(7).restart();
+    await node(1).command('RPUSH', '{c}jobs', 'one');
+    await cluster.failover(node(1), { mode: 'crash' });
+    cluster.isolate(node(3));
+    await cluster.failover(node(4), { mode: 'takeover', oldMaster: 'replica' });
+    await cluster.failover(node(0), { mode: 'takeover' });
+    await node(2).kill();
+    await cluster.failover(node(7), { mode: 'force' });
+    await node(1).restart();
+    await node(2).restart();
+    await cluster.advance('20s');
+    expect(await cluster.nodeForKey('{c}').command('LLEN', '{c}jobs')).toBe(1);
+    expect(cluster.lostWrites()).toEqual([]);
+  });
+
+  it('omits a cached count and a hash field that has expired', async () => {
+    await using server = await startServer({ version: '8.8', replicas: 1, clock: 'manual' });
+    await server.primary.command('PFADD', 'visitors', 'a', 'b');
+    await server.primary.command('HSET', 'session', 'user', 7);
+    server.nodes[1]!.pauseReplication();
+    await server.primary.command('PFCOUNT', 'visitors');
+    await server.primary.command('EVAL', "return redis.call('PFCOUNT', KEYS[1])", 1, 'visitors');
+    await server.primary.command('HSETEX', 'session', 'PX', 100, 'FIELDS', 1, 'code', 1234);
+    await server.advance('1s');
+    await server.failover({ mode: 'force' });
+    expect(server.lostWrites()).toEqual([]);
+  });
+
+  it('lists a write from the moment at which its held reply arrives', async () => {
+    await using server = await startServer({ replicas: 1, clock: 'manual' });
+    const client = server.primary.createConnection();
+    server.nodes[1]!.pauseReplication();
+    const hold = server.inject({ hold: 'reply' }, { command: 'SET' });
+    client.write('SET order paid\r\n');
+    await hold.whenHit();
+    await server.failover({ mode: 'force' });
+    const unanswered = server.lostWrites();
+    hold.release();
+    expect(String(await once(client, 'data'))).toBe('+OK\r\n');
+    expect(server.lostWrites()).toMatchObject([{ keys: ['order'] }]);
+    expect(unanswered).toEqual([]);
+  });
+
+  it.each(['7.0', '8.8'] as const)('lists the BLMOVE of a worker that had to wait: %s', async (version) => {
+    await using server = await startServer({ version, clock: 'manual' });
+    server.primary.createConnection().write('BLMOVE waiting active LEFT LEFT 0\r\n');
+    await server.whenBlocked('waiting');
+    await server.primary.command('LPUSH', 'waiting', 'job');
+    await server.primary.restart();
+    expect(server.lostWrites().map(({ command }) => command)).toEqual([
+      'LPUSH',
+      expect.stringMatching(/LMOVE$/),
+    ]);
+  });
+
   it('forgets what was deleted on purpose', async () => {
     const { cluster, master } = await start();
     await master.command('SET', KEYS[0]!, 1);
@@ -225,6 +287,8 @@ describe('lostWrites()', () => {
 
 describe('lostWrites() after a restart from an older RDB file', () => {
   const SCRIPT = "redis.call('SET','a','5')";
+  const UNLOCK = "redis.call('DEL',KEYS[1])redis.call('INCR',KEYS[2])";
+  const RESERVE = "redis.call('ZADD',KEYS[2],0,redis.call('LPOP',KEYS[1])..'-reserved')";
 
   it.each<[after: string[], lost: string[]]>([
     [['SET a 2'], ['SET a 2']],
@@ -251,6 +315,30 @@ describe('lostWrites() after a restart from an older RDB file', () => {
     [[`EVAL ${SCRIPT} 0`], [`EVAL ${SCRIPT} 0`]],
     [['SET a 1'], []],
     [['SET b 1', 'DEL b', 'SET b 2'], ['SET b 2']],
+    [
+      ['SET b 1', 'RENAME b c', 'MOVE c 2'],
+      ['SET b 1', 'RENAME b c', 'MOVE c 2'],
+    ],
+    [['SET b 1', 'RENAME b c', 'DEL c'], []],
+    [['SET b 1', 'RENAME b c', 'DEL c', 'SET b 2'], ['SET b 2']],
+    [
+      ['SADD s x', 'SUNIONSTORE t s', 'DEL s'],
+      ['SADD s x', 'SUNIONSTORE t s'],
+    ],
+    [['SADD s x', 'SUNIONSTORE t s', 'DEL t'], ['SADD s x']],
+    [
+      ['RPUSH q x', 'RPUSH q y', 'LMOVE q r LEFT LEFT', 'DEL q'],
+      ['RPUSH q x', 'LMOVE q r LEFT LEFT'],
+    ],
+    [['RPUSH q x', 'LPOP q', 'RPUSH q y'], ['RPUSH q y']],
+    [['HSET h f 1', 'HSET h g 1', 'HDEL h f'], ['HSET h g 1']],
+    [['APPEND a 0', 'SET a 1'], []],
+    [['SET b 1', `EVAL ${UNLOCK} 2 b a`], [`EVAL ${UNLOCK} 2 b a`]],
+    [
+      ['RPUSH q x', `EVAL ${RESERVE} 2 q r`],
+      ['RPUSH q x', `EVAL ${RESERVE} 2 q r`],
+    ],
+    [["EVAL redis.call('SET','b',1)redis.call('DEL','b') 1 a", 'INCR a'], ['INCR a']],
   ])('lists of %j exactly %j', async (after, lost) => {
     await using server = await startServer({ clock: 'manual' });
     for (const line of ['SET a 0', 'INCR a', 'XADD log * f v', 'SAVE', ...after])

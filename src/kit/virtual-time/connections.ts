@@ -26,6 +26,11 @@ const BUFFER_BYTES = 4 * 1024 * 1024;
 export interface Destination {
   readonly host: string;
   readonly port: number;
+  /**
+   * Calls `done` when packets pass between the client and the address: at once, unless a fault swallows them.
+   * @returns a function that gives up.
+   */
+  reach(done: (outcome: 'reached' | 'timeout') => void): () => void;
   /** Those of the node that the address leads to now; null: nothing listens. */
   ports(): NodePorts | null;
   nextClientPort(): number;
@@ -80,7 +85,7 @@ export class Connections {
     const client = new End(socket, this.#nextId++, this.#owner);
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
-    client.beforeData = () => this.#accept(client, destination);
+    client.beforeData = () => this.#shakeHands(client, destination);
     this.#owner.onReady(client);
   }
 
@@ -100,13 +105,29 @@ export class Connections {
     for (const end of ends) end.deliver();
   }
 
+  #shakeHands(client: End, destination: Destination): void {
+    let hasWaited = false;
+    let isOver = false;
+    const giveUp = destination.reach((outcome) => {
+      isOver = true;
+      const complete = (): void => {
+        if (outcome === 'reached') this.#accept(client, destination);
+        else client.socket.destroy(connectError('ETIMEDOUT', destination));
+      };
+      if (hasWaited) {
+        client.beforeData = complete;
+        this.#owner.onReady(client);
+      } else complete();
+    });
+    hasWaited = true;
+    if (!isOver) client.socket.once('close', giveUp);
+  }
+
   #accept(client: End, destination: Destination): void {
     const { host, port } = destination;
     const ports = destination.ports();
     if (ports === null) {
-      client.socket.destroy(
-        Object.assign(systemError('connect', 'ECONNREFUSED', ` ${host}:${port}`), { address: host, port }),
-      );
+      client.socket.destroy(connectError('ECONNREFUSED', destination));
       return;
     }
     const family = isIPv6(host) ? 'IPv6' : 'IPv4';
@@ -259,7 +280,11 @@ class End implements SocketDriver {
   }
 }
 
-function systemError(syscall: string, code: 'ECONNREFUSED' | 'ECONNRESET', detail = ''): Error {
+function connectError(code: 'ECONNREFUSED' | 'ETIMEDOUT', { host, port }: Destination): Error {
+  return Object.assign(systemError('connect', code, ` ${host}:${port}`), { address: host, port });
+}
+
+function systemError(syscall: string, code: 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT', detail = ''): Error {
   return Object.assign(new Error(`${syscall} ${code}${detail}`), {
     errno: -constants.errno[code],
     code,

@@ -1,6 +1,7 @@
 /** Which ports and sockets are those of a deployment's nodes. */
 import type { Socket } from 'node:net';
 import { nodeSockets } from '../../server/io/natives.js';
+import { shakeHands } from '../../server/virtual-network/client-handshake.js';
 import type { Kit } from '../testkit/kit.js';
 import type { Destination } from './connections.js';
 
@@ -20,7 +21,7 @@ export function belongsToNodes({ members, topology }: Kit, socket: Socket): bool
   );
 }
 
-export function destinationAt({ members, topology, network }: Kit, port: number): Destination | null {
+export function destinationAt({ members, topology, network, pump }: Kit, port: number): Destination | null {
   const find = () =>
     port === topology.endpoint?.port ? topology.endpoint.primary : members.find((node) => node.port === port);
   const host = find()?.host;
@@ -29,6 +30,12 @@ export function destinationAt({ members, topology, network }: Kit, port: number)
     host,
     port,
     nextClientPort: () => network.nextEphemeralPort(),
+    reach: (done) =>
+      shakeHands(network, find()?.name ?? `${host}:${port}`, (outcome) => {
+        // Ends a jump of the clock.
+        pump.traffic++;
+        done(outcome);
+      }),
     ports: () => {
       const node = find();
       return node?.isRunning === true && node.ports.admitsClients ? node.ports : null;

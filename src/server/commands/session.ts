@@ -102,6 +102,10 @@ export interface Session {
   /** Counters of CLIENT LIST, bytes. */
   bytesIn: number;
   bytesOut: number;
+  /** Where the reply to the current command begins in the output; infinite if CLIENT REPLY suppresses it. */
+  readonly replyPosition?: number;
+  /** Whether the reply at that position has left for the client, whole and past all faults. */
+  hasDelivered?(replyPosition: number): boolean;
   /** Queues bytes for the client outside of a command's own reply (push messages, replies to a client that was blocked). */
   send(reply: Reply): void;
   /** Bytes of the replication stream that are kept for it, a replica that is not ready yet. */

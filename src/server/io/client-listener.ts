@@ -23,6 +23,10 @@ export class ClientListener {
   /** The path of a unix socket. */
   #path: ByteString = '';
   readonly #sockets = new Set<Socket>();
+  /** By the socket that carries RESP, which with TLS is not the one in #sockets. */
+  readonly #links = new Map<Socket, ClientInput>();
+  /** They have outlived their node, because their clients cannot hear of its end before a partition heals. */
+  readonly #cutOff = new Set<Socket>();
   #server: Server | null = null;
 
   /** @param refusalOf the error for a client that is refused; null to serve it. */
@@ -75,16 +79,28 @@ export class ClientListener {
     return count;
   }
 
-  /** Refuses new connections and breaks the open ones. */
+  /** Refuses new connections and breaks the open ones. Those behind a partition break when it heals, or in closeCutOff(). */
   async close(): Promise<void> {
     const server = this.#server;
     this.#server = null;
-    for (const socket of this.#sockets) socket.destroy();
+    const cutOff = new Set(
+      [...this.#links].flatMap(([socket, link]) => (link.isCutOff ? peerOf(socket) : [])),
+    );
+    for (const socket of this.#sockets) {
+      if (cutOff.size > 0 && cutOff.has(peerOf(socket))) this.#cutOff.add(socket);
+      else socket.destroy();
+    }
     this.#sockets.clear();
     if (server === null) return;
     await new Promise<void>((resolve) => {
       server.close(() => resolve());
+      // The port is free at once, but the callback waits for all connections.
+      if (this.#cutOff.size > 0) resolve();
     });
+  }
+
+  closeCutOff(): void {
+    for (const socket of this.#cutOff) socket.destroy();
   }
 
   #plainServer(): Server {
@@ -107,7 +123,7 @@ export class ClientListener {
     this.#sockets.add(socket);
     // A client's own socket keeps the process alive while it waits. Ours must not.
     socket.unref();
-    socket.on('close', () => this.#sockets.delete(socket));
+    socket.on('close', () => this.#sockets.delete(socket) || this.#cutOff.delete(socket));
   }
 
   #accept(socket: Socket, tls: boolean): void {
@@ -154,6 +170,8 @@ export class ClientListener {
       link.onClosed();
     };
     order.onAccepted(socket);
+    this.#links.set(socket, link);
+    socket.on('close', () => this.#links.delete(socket));
     socket.on('data', (chunk: Buffer) => {
       process.warmUp?.(chunk);
       order.onData(socket, () => link.receive(chunk));
@@ -170,6 +188,10 @@ export class ClientListener {
     socket.on('error', () => order.onEnd(socket, close));
     socket.on('close', () => order.onClosed(socket, close));
   }
+}
+
+function peerOf({ remoteAddress, remotePort }: Socket): string {
+  return addressOf(remoteAddress, remotePort);
 }
 
 /** As CLIENT LIST shows it (anetFormatAddr of anet.c). */

@@ -176,6 +176,7 @@ export class NodePorts {
   /** Closes the ports and releases them for other deployments. */
   async giveBack(): Promise<void> {
     await this.close();
+    this.#client.closeCutOff();
     await giveBackPort(this.port);
   }
 

@@ -46,6 +46,7 @@ export interface DatabaseOwner {
   expired: number;
   expiredFields: number;
   evicted: number;
+  added: number;
 }
 
 function isHash(value: StoredValue): value is HashValue {
@@ -177,6 +178,7 @@ export class Database implements WatchedData {
     const host = this.#owner.host;
     if (entry === undefined) {
       this.#add(key, value);
+      this.#owner.added++;
       host.onKeyAdded?.(this.index, key);
       host.notify('n', 'new', key, this.index);
       return;

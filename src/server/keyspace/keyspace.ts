@@ -27,6 +27,8 @@ export class Keyspace implements DatabaseOwner {
   expiredFields = 0;
   /** INFO evicted_keys. */
   evicted = 0;
+  /** Counts the keys that commands have created. */
+  added = 0;
   observer: KeyspaceObserver | null = null;
   readonly ownExpiries = new OwnExpiries();
   readonly hidden = new HiddenSlots();

@@ -30,7 +30,7 @@ import type { Random } from '../time/random.js';
 import { BlockedOnKeys } from './clients/blocked-on-keys.js';
 import { ClientLimits } from './clients/client-limits.js';
 import { ClientSession } from './clients/client-session.js';
-import type { CommandInterceptor } from './clients/command-interceptor.js';
+import type { CommandInterceptor, WriteOutcome } from './clients/command-interceptor.js';
 import { NodeClients } from './clients/node-clients.js';
 import { OwnOutput } from './clients/own-output.js';
 import { PauseState } from './clients/pause.js';
@@ -438,8 +438,8 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.clients.onErrorReply(session, error);
   }
 
-  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[]): void {
-    this.#host.interceptor?.onWrite(session, command, argv);
+  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void {
+    this.#host.interceptor?.onWrite(session, command, argv, outcome);
   }
 
   onInternalError(error: unknown, command: string): void {

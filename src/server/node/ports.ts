@@ -116,6 +116,8 @@ export interface ClientConnection {
   readonly certificateNames?: readonly ByteString[] | undefined;
   /** Bytes written that the peer has not read yet. Default: none. */
   readonly pendingBytes?: number;
+  /** Bytes written that faults have held or lost. Default: none. */
+  readonly undeliveredBytes?: number;
   /** A replica of the same cluster or the test kit itself, which is never intercepted. */
   readonly isOurs?: boolean;
   /** Writes bytes; called at most once for each input the node handles, and for each reply with a mark. */

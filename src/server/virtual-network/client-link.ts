@@ -54,7 +54,8 @@ export interface ClientHost {
 }
 
 /** Receives what a client does. */
-export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'>;
+export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'> &
+  Partial<Pick<ClientLink, 'isCutOff'>>;
 
 /** Intercepts the bytes of each new client connection. It reaches the node through `connect`. */
 export type ConnectionInterceptor = (
@@ -72,6 +73,8 @@ export class ClientLink implements ClientConnection {
   readonly #session: ClientSession | null;
   #incoming: Lane | null = null;
   #outgoing: Lane | null = null;
+  #undeliveredBytes = 0;
+  #isClientGone = false;
 
   /**
    * Accepts a client. Call it within an input of the cluster.
@@ -114,6 +117,16 @@ export class ClientLink implements ClientConnection {
     return this.#transport.pendingBytes + (this.#outgoing?.heldBytes ?? 0);
   }
 
+  /** Of all that the node has written: what faults still hold or have lost, and what came after the client had closed. */
+  get undeliveredBytes(): number {
+    return this.#undeliveredBytes;
+  }
+
+  /** The node has closed the connection, and a partition keeps that from the client. */
+  get isCutOff(): boolean {
+    return this.#outgoing?.isEmpty === false && this.#outgoing.heldBytes === 0;
+  }
+
   /** The library name from CLIENT SETINFO, or ''. */
   get library(): ByteString {
     return this.#session?.libName ?? '';
@@ -133,6 +146,7 @@ export class ClientLink implements ClientConnection {
   onClosed(): void {
     // Held replies can no longer be delivered.
     this.#outgoing?.clear();
+    this.#isClientGone = true;
     this.#process.network.unansweredClients.delete(this);
     this.#send(true, 'close', undefined, undefined);
   }
@@ -140,6 +154,7 @@ export class ClientLink implements ClientConnection {
   // From the node
 
   write(bytes: ByteString | Uint8Array, mark?: object): void {
+    this.#undeliveredBytes += bytes.length;
     this.#send(false, 'data', bytes, mark);
   }
 
@@ -148,6 +163,8 @@ export class ClientLink implements ClientConnection {
   }
 
   destroy(): void {
+    // Held replies die with their node.
+    if (!this.#process.isRunning) this.#outgoing?.dropData();
     this.#send(false, 'close', 'destroy', undefined);
   }
 
@@ -191,8 +208,13 @@ export class ClientLink implements ClientConnection {
 
   #deliver(fromClient: boolean, step: 'data' | 'close', payload: unknown): void {
     if (fromClient) this.#deliverToNode(step, payload);
-    else if (step === 'data') this.#transport.write(payload as ByteString | Uint8Array);
+    else if (step === 'data') this.#deliverToClient(payload as ByteString | Uint8Array);
     else this.#transport[payload as 'end' | 'destroy' | 'reset']();
+  }
+
+  #deliverToClient(bytes: ByteString | Uint8Array): void {
+    if (!this.#isClientGone) this.#undeliveredBytes -= bytes.length;
+    this.#transport.write(bytes);
   }
 
   #deliverToNode(step: 'data' | 'close', payload: unknown): void {

@@ -110,8 +110,8 @@ export class Connection {
   }
 
   abortEndOf(host: HostId): void {
-    if (this.clientHost === host) this.client.close();
-    if (this.serverHost === host) this.#server?.close();
+    if (this.clientHost === host) this.client.abort();
+    if (this.serverHost === host) this.#server?.abort();
   }
 
   /** Breaks the connection when one of its ends is that host's. */
@@ -225,8 +225,13 @@ class End implements ConnectionEnd {
     this.#connection.onEndClosed();
   }
 
-  forget(): void {
-    this.#connection.network.forget(this.#connection);
+  /**
+   * Its process has died. A stream that a fault keeps behind stands for data that the sender has not got rid of yet, so that is
+   * lost. Delayed bus messages stand for packets on their way, and still arrive.
+   */
+  abort(): void {
+    if (this.#connection.traffic !== 'bus') this.#lane?.dropData();
+    this.close();
   }
 
   /** The connection was accepted here. */

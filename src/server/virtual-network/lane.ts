@@ -12,6 +12,7 @@ import {
 export interface LaneNetwork {
   readonly clock: Clock;
   readonly waitingLanes: Set<Lane>;
+  readonly lanesOfMarks: WeakMap<object, Lane>;
   judge(frame: FrameInfo): CombinedVerdict;
   isCut(frame: FrameInfo): boolean;
   isInForce(rule: Rule): boolean;
@@ -30,10 +31,15 @@ export interface WaitingFrame {
   drop(): boolean;
 }
 
+/** A linked list, so that no operation on one frame costs more when many wait. The frames with a due time come first. */
 export class Lane {
   readonly #network: LaneNetwork;
   readonly #deliver: (frame: FrameInfo) => void;
-  readonly #entries: Entry[] = [];
+  #first: Entry | null = null;
+  #last: Entry | null = null;
+  /** This frame and all behind it have no due time. */
+  #firstHeld: Entry | null = null;
+  #heldBytes = 0;
   #timer: Timer | null = null;
   #waitsForHeartbeat = false;
   #draining = false;
@@ -63,20 +69,17 @@ export class Lane {
   }
 
   get isEmpty(): boolean {
-    return this.#entries.length === 0;
+    return this.#first === null;
   }
 
-  get waiting(): readonly WaitingFrame[] {
-    return this.#entries;
+  /** Oldest first. */
+  get waiting(): Iterable<WaitingFrame> {
+    return entriesFrom(this.#first);
   }
 
   /** The bytes of held frames, and of those queued behind them. */
   get heldBytes(): number {
-    let bytes = 0;
-    for (const { frame, dueAtMs } of this.#entries) {
-      if (dueAtMs === null) bytes += frame.bytes;
-    }
-    return bytes;
+    return this.#heldBytes;
   }
 
   /**
@@ -85,33 +88,42 @@ export class Lane {
    * @param verdict the rules' verdict, if they were already asked.
    */
   push(frame: FrameInfo, earliestMs: number, verdict: CombinedVerdict | null = null): void {
-    const before = this.#entries.at(-1);
     const entry = new Entry(this, frame, this.#network.clock.nowMs(), earliestMs);
-    if (before === undefined) this.#network.waitingLanes.add(this);
-    this.#entries.push(entry);
+    entry.previous = this.#last;
+    if (this.#last === null) {
+      this.#first = entry;
+      this.#network.waitingLanes.add(this);
+    } else this.#last.next = entry;
+    this.#last = entry;
+    this.#heldBytes += frame.bytes;
+    if (frame.mark !== undefined) this.#network.lanesOfMarks.set(frame.mark, this);
     // A frame behind a held one is judged later, because the rules may change before its turn.
-    if (before === undefined || before.dueAtMs !== null) this.#judge(entry, before, verdict);
+    if (this.#firstHeld === null) {
+      this.#firstHeld = entry;
+      this.#judge(entry, verdict);
+    }
     this.#arm();
   }
 
   /** The rules changed: held frames are judged again, and delays of removed rules end. */
   release(): void {
-    let before: Entry | undefined;
-    for (const entry of [...this.#entries]) {
-      if (entry.dueAtMs === null) {
-        entry.earliestMs = this.#network.clock.nowMs() + entry.latencyMs;
-        this.#judge(entry, before, null);
-      } else entry.dueAtMs = this.#dueOf(entry, before);
-      if (!this.#entries.includes(entry)) continue;
-      if (entry.dueAtMs === null) break;
-      before = entry;
+    for (const entry of entriesFrom(this.#first, this.#firstHeld)) entry.dueAtMs = this.#dueOf(entry);
+    this.releaseHeld();
+  }
+
+  /** Judges the held frames again, up to the first that stays held. */
+  releaseHeld(): void {
+    for (let entry = this.#firstHeld; entry !== null; entry = this.#firstHeld) {
+      entry.earliestMs = this.#network.clock.nowMs() + entry.latencyMs;
+      this.#judge(entry, null);
+      if (this.#firstHeld === entry) break;
     }
     this.#arm();
   }
 
   /** The clock was shifted. */
   shiftTime(byMs: number): void {
-    for (const entry of this.#entries) {
+    for (const entry of entriesFrom(this.#first)) {
       entry.sentAtMs += byMs;
       entry.earliestMs += byMs;
       if (entry.dueAtMs !== null) entry.dueAtMs += byMs;
@@ -120,7 +132,7 @@ export class Lane {
 
   /** When the last frame arrives, if the lane waits for a heartbeat; otherwise 0. */
   get heartbeatsArriveAtMs(): number {
-    return this.#timer !== null && this.#waitsForHeartbeat ? (this.#entries.at(-1)?.dueAtMs ?? 0) : 0;
+    return this.#timer !== null && this.#waitsForHeartbeat ? (this.#last?.dueAtMs ?? 0) : 0;
   }
 
   /** Idle time was skipped, and the clock has postponed the heartbeats. */
@@ -130,51 +142,83 @@ export class Lane {
 
   /** What waits here never arrives. */
   clear(): void {
-    this.#entries.length = 0;
+    for (const entry of entriesFrom(this.#first)) this.#remove(entry);
     this.#arm();
+  }
+
+  /** The sender has died, and with it the data that faults kept from leaving. Its close still arrives. */
+  dropData(): void {
+    const lost = [...entriesFrom(this.#first)].filter(
+      ({ frame, forced }) => frame.step === 'data' && !forced,
+    );
+    for (const entry of lost) this.#remove(entry);
+    for (const { frame } of lost) this.#network.tell(frame, 'dropped');
+    this.release();
   }
 
   /** Lets a frame, and what was sent before it, arrive whatever the rules say. */
   force(entry: Entry): void {
-    const index = this.#entries.indexOf(entry);
-    for (const early of this.#entries.slice(0, index + 1)) {
+    if (!entry.isWaiting) return;
+    for (const early of entriesFrom(this.#first, entry.next)) {
       early.forced = true;
-      early.dueAtMs = this.#network.clock.nowMs();
+      this.#schedule(early);
     }
-    this.#arm();
+    this.releaseHeld();
   }
 
   drop(entry: Entry): boolean {
-    const index = this.#entries.indexOf(entry);
-    if (index < 0) return false;
-    this.#entries.splice(index, 1);
+    if (!entry.isWaiting) return false;
+    const wasDue = entry.dueAtMs !== null;
+    this.#remove(entry);
     this.#network.tell(entry.frame, 'dropped');
-    this.release();
+    if (wasDue) this.release();
+    else this.releaseHeld();
     return true;
   }
 
-  #judge(entry: Entry, before: Entry | undefined, given: CombinedVerdict | null): void {
+  /** @param entry the first held one. */
+  #judge(entry: Entry, given: CombinedVerdict | null): void {
     const verdict = given ?? this.#network.judge(entry.frame);
+    // A rule calls functions of the test, which may end faults and so judge the frame themselves.
+    if (verdict === 'hold' || this.#firstHeld !== entry) return;
     if (verdict === 'drop') {
-      this.#entries.splice(this.#entries.indexOf(entry), 1);
+      this.#remove(entry);
       this.#network.tell(entry.frame, 'dropped');
       return;
     }
-    if (verdict === 'hold') {
-      entry.dueAtMs = null;
-      return;
-    }
     entry.delays = verdict === 'pass' ? NO_DELAYS : verdict;
-    entry.dueAtMs = this.#dueOf(entry, before);
+    this.#schedule(entry);
   }
 
-  #dueOf(entry: Entry, before: Entry | undefined): number {
+  #schedule(entry: Entry): void {
+    this.#stopHolding(entry);
+    entry.dueAtMs = this.#dueOf(entry);
+  }
+
+  #stopHolding(entry: Entry): void {
+    if (entry.dueAtMs === null) this.#heldBytes -= entry.frame.bytes;
+    if (this.#firstHeld === entry) this.#firstHeld = entry.next;
+  }
+
+  #remove(entry: Entry): void {
+    const { previous, next } = entry;
+    this.#stopHolding(entry);
+    if (previous === null) this.#first = next;
+    else previous.next = next;
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
+    entry.isWaiting = false;
+    entry.previous = null;
+    entry.next = null;
+  }
+
+  #dueOf(entry: Entry): number {
     if (entry.forced) return this.#network.clock.nowMs();
     let dueAtMs = entry.earliestMs;
     for (const { rule, delayMs } of entry.delays) {
       if (this.#network.isInForce(rule)) dueAtMs += delayMs;
     }
-    return Math.max(dueAtMs, before?.dueAtMs ?? 0, this.#network.clock.nowMs());
+    return Math.max(dueAtMs, entry.previous?.dueAtMs ?? 0, this.#network.clock.nowMs());
   }
 
   /** Delivers the frames that are due, unless a partition has begun meanwhile. */
@@ -182,14 +226,13 @@ export class Lane {
     this.#draining = true;
     const { clock } = this.#network;
     try {
-      for (let first = this.#entries[0]; first !== undefined; first = this.#entries[0]) {
+      for (let first = this.#first; first !== null; first = this.#first) {
         if (first.dueAtMs === null || first.dueAtMs > clock.nowMs()) break;
         if (!first.forced && this.#network.isCut(first.frame)) {
-          // What is behind it waits as well.
-          for (const entry of this.#entries) if (!entry.forced) entry.dueAtMs = null;
+          this.#holdAll();
           break;
         }
-        this.#entries.shift();
+        this.#remove(first);
         this.#deliver(first.frame);
       }
     } finally {
@@ -198,10 +241,18 @@ export class Lane {
     this.#arm();
   }
 
+  #holdAll(): void {
+    for (const entry of entriesFrom(this.#first, this.#firstHeld)) {
+      entry.dueAtMs = null;
+      this.#heldBytes += entry.frame.bytes;
+    }
+    this.#firstHeld = this.#first;
+  }
+
   #arm(): void {
     if (this.#draining) return;
-    const dueAtMs = this.#entries[0]?.dueAtMs ?? null;
-    if (this.#entries.length === 0) this.#network.waitingLanes.delete(this);
+    const dueAtMs = this.#first?.dueAtMs ?? null;
+    if (this.#first === null) this.#network.waitingLanes.delete(this);
     if (this.#timer?.dueAtMs === dueAtMs) return;
     this.#timer?.cancel();
     this.#timer = null;
@@ -212,10 +263,19 @@ export class Lane {
       this.#drain();
     };
     // With a lag of a second or more, some hello is always in flight. As an event it would end every skip of idle time.
-    this.#waitsForHeartbeat = isSentinelHello((this.#entries[0] as Entry).frame);
+    this.#waitsForHeartbeat = isSentinelHello((this.#first as Entry).frame);
     this.#timer = this.#waitsForHeartbeat
       ? clock.scheduleHeartbeat(dueAtMs, run)
       : clock.schedule(dueAtMs, run);
+  }
+}
+
+/** The caller may remove the entry that it has just got. @param end is left out. */
+function* entriesFrom(first: Entry | null, end: Entry | null = null): Generator<Entry> {
+  for (let entry = first; entry !== null && entry !== end; ) {
+    const next: Entry | null = entry.next;
+    yield entry;
+    entry = next;
   }
 }
 
@@ -231,6 +291,9 @@ class Entry implements WaitingFrame {
   forced = false;
   delays: readonly DelayingRule[] = NO_DELAYS;
   dueAtMs: number | null = null;
+  isWaiting = true;
+  previous: Entry | null = null;
+  next: Entry | null = null;
   readonly #lane: Lane;
 
   constructor(lane: Lane, frame: FrameInfo, sentAtMs: number, earliestMs: number) {

@@ -43,6 +43,8 @@ export class Network implements ConnectionNetwork {
   readonly heldUntil = new Map<object, number>();
   /** Lanes on which something waits. */
   readonly waitingLanes = new Set<Lane>();
+  /** Where the replies with these marks wait. */
+  readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
   /** Partitions are checked first, because other rules do not apply to a held frame. */
@@ -227,6 +229,12 @@ export class Network implements ConnectionNetwork {
     for (const lane of [...this.waitingLanes]) lane.release();
   }
 
+  /** As rulesChanged(), if only the verdict on the reply with this mark has changed. */
+  releaseMarked(mark: object): void {
+    this.onChanged();
+    this.lanesOfMarks.get(mark)?.releaseHeld();
+  }
+
   /** True if a rule or a listener needs to see frames. */
   get isWatched(): boolean {
     return this.hasRules || this.#frameListeners.size > 0;
@@ -268,7 +276,7 @@ export class Network implements ConnectionNetwork {
 
   /** Everything that was sent and is held or on a slow way, link by link. */
   get waiting(): WaitingFrame[] {
-    return [...this.waitingLanes].flatMap((lane) => lane.waiting);
+    return [...this.waitingLanes].flatMap((lane) => [...lane.waiting]);
   }
 
   /** Closes every connection of a host whose process died: the other ends see it as TCP would tell them. */

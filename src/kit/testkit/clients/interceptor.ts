@@ -6,6 +6,7 @@ import type {
   CommandAction,
   DatasetChange,
   ScriptCommand,
+  WriteOutcome,
 } from '../../../server/node/clients/command-interceptor.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply, Reply } from '../../../server/resp/reply.js';
@@ -92,8 +93,8 @@ export class Interceptor implements ClientInterceptor {
     this.counters.closed++;
   }
 
-  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[]): void {
-    this.#shared.ledger.onWrite(this.#node, session, command, argv, this.#shared.clock.nowMs());
+  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void {
+    this.#shared.ledger.onWrite(this.#node, session, command, argv, outcome, this.#shared.clock.nowMs());
   }
 
   onDataset(change: DatasetChange): void {

@@ -1,9 +1,10 @@
 /** A client's connection to a node without a socket: a Duplex stream that behaves like one of node:net, with no bytes that leave the process. */
 
 import { Duplex } from 'node:stream';
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../server/io/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
+import { shakeHands } from '../../../server/virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../../../server/virtual-network/client-link.js';
 import type { Instance } from '../../backends/backend.js';
 
@@ -21,6 +22,8 @@ export class MemorySocket extends Duplex {
   readonly #instance: Instance;
   #link: ClientInput | null = null;
   #advertisedEnd = false;
+  #giveUpHandshake = (): void => undefined;
+  #connectTimer: RealTimer | null = null;
 
   /** It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED. */
   constructor(pump: RealTimePump, instance: Instance) {
@@ -31,7 +34,16 @@ export class MemorySocket extends Duplex {
     this.remotePort = instance.ports.port;
     this.localPort = instance.network.nextEphemeralPort();
     // In a later turn, as with a socket, so that the caller can add listeners.
-    void nextLoopTurn().then(() => this.#connect());
+    void nextLoopTurn().then(() => this.#shakeHands());
+  }
+
+  /** Applies only to connecting, which is what ioredis uses it for. */
+  setTimeout(timeoutMs: number, onTimeout?: () => void): this {
+    this.#connectTimer?.cancel();
+    if (!this.connecting || timeoutMs === 0) return this;
+    if (onTimeout !== undefined) this.once('timeout', onTimeout);
+    this.#connectTimer = startClientTimer(timeoutMs, () => this.connecting && this.emit('timeout'));
+    return this;
   }
 
   // What clients call on a socket; there is nothing to set on this one.
@@ -41,10 +53,6 @@ export class MemorySocket extends Duplex {
   }
 
   setKeepAlive(): this {
-    return this;
-  }
-
-  setTimeout(): this {
     return this;
   }
 
@@ -77,8 +85,27 @@ export class MemorySocket extends Duplex {
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.connecting = false;
+    this.#connectTimer?.cancel();
+    this.#giveUpHandshake();
     this.#tellEnd();
     done(error);
+  }
+
+  #shakeHands(): void {
+    const { network, name } = this.#instance;
+    if (this.destroyed) return;
+    if (!network.hasRules) {
+      this.#connect();
+      return;
+    }
+    this.#pump.input(() => {
+      this.#giveUpHandshake = shakeHands(network, name, (outcome) => {
+        this.#pump.traffic++;
+        if (outcome === 'timeout') this.destroy(systemError('ETIMEDOUT', `connect ETIMEDOUT ${name}`));
+        // The client's listeners must not run inside an input of the nodes.
+        else void Promise.resolve().then(() => this.#connect());
+      });
+    });
   }
 
   #connect(): void {
@@ -88,6 +115,7 @@ export class MemorySocket extends Duplex {
       return;
     }
     this.connecting = false;
+    this.#connectTimer?.cancel();
     this.#pump.input(() => {
       this.#link = ClientLink.accept(this.#instance, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,

@@ -4,6 +4,7 @@ import type { Node } from '../../../server/node/node.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Contents } from './contents.js';
 import { type Lineage, NO_WRITES, union, upTo } from './lineage.js';
+import type { ScriptStep } from './recorded-write.js';
 
 /** A replica became a master. */
 export interface Promotion {
@@ -29,6 +30,8 @@ export class Dataset {
   flushed: Contents | undefined;
   /** The line of the writes that are executed on it, with the position of the latest. */
   readonly line = { offset: 0, sequence: 0 };
+  /** The writes of the script that is running. */
+  readonly steps: ScriptStep[] = [];
   #received: Lineage;
   #source: Dataset | null = null;
   /** What the AOF has; null while it has everything. */

@@ -4,28 +4,34 @@
  */
 
 import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import type { TestNode } from '../nodes/test-node.js';
-import type { Line, Place, Position } from './lineage.js';
-
-export interface Write extends Place {
-  readonly node: TestNode;
-  readonly session: Session;
-  readonly command: KnownCommand;
-  readonly argv: readonly ByteString[];
-  readonly db: number;
-  readonly atMs: number;
-}
+import type { ScriptStep, Write } from './recorded-write.js';
 
 const PAGE_LENGTH = 512;
 /** For the arguments of all writes that are kept. */
 export const MAX_WRITE_BYTES = 32_000_000;
 /** A page of large writes is closed early. */
 const PAGE_BYTES = 400_000;
+/** What a step of a script takes besides its arguments. */
+const STEP_BYTES = 20;
 
 /** What writes that follow each other mostly share. */
 type Origin = Pick<Write, 'node' | 'session' | 'command' | 'db' | 'line'>;
+
+/** A step without its command, so that it can be stored as text. */
+type PlainStep = readonly [
+  name: string,
+  db: number,
+  created: boolean,
+  argv: readonly ByteString[],
+  taken: readonly ByteString[],
+];
+
+interface Texts {
+  readonly argvs: (readonly ByteString[])[];
+  /** By the index of their script. */
+  readonly steps: Record<number, readonly PlainStep[]>;
+}
 
 /** Consecutive writes, stored in columns. */
 class Page {
@@ -34,54 +40,70 @@ class Page {
   readonly #times = new Float64Array(PAGE_LENGTH);
   readonly #offsets = new Float64Array(PAGE_LENGTH);
   readonly #sequences = new Float64Array(PAGE_LENGTH);
+  readonly #replies = new Float64Array(PAGE_LENGTH);
+  readonly #created = new Uint8Array(PAGE_LENGTH);
+  readonly #stepCommands = new Map<string, KnownCommand>();
   /** One string when the page is full: nothing in it has to be followed by the garbage collector. */
-  #argvs: (readonly ByteString[])[] | string = [];
+  #texts: Texts | string = { argvs: [], steps: {} };
+  #length = 0;
   bytes = 0;
 
   get isFull(): boolean {
-    return typeof this.#argvs === 'string';
+    return typeof this.#texts === 'string';
   }
 
-  add(
-    node: TestNode,
-    line: Line & Position,
-    session: Session,
-    command: KnownCommand,
-    argv: readonly ByteString[],
-    atMs: number,
-  ): void {
-    if (typeof this.#argvs === 'string') return;
-    const index = this.#argvs.push(argv) - 1;
+  add(write: Write): void {
+    if (typeof this.#texts === 'string') return;
+    const { node, session, command, db, line, argv, steps } = write;
+    const index = this.#length++;
+    this.#texts.argvs.push(this.#counted(argv));
+    if (steps !== null) this.#texts.steps[index] = steps.map((step) => this.#plain(step));
     const last = this.#origins.at(-1);
-    if (
-      last?.session !== session ||
-      last.command !== command ||
-      last.db !== session.dbIndex ||
-      last.line !== line
-    ) {
-      this.#origins.push({ node, session, command, db: session.dbIndex, line });
-    }
+    if (last?.session !== session || last.command !== command || last.db !== db || last.line !== line)
+      this.#origins.push({ node, session, command, db, line });
     this.#originOf[index] = this.#origins.length - 1;
-    this.#times[index] = atMs;
-    this.#offsets[index] = line.offset;
-    this.#sequences[index] = line.sequence;
-    for (const { length } of argv) this.bytes += length + 3;
-    if (index === PAGE_LENGTH - 1 || this.bytes > PAGE_BYTES) this.#argvs = JSON.stringify(this.#argvs);
+    this.#times[index] = write.atMs;
+    this.#offsets[index] = write.offset;
+    this.#sequences[index] = write.sequence;
+    this.#replies[index] = write.replyAt;
+    this.#created[index] = Number(write.created);
+    if (this.#length === PAGE_LENGTH || this.bytes > PAGE_BYTES) this.#texts = JSON.stringify(this.#texts);
   }
 
   writes(): Write[] {
-    const argvs: (readonly ByteString[])[] =
-      typeof this.#argvs === 'string' ? JSON.parse(this.#argvs) : this.#argvs;
+    const { argvs, steps }: Texts = typeof this.#texts === 'string' ? JSON.parse(this.#texts) : this.#texts;
     return argvs.map((argv, index) => {
-      const origin = this.#origins[this.#originOf[index] as number] as Origin;
+      const { node, session, command, db, line } = this.#origins[this.#originOf[index] as number] as Origin;
       return {
-        ...origin,
+        node,
+        session,
+        command,
+        db,
+        line,
         argv,
         atMs: this.#times[index] as number,
         sequence: this.#sequences[index] as number,
         offset: this.#offsets[index] as number,
+        replyAt: this.#replies[index] as number,
+        created: this.#created[index] === 1,
+        steps: steps[index]?.map((step) => this.#whole(step)) ?? null,
       };
     });
+  }
+
+  #counted(argv: readonly ByteString[]): readonly ByteString[] {
+    for (const { length } of argv) this.bytes += length + 3;
+    return argv;
+  }
+
+  #plain({ command, db, created, argv, taken }: ScriptStep): PlainStep {
+    this.#stepCommands.set(command.fullName, command);
+    this.bytes += STEP_BYTES;
+    return [command.fullName, db, created, this.#counted(argv), this.#counted(taken)];
+  }
+
+  #whole([name, db, created, argv, taken]: PlainStep): ScriptStep {
+    return { command: this.#stepCommands.get(name) as KnownCommand, db, created, argv, taken };
   }
 }
 
@@ -99,21 +121,13 @@ export class RecentWrites {
     return this.#pages.length * PAGE_LENGTH;
   }
 
-  /** @param line with the position of this write. */
-  add(
-    node: TestNode,
-    line: Line & Position,
-    session: Session,
-    command: KnownCommand,
-    argv: readonly ByteString[],
-    atMs: number,
-  ): void {
+  add(write: Write): void {
     if (this.#last === null || this.#last.isFull) {
       this.#last = new Page();
       this.#pages.push(this.#last);
       while (this.#count > this.#limit || this.#bytes > MAX_WRITE_BYTES) this.#pages.shift();
     }
-    this.#last.add(node, line, session, command, argv, atMs);
+    this.#last.add(write);
   }
 
   get #bytes(): number {

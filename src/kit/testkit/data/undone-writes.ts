@@ -1,20 +1,19 @@
 /**
  * Decides which of the writes that a dataset has rolled back left a difference. A SET whose key was deleted, evicted or has
- * expired since is not lost, and neither is a DEL whose key is still absent.
+ * expired since is not lost, and neither is a DEL whose key is still absent. A value that was moved is followed to its last key.
  */
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
-import type { StoredValue } from '../../../server/keyspace/values/stored-value.js';
-import { createDumpPayload } from '../../../server/rdb/dump-payload.js';
-import { releaseOf } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { type Contents, dbOf, idOf, type KeyId, keyOf } from './contents.js';
-import type { Write } from './recent-writes.js';
+import { type Contents, dbOf, type KeyId, keyOf } from './contents.js';
+import { type Difference, differenceOf } from './differences.js';
+import { isLong, type ScriptStep, type Step, type Write } from './recorded-write.js';
+import { isScript, keysOf, namesItsMembers } from './written-keys.js';
 
-const DELETIONS = new Set(['del', 'unlink', 'getdel']);
 const FLUSHES = new Set(['flushall', 'flushdb']);
-/** They may write keys that they do not name. */
-const SCRIPTS = new Set(['eval', 'evalsha', 'fcall']);
+/** If a key's values have moved to more keys than this, all its writes count. That keeps the comparison linear. */
+const MAX_TARGETS = 16;
+const NO_MEMBERS: Difference = new Set();
 
 /**
  * @param undone the writes that `before` has and `after` lacks, oldest first.
@@ -34,16 +33,20 @@ export function withEffectGone(
     .reverse();
 }
 
+/** Walks back in time, so it knows at each write what became of its keys later. */
 class Comparison {
   readonly #before: Contents;
   readonly #after: Contents;
   readonly #named: ReadonlySet<KeyId>;
   readonly #diverged: ReadonlySet<KeyId>;
-  readonly #differences = new Map<KeyId, boolean>();
+  readonly #differences = new Map<KeyId, Difference | null>();
+  /** The differences of the keys to which a key's values were moved or copied. */
+  readonly #carried = new Map<KeyId, Set<Difference>>();
+  readonly #rewrittenMembers = new Map<KeyId, Set<ByteString>>();
   /** By database; -1 for all. */
   readonly #revived = new Map<number, boolean>();
   #hasUnnamedDifference: boolean | undefined;
-  /** Keys and databases whose earlier writes a client has deleted or MIGRATE has taken away. */
+  /** Keys and databases whose earlier writes were deleted, have expired or were taken away by MIGRATE. */
   readonly #ended = new Set<KeyId>();
   readonly #flushed = new Set<number>();
   /** Where SWAPDB has put the keys that were written to a database. */
@@ -52,24 +55,89 @@ class Comparison {
   constructor(undone: readonly Write[], diverged: readonly Write[], before: Contents, after: Contents) {
     this.#before = before;
     this.#after = after;
-    this.#named = new Set(undone.flatMap((write) => idsOf(write, (db) => db)));
-    this.#diverged = new Set(diverged.flatMap((write) => idsOf(write, (db) => db)));
+    this.#named = writtenBy(undone);
+    this.#diverged = writtenBy(diverged);
   }
 
   /** Call it for the latest write first. */
   isGone(write: Write): boolean {
-    const name = write.command.fullName;
-    if (name.startsWith('function|')) return this.#before.libraries !== this.#after.libraries;
-    if (FLUSHES.has(name)) return this.#isFlushGone(name === 'flushall' ? -1 : this.#finalDb(write.db));
-    if (name === 'swapdb') return this.#isSwapGone(Number(write.argv[1]), Number(write.argv[2]));
-    const ids = idsOf(write, (db) => this.#finalDb(db));
-    if (name === 'migrate' || DELETIONS.has(name)) {
-      const isBack = (id: KeyId): boolean => name !== 'migrate' && this.#after.has(id);
-      for (const id of ids) if (!isBack(id)) this.#ended.add(id);
+    return write.steps === null ? this.#isStepGone(write) : this.#isScriptGone(write.steps);
+  }
+
+  /** A script can also move a value by taking it out of one key and storing it in another, as it was or rewritten. */
+  #isScriptGone(steps: readonly ScriptStep[]): boolean {
+    const stored = new Map<ByteString, Difference[]>();
+    let isGone = false;
+    for (const step of steps.toReversed()) {
+      const { targets, drawn } = keysOf(step, (db) => this.#finalDb(db));
+      const atStake = targets.flatMap((id) => this.#atStake(id));
+      const feedsLoss = isGone;
+      isGone = this.#isStepGone(step) || isGone;
+      const members = namesItsMembers(step.command) ? step.argv.slice(2) : [];
+      const taken = [...step.taken, ...members];
+      for (const id of feedsLoss ? drawn : []) {
+        this.#carry(
+          [id],
+          taken.length === 0
+            ? ['whole']
+            : taken.flatMap((member) => stored.get(member) ?? this.#rewritten(id, member)),
+        );
+      }
+      if (targets.length === 0) continue;
+      for (const member of members)
+        stored.set(member, [...new Set([...(stored.get(member) ?? []), ...atStake])]);
     }
-    if (ids.some((id) => !this.#hasEnded(id) && this.#differs(id))) return true;
-    if (!SCRIPTS.has(name) && ids.length > 0) return false;
-    if (this.#flushed.has(-1) || this.#flushed.has(this.#finalDb(write.db))) return false;
+    return isGone;
+  }
+
+  /** Notes that a script has made something else of this member, which is gone. */
+  #rewritten(id: KeyId, member: ByteString): Difference[] {
+    const members = this.#rewrittenMembers.get(id) ?? new Set();
+    this.#rewrittenMembers.set(id, members.add(member));
+    return [members];
+  }
+
+  #isStepGone(step: Step): boolean {
+    const name = step.command.fullName;
+    if (name.startsWith('function|')) return this.#before.libraries !== this.#after.libraries;
+    if (FLUSHES.has(name)) return this.#isFlushGone(name === 'flushall' ? -1 : this.#finalDb(step.db));
+    if (name === 'swapdb') return this.#isSwapGone(Number(step.argv[1]), Number(step.argv[2]));
+    const keys = keysOf(step, (db) => this.#finalDb(db));
+    const { written, targets } = keys;
+    const moved = keys.sources.length === 0 ? [] : targets.flatMap((id) => this.#atStake(id));
+    for (const id of keys.removed) this.#end(id, name === 'migrate');
+    const isVague = isScript(step.command) || written.length === 0;
+    const isGone =
+      written.some((id) => this.#atStake(id).some((difference) => accountsFor(step, difference))) ||
+      (isVague && this.#differsElsewhere(step.db));
+    if (step.created && targets.length === 1 && !isVague) this.#end(targets[0] as KeyId, false);
+    this.#carry(keys.sources, name === 'sort' && moved.length > 0 ? ['whole'] : moved);
+    if (isGone && isScript(step.command)) this.#carry(written, ['whole']);
+    return isGone;
+  }
+
+  /** The key did not exist at this point, so its earlier writes matter only if the rollback has brought it back. */
+  #end(id: KeyId, hasLeftNode: boolean): void {
+    this.#carried.delete(id);
+    if (hasLeftNode || !this.#after.has(id)) this.#ended.add(id);
+  }
+
+  #carry(ids: readonly KeyId[], differences: readonly Difference[]): void {
+    for (const id of differences.length === 0 ? [] : ids) {
+      const all = new Set([...(this.#carried.get(id) ?? []), ...differences]);
+      this.#carried.set(id, all.has('whole') || all.size > MAX_TARGETS ? new Set(['whole']) : all);
+    }
+  }
+
+  /** The differences to which a write of this key may have contributed. */
+  #atStake(id: KeyId): Difference[] {
+    const own = this.#hasEnded(id) ? null : this.#differenceAt(id);
+    return [...(own === null ? [] : [own]), ...(this.#carried.get(id) ?? [])];
+  }
+
+  /** For a write whose keys are unknown: some key differs that no other write accounts for. */
+  #differsElsewhere(db: number): boolean {
+    if (this.#flushed.has(-1) || this.#flushed.has(this.#finalDb(db))) return false;
     this.#hasUnnamedDifference ??= this.#allIds.some(
       (id) => !this.#named.has(id) && !this.#diverged.has(id) && this.#differs(id),
     );
@@ -78,8 +146,9 @@ class Comparison {
 
   #isFlushGone(db: number): boolean {
     this.#flushed.add(db);
-    const isBack = (id: KeyId): boolean =>
-      (db === -1 || dbOf(id) === db) && !this.#diverged.has(id) && this.#differs(id);
+    const isFlushed = (id: KeyId): boolean => db === -1 || dbOf(id) === db;
+    for (const id of this.#carried.keys()) if (isFlushed(id)) this.#carried.delete(id);
+    const isBack = (id: KeyId): boolean => isFlushed(id) && !this.#diverged.has(id) && this.#differs(id);
     const isGone = this.#revived.get(db) ?? this.#after.ids.some(isBack);
     this.#revived.set(db, isGone);
     return isGone;
@@ -88,7 +157,11 @@ class Comparison {
   #isSwapGone(one: number, other: number): boolean {
     const ends = [this.#finalDb(other), this.#finalDb(one)] as const;
     this.#swapped.set(one, ends[0]).set(other, ends[1]);
-    return this.#allIds.some((id) => ends.includes(dbOf(id)) && this.#differs(id));
+    const isSwapped = (id: KeyId): boolean => ends.includes(dbOf(id));
+    return (
+      [...this.#carried.keys()].some(isSwapped) ||
+      this.#allIds.some((id) => isSwapped(id) && this.#differs(id))
+    );
   }
 
   #finalDb(db: number): number {
@@ -105,21 +178,27 @@ class Comparison {
   }
 
   #differs(id: KeyId): boolean {
-    const differs = this.#differences.get(id) ?? this.#compare(id);
-    this.#differences.set(id, differs);
-    return differs;
+    return this.#differenceAt(id) !== null;
   }
 
-  #compare(id: KeyId): boolean {
+  #differenceAt(id: KeyId): Difference | null {
+    if (!this.#differences.has(id)) this.#differences.set(id, this.#compare(id));
+    return this.#differences.get(id) ?? null;
+  }
+
+  #compare(id: KeyId): Difference | null {
     const before = this.#before.get(id);
     const after = this.#after.get(id);
-    if (before === undefined) return after !== undefined && !this.#hasMoved(id);
+    if (before === undefined && (after === undefined || this.#hasMoved(id))) return null;
     // Two masters that each ran one INCR have the same value, and yet one INCR is lost.
-    if (after === undefined || this.#diverged.has(id) || before.expiresAtMs !== after.expiresAtMs)
-      return true;
-    if (typeof before.value === 'string' || typeof after.value === 'string')
-      return before.value !== after.value;
-    return Buffer.compare(dump(before.value, this.#before), dump(after.value, this.#after)) !== 0;
+    if (before !== undefined && this.#diverged.has(id)) return 'whole';
+    const difference = differenceOf(
+      { value: before?.value, node: this.#before.node },
+      { value: after?.value, node: this.#after.node },
+    );
+    const hasOtherTtl =
+      before !== undefined && after !== undefined && before.expiresAtMs !== after.expiresAtMs;
+    return difference ?? (hasOtherTtl ? NO_MEMBERS : null);
   }
 
   /** Its slot has gone to another shard. */
@@ -130,15 +209,15 @@ class Comparison {
   }
 }
 
-function dump(value: StoredValue, { node }: Contents): Uint8Array {
-  return createDumpPayload(value, releaseOf(node.version).rdbVersion, false);
+/** An LPUSH whose element was popped since is not to blame for the other elements of its list. */
+function accountsFor({ command, argv }: Step, difference: Difference): boolean {
+  if (difference === 'whole' || !namesItsMembers(command)) return true;
+  const differs = (argument: ByteString): boolean =>
+    isLong(argument) ? difference.size > 0 : difference.has(argument);
+  return argv.slice(2).some(differs);
 }
 
-/** The keys that a write names, including the target of MOVE or COPY in another database. */
-function idsOf({ command, argv, db }: Write, finalDb: (db: number) => number): KeyId[] {
-  const ids = command.keyPositions(argv).map((position) => idOf(finalDb(db), argv[position] as ByteString));
-  if (command.fullName === 'move') ids.push(idOf(finalDb(Number(argv[2])), argv[1] as ByteString));
-  if (command.fullName !== 'copy') return ids;
-  const option = argv.findLastIndex((word, position) => position > 2 && word.toLowerCase() === 'db');
-  return [idOf(finalDb(option < 0 ? db : Number(argv[option + 1])), argv[2] as ByteString)];
+function writtenBy(writes: readonly Write[]): ReadonlySet<KeyId> {
+  const steps = writes.flatMap((write): readonly Step[] => write.steps ?? [write]);
+  return new Set(steps.flatMap((step) => keysOf(step, (db) => db).written));
 }

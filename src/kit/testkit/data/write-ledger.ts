@@ -10,25 +10,26 @@
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { LossReason } from '../../../api/types/clients.js';
 import type { ClusterLogEntry } from '../../../api/types/events.js';
-import { BoundedLog } from '../../../base/bounded-log.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { Session } from '../../../server/commands/session.js';
-import type { DatasetChange } from '../../../server/node/clients/command-interceptor.js';
+import type { DatasetChange, WriteOutcome } from '../../../server/node/clients/command-interceptor.js';
 import type { Node } from '../../../server/node/node.js';
-import { type ByteString, detached } from '../../../server/resp/byte-string.js';
-import { truncateFields } from '../events/truncation.js';
-import { callOf } from '../faults/command-call.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { ErrorReply } from '../../../server/resp/reply.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { LostWrite } from '../types.js';
 import { Contents } from './contents.js';
 import { Dataset, type Promotion } from './dataset.js';
-import { contains, exceeds, type Lineage, NO_WRITES, type Place, union } from './lineage.js';
-import { MAX_WRITE_BYTES, RecentWrites, type Write } from './recent-writes.js';
+import { contains, exceeds, type Lineage, NO_WRITES, union } from './lineage.js';
+import { LostList } from './lost-list.js';
+import { RecentWrites } from './recent-writes.js';
+import { keptArguments, type ScriptStep, takenBy, type Write } from './recorded-write.js';
 import { withEffectGone } from './undone-writes.js';
+import { isScript } from './written-keys.js';
 
 const KEPT_WRITES = 50_000;
-/** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
-const KEPT_LENGTH = 256;
+/** A script with more writes is judged by the keys that it names. */
+const MAX_STEPS = 1000;
 const WATCHED_EVENTS: ReadonlySet<string> = new Set([
   'started',
   'stopped',
@@ -56,13 +57,7 @@ export class WriteLedger {
   readonly #nodes: readonly TestNode[];
   readonly #recent = new RecentWrites(KEPT_WRITES);
   #sequence = 0;
-  readonly #lost = new BoundedLog<LostWrite>({
-    entries: KEPT_WRITES,
-    bytes: MAX_WRITE_BYTES,
-    truncate: truncateFields,
-  });
-  /** Of each entry of #lost. */
-  #lostPlaces: Place[] = [];
+  readonly #lost = new LostList(KEPT_WRITES);
   readonly #datasets = new Map<TestNode, Dataset>();
   /** What RDB files contain. A node's disk keeps the very array that was written. */
   readonly #files = new WeakMap<Uint8Array, Lineage>();
@@ -80,14 +75,13 @@ export class WriteLedger {
 
   /** The lost writes, in the order in which they got lost. */
   get lost(): readonly LostWrite[] {
-    return this.#lost.entries;
+    return this.#lost.acknowledged;
   }
 
   /** Forgets the writes. The datasets stay, because replication links may outlast a reset. */
   clear(): void {
     this.#recent.clear();
     this.#lost.clear();
-    this.#lostPlaces = [];
     this.#promotions.clear();
     this.#replaced.clear();
     const members = new Set(this.#nodes);
@@ -99,11 +93,18 @@ export class WriteLedger {
     session: Session,
     command: KnownCommand,
     argv: readonly ByteString[],
+    { reply, created }: WriteOutcome,
     atMs: number,
   ): void {
     const dataset = this.#datasets.get(node);
-    // The commands of a transaction are recorded one by one.
-    if (dataset === undefined || command.fullName === 'exec') return;
+    // The commands of a transaction are recorded one by one. PFCOUNT only caches its result.
+    if (dataset === undefined || command.fullName === 'exec' || command.isReadonly) return;
+    if (session.kind === 'script') {
+      const kept = keptArguments(dataset.run, session, command, argv);
+      if (dataset.steps.length <= MAX_STEPS)
+        dataset.steps.push({ command, argv: kept, db: session.dbIndex, created, taken: takenBy(reply) });
+      return;
+    }
     const { replication, propagation } = dataset.run;
     dataset.watchAof();
     // Inside a transaction the write is not in the stream yet. A replica that is past this offset has all of the transaction.
@@ -111,8 +112,20 @@ export class WriteLedger {
     const { line } = dataset;
     line.offset = Math.max(line.offset, replication.streamOffset + (isAhead ? 1 : 0));
     line.sequence = ++this.#sequence;
-    if (command.fullName === 'migrate') argv = withMovedKeysOnly(dataset.run, session, command, argv);
-    this.#recent.add(node, line, session, command, argv.some(isLong) ? shortened(command, argv) : argv, atMs);
+    this.#recent.add({
+      node,
+      session,
+      command,
+      argv: keptArguments(dataset.run, session, command, argv),
+      db: session.dbIndex,
+      created,
+      line,
+      offset: line.offset,
+      sequence: line.sequence,
+      atMs,
+      replyAt: reply instanceof ErrorReply ? Number.POSITIVE_INFINITY : (session.replyPosition ?? 0),
+      steps: isScript(command) ? takeSteps(dataset) : null,
+    });
   }
 
   onEvent({ node: name, event, atMs }: ClusterLogEntry): void {
@@ -174,7 +187,7 @@ export class WriteLedger {
         `${node.name} restarted without it before a replica was promoted`,
       ];
     this.#judge({ from, to, atMs, explain, elsewhere });
-    if (!run.isReplica && promotion === undefined) this.#recover(to.content);
+    if (!run.isReplica && promotion === undefined) this.#lost.recover(to.content);
   }
 
   /** A replaced master that is killed will never pass on what it has accepted since. */
@@ -214,7 +227,8 @@ export class WriteLedger {
       return contents.keep(contents.idsInSlots(lost));
     };
     const gone = withEffectGone(
-      this.#unlisted(writes.filter((write) => contains(had, write))),
+      // A former master that returns may hear first of a successor that has nothing in common with it.
+      this.#lost.unlisted(writes.filter((write) => contains(had, write) && !contains(from.settled, write))),
       writes.filter((write) => contains(kept, write)),
       contentsOf(from),
       contentsOf(to),
@@ -222,7 +236,7 @@ export class WriteLedger {
     for (const write of gone) {
       const why = `${node.name} deleted the keys of slot ${slotOf(write)} when ${owner.name} claimed it with a greater epoch`;
       // A line of its own: the replicas delete the keys too, so no failover brings the write back.
-      this.#list({ ...write, line: {} }, atMs, ['stale-master', why]);
+      this.#lost.add({ ...write, line: {} }, atMs, 'stale-master', why);
     }
   }
 
@@ -238,7 +252,7 @@ export class WriteLedger {
     to.settled = NO_WRITES;
     this.#promotions.delete(winner);
     this.#replaced.delete(winner);
-    this.#recover(to.content);
+    this.#lost.recover(to.content);
     const from = former && this.#datasets.get(former);
     if (former === undefined || from === undefined) return;
     if (this.#promotions.get(former)?.by !== winner)
@@ -290,41 +304,15 @@ export class WriteLedger {
     const safe = union(kept, from.settled, elsewhere);
     if (!exceeds(stake, safe)) return;
     const writes = this.#recent.all();
-    const undone = this.#unlisted(writes.filter((write) => contains(stake, write) && !contains(safe, write)));
+    const undone = this.#lost.unlisted(
+      writes.filter((write) => contains(stake, write) && !contains(safe, write)),
+    );
     if (undone.length === 0) return;
     const had = from.content;
     const diverged = writes.filter((write) => contains(kept, write) && !contains(had, write));
     const before = from.flushed ?? new Contents(from.run);
     for (const write of withEffectGone(undone, diverged, before, new Contents(to.run)))
-      this.#list(write, atMs, explain(write));
-  }
-
-  #unlisted(writes: readonly Write[]): Write[] {
-    this.#dropOldPlaces();
-    const listed = new Set(this.#lostPlaces.map(({ sequence }) => sequence));
-    return writes.filter(({ sequence }) => !listed.has(sequence));
-  }
-
-  #list(write: Write, lostAtMs: number, [reason, why]: ReturnType<Explain>): void {
-    const { node, session, command, argv, line, offset, sequence, atMs } = write;
-    this.#lost.add({ ...callOf(node, session, command, argv, atMs), lostAtMs, reason, why });
-    this.#lostPlaces.push({ line, offset, sequence });
-  }
-
-  /** The log drops its oldest entries when it is full. */
-  #dropOldPlaces(): void {
-    this.#lostPlaces = this.#lostPlaces.slice(this.#lostPlaces.length - this.#lost.entries.length);
-  }
-
-  /** A lost write is back when a replica that has it is promoted, or when a master loads a file that has it. */
-  #recover(content: Lineage): void {
-    this.#dropOldPlaces();
-    const isLost = this.#lostPlaces.map((place) => !contains(content, place));
-    if (!isLost.includes(false)) return;
-    const entries = this.#lost.entries.filter((_, index) => isLost[index]);
-    this.#lostPlaces = this.#lostPlaces.filter((_, index) => isLost[index]);
-    this.#lost.clear();
-    for (const entry of entries) this.#lost.add(entry);
+      this.#lost.add(write, atMs, ...explain(write));
   }
 
   #masterOf({ replication }: Node): TestNode | undefined {
@@ -340,6 +328,11 @@ export class WriteLedger {
     const named = master && this.#datasets.get(master);
     return sends(named) ? named : ([...this.#datasets.values()].find(sends) ?? null);
   }
+}
+
+function takeSteps({ steps }: Dataset): readonly ScriptStep[] | null {
+  const taken = steps.splice(0);
+  return taken.length > MAX_STEPS ? null : taken;
 }
 
 function areOfOneShard(one: Dataset, other: Dataset): boolean {
@@ -365,29 +358,4 @@ function asStale(write: Write, promotion: Promotion | undefined, cause: string):
     'stale-master',
     `${of.name} accepted it ${write.atMs - atMs} ms after ${by.name} had been promoted in its place, which it did not know yet (${cause})`,
   ];
-}
-
-/** Blanks the keys that the target of MIGRATE refused. */
-function withMovedKeysOnly(
-  run: Node,
-  { dbIndex }: Session,
-  command: KnownCommand,
-  argv: readonly ByteString[],
-): ByteString[] {
-  const keys = new Set(command.keyPositions(argv));
-  const database = run.keyspace.database(dbIndex);
-  return argv.map((argument, position) =>
-    keys.has(position) && database.isStored(argument) ? '' : argument,
-  );
-}
-
-function isLong(argument: ByteString): boolean {
-  return argument.length > KEPT_LENGTH;
-}
-
-function shortened(command: KnownCommand, argv: readonly ByteString[]): readonly ByteString[] {
-  const keys = new Set(command.keyPositions(argv));
-  return argv.map((argument, position) =>
-    isLong(argument) && !keys.has(position) ? `${detached(argument.slice(0, KEPT_LENGTH))}...` : argument,
-  );
 }

@@ -62,7 +62,7 @@ export class HeldCalls {
     if (waiting === undefined) return;
     this.#waiting.delete(mark);
     this.#kit.network.heldUntil.delete(mark);
-    if (waiting.resume === null) this.#kit.network.rulesChanged();
+    if (waiting.resume === null) this.#kit.network.releaseMarked(mark);
     else waiting.resume();
   }
 }

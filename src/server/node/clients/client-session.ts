@@ -153,6 +153,8 @@ export class ClientSession implements Session {
   #fate: ReplyAction | null = null;
   /** How the connection ends after the queued output. */
   #ending: Ending | null = null;
+  /** The position of a reply that a fault has cut short. */
+  #cutAt = Number.POSITIVE_INFINITY;
   /** The rest of the reply at which the connection stalled. */
   readonly #withheld: ByteString[] = [];
 
@@ -364,6 +366,14 @@ export class ClientSession implements Session {
     return this.bytesOut + this.queuedBytes;
   }
 
+  get replyPosition(): number {
+    return this.replyMode === 'off' || this.replyMode === 'skip' ? Number.POSITIVE_INFINITY : this.#sentBytes;
+  }
+
+  hasDelivered(replyPosition: number): boolean {
+    return replyPosition < Math.min(this.#cutAt, this.bytesOut - (this.#connection?.undeliveredBytes ?? 0));
+  }
+
   /** Hands the queued output to the connection. */
   flush(): void {
     // Earlier replies wait until the client's script has ended (protectClient in networking.c).
@@ -406,6 +416,7 @@ export class ClientSession implements Session {
     this.#fate = null;
     if (this.#ending === 'stall') {
       this.#ending = null;
+      this.#cutAt = Number.POSITIVE_INFINITY;
       for (const piece of this.#withheld.splice(0)) this.sendRaw(piece);
       this.resume();
     } else if (this.#blocked?.kind === 'pause' && this.postponed === null && !this.closeAfterReply) {
@@ -505,12 +516,14 @@ export class ClientSession implements Session {
       return;
     }
     const sealed = this.#output.seal();
+    const position = this.#sentBytes;
     run();
     if (this.#blocked !== null) return;
     this.#fate = null;
     if (this.#closed) return;
     let room = fate.kind === 'cut' ? fate.bytes : Number.POSITIVE_INFINITY;
     for (const [index, piece] of this.#output.takeFrom(sealed).entries()) {
+      if (room < piece.length) this.#cutAt = position;
       if (fate.kind === 'cut' && fate.ending === 'stall' && room < piece.length)
         this.#withheld.push(piece.slice(Math.max(0, room)));
       if (room <= 0) continue;

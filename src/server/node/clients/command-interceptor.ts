@@ -48,6 +48,14 @@ export type DatasetChange =
   /** The node has stopped replicating. */
   | { readonly kind: 'promoted' };
 
+/** How a command that changed data ended. */
+export interface WriteOutcome {
+  /** A script can fail after it has written. Null too if a script has yielded. */
+  readonly reply: Reply;
+  /** It added a key. */
+  readonly created: boolean;
+}
+
 export interface CommandInterceptor {
   readonly onScriptCall?: ((call: ScriptCommand) => void) | undefined;
   /** Called before a client's command is processed. @returns null to run it normally. */
@@ -58,8 +66,8 @@ export interface CommandInterceptor {
   onErrorReply(session: Session, error: ErrorReply): void;
   /** A client's connection ended. */
   onClosed(session: Session): void;
-  /** A command of a client or of the test kit changed data. */
-  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[]): void;
+  /** A command of a client, of its script or of the test kit changed data. */
+  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void;
   onDataset?(change: DatasetChange): void;
 }
 

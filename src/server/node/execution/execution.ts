@@ -12,6 +12,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, NO_REPLY, type NoReply, type Reply } from '../../resp/reply.js';
 import { LatencyHistogram } from '../../structures/latency-histogram.js';
 import type { BlockedOnKeys } from '../clients/blocked-on-keys.js';
+import type { WriteOutcome } from '../clients/command-interceptor.js';
 import type { OwnOutput } from '../clients/own-output.js';
 import type { Monitors } from '../notifications/monitors.js';
 import type { Tracking } from '../notifications/tracking.js';
@@ -50,7 +51,7 @@ export interface ExecutionHost {
   refusesReply(session: Session, bytes: number): boolean;
   onErrorReply(session: Session, error: ErrorReply): void;
   /** The command changed data; its place in the replication stream is known. */
-  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[]): void;
+  onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void;
   onInternalError(error: unknown, command: string): void;
 }
 
@@ -116,9 +117,12 @@ export class Executor {
     const wasInExec = this.isInExec;
     const { keyspace } = this.#host.context;
     const dirtyBefore = keyspace.dirty;
+    const addedBefore = keyspace.added;
     this.isInExec = wasInExec || command.fullName === 'exec';
+    let reply: Reply = null;
     try {
-      return this.#run(session, command, argv);
+      reply = this.#run(session, command, argv);
+      return reply;
     } finally {
       this.runsFor = outer;
       this.isInExec = wasInExec;
@@ -129,7 +133,7 @@ export class Executor {
       if (propagation.depth > depth && command.fullName !== 'exec')
         this.#yielded.push({ command, argv, dirtyBefore });
       else if (keyspace.dirty !== dirtyBefore && session.kind === 'normal')
-        this.#host.onWrite(session, command, argv);
+        this.#host.onWrite(session, command, argv, { reply, created: keyspace.added !== addedBefore });
     }
   }
 
@@ -147,8 +151,13 @@ export class Executor {
     const { propagation } = this.#host;
     propagation.enter();
     this.#script = called;
+    const { keyspace } = this.#host.context;
+    const { dirty, added } = keyspace;
     try {
-      return this.#run(session, command, argv, target);
+      const reply = this.#run(session, command, argv, target);
+      if (keyspace.dirty !== dirty && this.runsFor?.kind === 'normal')
+        this.#host.onWrite(session, command, argv, { reply, created: keyspace.added !== added });
+      return reply;
     } finally {
       propagation.leave(true);
       this.#script = null;
@@ -202,7 +211,7 @@ export class Executor {
       session.lastWriteOffset = context.replication.streamOffset;
     const script = this.#yielded.shift();
     if (script !== undefined && context.keyspace.dirty !== script.dirtyBefore && session.kind === 'normal')
-      this.#host.onWrite(session, script.command, script.argv);
+      this.#host.onWrite(session, script.command, script.argv, { reply: null, created: false });
   }
 
   /** The time of the current execution. */

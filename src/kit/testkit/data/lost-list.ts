@@ -1,0 +1,66 @@
+/** The writes that were rolled back. One counts as lost once its client has got the reply, which a fault can delay or prevent. */
+
+import type { LossReason } from '../../../api/types/clients.js';
+import { BoundedLog } from '../../../base/bounded-log.js';
+import type { Session } from '../../../server/commands/session.js';
+import { truncateFields } from '../events/truncation.js';
+import { callOf } from '../faults/command-call.js';
+import type { LostWrite } from '../types.js';
+import { contains, type Lineage, type Place } from './lineage.js';
+import { MAX_WRITE_BYTES } from './recent-writes.js';
+import type { Write } from './recorded-write.js';
+
+interface Origin extends Place {
+  readonly session: Session;
+  readonly replyAt: number;
+}
+
+export class LostList {
+  readonly #log: BoundedLog<LostWrite>;
+  /** Of each entry of #log, and of older ones that it has dropped. */
+  #origins: Origin[] = [];
+
+  constructor(limit: number) {
+    this.#log = new BoundedLog({ entries: limit, bytes: MAX_WRITE_BYTES, truncate: truncateFields });
+  }
+
+  /** A new array, in the order in which they got lost. */
+  get acknowledged(): LostWrite[] {
+    const origins = this.#currentOrigins();
+    return this.#log.entries.filter((_, index) => {
+      const { session, replyAt } = origins[index] as Origin;
+      return session.hasDelivered?.(replyAt) === true;
+    });
+  }
+
+  add(write: Write, lostAtMs: number, reason: LossReason, why: string): void {
+    const { node, session, command, argv, line, offset, sequence, atMs, replyAt } = write;
+    this.#log.add({ ...callOf(node, session, command, argv, atMs), lostAtMs, reason, why });
+    this.#origins.push({ line, offset, sequence, session, replyAt });
+  }
+
+  unlisted(writes: readonly Write[]): Write[] {
+    const listed = new Set(this.#currentOrigins().map(({ sequence }) => sequence));
+    return writes.filter(({ sequence }) => !listed.has(sequence));
+  }
+
+  /** A lost write is back when a replica that has it is promoted, or when a master loads a file that has it. */
+  recover(content: Lineage): void {
+    const isLost = this.#currentOrigins().map((place) => !contains(content, place));
+    if (!isLost.includes(false)) return;
+    const entries = this.#log.entries.filter((_, index) => isLost[index]);
+    this.#origins = this.#origins.filter((_, index) => isLost[index]);
+    this.#log.clear();
+    for (const entry of entries) this.#log.add(entry);
+  }
+
+  clear(): void {
+    this.#log.clear();
+    this.#origins = [];
+  }
+
+  #currentOrigins(): readonly Origin[] {
+    this.#origins = this.#origins.slice(this.#origins.length - this.#log.entries.length);
+    return this.#origins;
+  }
+}

@@ -1,0 +1,82 @@
+/** What the ledger keeps of a write. */
+
+import type { KnownCommand } from '../../../server/commands/known-command.js';
+import type { Session } from '../../../server/commands/session.js';
+import type { Node } from '../../../server/node/node.js';
+import { type ByteString, detached } from '../../../server/resp/byte-string.js';
+import type { Reply } from '../../../server/resp/reply.js';
+import type { TestNode } from '../nodes/test-node.js';
+import type { Place } from './lineage.js';
+
+/** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
+const KEPT_LENGTH = 256;
+
+/** A command that changed data, sent by a client or called by a script. */
+export interface Step {
+  readonly command: KnownCommand;
+  readonly argv: readonly ByteString[];
+  readonly db: number;
+  /** It wrote a key that did not exist. */
+  readonly created: boolean;
+}
+
+export interface ScriptStep extends Step {
+  /** The strings in its reply, such as the elements that it popped. */
+  readonly taken: readonly ByteString[];
+}
+
+export interface Write extends Step, Place {
+  readonly node: TestNode;
+  readonly session: Session;
+  readonly atMs: number;
+  /** Where its reply begins in the session's output; infinite if the client gets none, or an error. */
+  readonly replyAt: number;
+  /** The writes of a script; null for other commands, and for a script with too many. */
+  readonly steps: readonly ScriptStep[] | null;
+}
+
+/** The arguments to keep of a command that has just run. */
+export function keptArguments(
+  run: Node,
+  session: Session,
+  command: KnownCommand,
+  argv: readonly ByteString[],
+): readonly ByteString[] {
+  const kept = command.fullName === 'migrate' ? withMovedKeysOnly(run, session, command, argv) : argv;
+  return kept.some(isLong) ? shortened(command, kept) : kept;
+}
+
+export function takenBy(reply: Reply): readonly ByteString[] {
+  if (typeof reply === 'string') return [isLong(reply) ? beginningOf(reply) : reply];
+  return Array.isArray(reply) ? reply.flatMap(takenBy) : [];
+}
+
+/** True of an argument that was shortened, too. */
+export function isLong(argument: ByteString): boolean {
+  return argument.length > KEPT_LENGTH;
+}
+
+/** Blanks the keys that the target of MIGRATE refused. */
+function withMovedKeysOnly(
+  run: Node,
+  { dbIndex }: Session,
+  command: KnownCommand,
+  argv: readonly ByteString[],
+): ByteString[] {
+  const keys = new Set(command.keyPositions(argv));
+  const database = run.keyspace.database(dbIndex);
+  return argv.map((argument, position) =>
+    keys.has(position) && database.isStored(argument) ? '' : argument,
+  );
+}
+
+function shortened(command: KnownCommand, argv: readonly ByteString[]): readonly ByteString[] {
+  const keys = new Set(command.keyPositions(argv));
+  return argv.map((argument, position) =>
+    isLong(argument) && !keys.has(position) ? beginningOf(argument) : argument,
+  );
+}
+
+function beginningOf(value: ByteString): ByteString {
+  return `${detached(value.slice(0, KEPT_LENGTH))}...`;
+}

@@ -1,0 +1,68 @@
+/** What a write does to each of its keys, mostly from the key specs of its command. */
+
+import type { KeySpecFlag } from '../../../server/commands/command-facts.js';
+import { keyReferencesOf } from '../../../server/commands/key-references.js';
+import type { KnownCommand } from '../../../server/commands/known-command.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { idOf, type KeyId } from './contents.js';
+import type { Step } from './recorded-write.js';
+
+interface WrittenKeys {
+  /** All that it may change. */
+  readonly written: readonly KeyId[];
+  /** Those that it may add to or overwrite. */
+  readonly targets: readonly KeyId[];
+  /** Those whose values it moves or copies to the targets. */
+  readonly sources: readonly KeyId[];
+  /** Those from which it takes elements or the value, which a script can then store elsewhere. */
+  readonly drawn: readonly KeyId[];
+  /** Those that do not exist afterwards. */
+  readonly removed: readonly KeyId[];
+}
+
+const REMOVALS = new Set(['del', 'unlink', 'getdel', 'migrate', 'rename', 'renamenx']);
+
+const MEMBER_WRITES = new Set(
+  [
+    'hset hmset hsetnx hsetex hincrby hincrbyfloat hdel hgetdel hgetex hexpire hpexpire hexpireat hpexpireat hpersist',
+    'sadd srem smove zadd zincrby zrem geoadd lpush rpush lpushx rpushx linsert lrem',
+  ].flatMap((names) => names.split(' ')),
+);
+
+/** A script may write keys that it does not name. */
+export function isScript({ fullName }: KnownCommand): boolean {
+  return fullName === 'eval' || fullName === 'evalsha' || fullName === 'fcall';
+}
+
+/** The command changes only fields, members or elements that are among its arguments. */
+export function namesItsMembers({ fullName }: KnownCommand): boolean {
+  return MEMBER_WRITES.has(fullName);
+}
+
+/** @param finalDb where the keys of a database are by now. */
+export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => number): WrittenKeys {
+  const name = command.fullName;
+  const idAt = (position: number, index = db): KeyId => idOf(finalDb(index), argv[position] as ByteString);
+  if (name === 'move') {
+    const [sources, targets] = [[idAt(1)], [idAt(1, Number(argv[2]))]];
+    return { written: [...sources, ...targets], targets, sources, drawn: [], removed: sources };
+  }
+  if (name === 'copy') {
+    const option = argv.findLastIndex((word, position) => position > 2 && word.toLowerCase() === 'db');
+    const targets = [idAt(2, option < 0 ? db : Number(argv[option + 1]))];
+    return { written: targets, targets, sources: [idAt(1)], drawn: [], removed: [] };
+  }
+  const references = keyReferencesOf(command, argv);
+  const where = (holds: (flags: readonly KeySpecFlag[]) => boolean): KeyId[] =>
+    references.filter(({ flags }) => holds(flags)).map(({ position }) => idAt(position));
+  const isSource = (flags: readonly KeySpecFlag[]): boolean =>
+    flags.includes('RO') || flags.includes('delete');
+  const targets = where((flags) => !isSource(flags));
+  return {
+    written: where((flags) => !flags.includes('RO')),
+    targets,
+    sources: targets.length === 0 ? [] : where(isSource),
+    drawn: where((flags) => flags.includes('delete') && !flags.includes('RM')),
+    removed: REMOVALS.has(name) ? where(isSource) : [],
+  };
+}
