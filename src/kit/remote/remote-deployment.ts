@@ -84,7 +84,7 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
 
   /** All nodes, running or not. */
   get nodes(): readonly RemoteNode[] {
-    return this.parts.nodes.nodes;
+    return [...this.parts.nodes.nodes];
   }
 
   /** The running replicas. */

@@ -82,7 +82,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /** All nodes, running or not, in a stable order: the initial masters, their replicas, then nodes added later. */
   get nodes(): readonly TestNode[] {
-    return this.parts.nodes.nodes;
+    return [...this.parts.nodes.nodes];
   }
 
   /** The running nodes that consider themselves replicas. */
@@ -200,7 +200,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   /**
    * Fast-forwards until a condition holds. It is checked at once, and again whenever something happens.
    *
-   * - `'ok'`: every key has a running master, all running nodes agree on it, and every running replica is in sync.
+   * - `'ok'`: every key has a running master, all running nodes agree on it, and every running replica is in sync. A master
+   *   that a partition cuts off counts like a paused one: once it has been replaced, it is left out with the nodes on its side.
    * - `'converged'`: all running nodes agree on roles, slots and epochs, and none suspects another of failing.
    * - `'in-sync'`: every running replica has received everything that its running master has sent.
    * - An object such as `{ role: 'master', node }` or `{ event: 'promoted' }`: see NamedMoment.
@@ -419,8 +420,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * The acknowledged writes whose effect a failover, a restart or REPLICAOF has undone, each with the time and the reason.
-   * It covers the last 50,000 writes in all databases, including those of `node.command()`. A write whose key has since
-   * been deleted or has expired anyway is not listed.
+   * It covers the last 50,000 writes in all databases, including those of `node.command()`. A write is not listed if its value has
+   * since been deleted or has expired anyway, or if its client has not got the reply. Each call returns a new list.
    * @example
    * expect(cluster.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'not-replicated' }]);
    */
@@ -444,7 +445,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /** The event log, oldest first: failure detection, elections, role and slot changes, replication and faults. */
   get events(): readonly ClusterLogEntry[] {
-    return this.parts.log.entries;
+    return [...this.parts.log.entries];
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Synchronizes replicas and checks that they have caught up, in any topology. */
 
+import type { FailoverMode } from '../../api/types/topology.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
 import type { LinkFaults } from '../testkit/faults/link-faults.js';
@@ -35,7 +36,23 @@ export function isHeldBack(links: LinkFaults, replica: TestNode): boolean {
   const { master } = replica;
   if (master === null) return false;
   if (master.state === 'paused' || isStarting(master) || isStarting(replica)) return true;
-  return links.disturbs('replication', master, replica);
+  return hasStreamFault(links, replica);
+}
+
+/** A lag, a hold or a partition applies to the link between the replica and its master. */
+export function hasStreamFault(links: LinkFaults, replica: TestNode): boolean {
+  const { master } = replica;
+  return master !== null && links.disturbs('replication', master, replica);
+}
+
+/** A graceful failover waits for its replica to catch up, so it takes one that no fault keeps behind if there is one. */
+export function preferUndisturbed(
+  links: LinkFaults,
+  replicas: readonly TestNode[],
+  mode: FailoverMode,
+): readonly TestNode[] {
+  const undisturbed = replicas.filter((replica) => !hasStreamFault(links, replica));
+  return mode === 'graceful' && undisturbed.length > 0 ? undisturbed : replicas;
 }
 
 export function priorityOf({ instance: { node } }: TestNode): number {

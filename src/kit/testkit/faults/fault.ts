@@ -50,7 +50,7 @@ export class Fault<Hit = unknown> implements Disposable {
 
   /** The latest 10,000 hits, oldest first, without passwords. Beyond 8 MB, long values are truncated and then old hits dropped. */
   get log(): readonly Hit[] {
-    return this.#log.entries;
+    return [...this.#log.entries];
   }
 
   /** False once it has ended. */

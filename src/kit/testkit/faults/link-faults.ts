@@ -42,6 +42,12 @@ const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
 const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
 
+interface Sides {
+  readonly here: ReadonlySet<string>;
+  readonly there: ReadonlySet<string>;
+  readonly scopes: ReadonlySet<Traffic>;
+}
+
 type Parts = Core & { readonly faults: ActiveFaults };
 
 export class LinkFaults {
@@ -51,6 +57,7 @@ export class LinkFaults {
 
   /** For each active fault, the links that it applies to, whichever messages it selects on them. */
   readonly #links = new Map<Fault, FramePredicate>();
+  readonly #sides = new Map<Fault, Sides>();
   #cuts = 0;
 
   constructor(kit: Parts) {
@@ -76,8 +83,35 @@ export class LinkFaults {
 
   /** A partition blocks the traffic between the two nodes, in either direction. */
   separates(traffic: Traffic, one: TestNode, other: TestNode): boolean {
-    const frames = [probe(traffic, one, other), probe(traffic, other, one)];
-    return [...this.#links].some(([fault, applies]) => fault instanceof Partition && frames.some(applies));
+    for (const { here, there, scopes } of this.#sides.values()) {
+      const crosses = (from: TestNode, to: TestNode): boolean => here.has(from.name) && there.has(to.name);
+      if (scopes.has(traffic) && (crosses(one, other) || crosses(other, one))) return true;
+    }
+    return false;
+  }
+
+  /** The names of the nodes that partitions separate from this one, in either direction. */
+  separatedFrom(traffic: Traffic, { name }: TestNode): ReadonlySet<string> {
+    const names = new Set<string>();
+    for (const { here, there, scopes } of this.#sides.values()) {
+      if (!scopes.has(traffic)) continue;
+      for (const other of here.has(name) ? there : there.has(name) ? here : []) names.add(other);
+    }
+    return names;
+  }
+
+  /**
+   * A partition was put around this node, and leaves it no running node. Isolating one node of a pair separates both, but
+   * isolates only the one that the test named.
+   */
+  isolates(traffic: Traffic, node: TestNode): boolean {
+    const named = [...this.#sides.values()].filter(
+      ({ here, scopes }) => here.has(node.name) && scopes.has(traffic),
+    );
+    if (named.length === 0) return false;
+    const others = this.#kit.members.filter((other) => other !== node && other.isRunning);
+    if (others.length === 0) return named.some(({ scopes }) => scopes.has('clients'));
+    return others.every(({ name }) => named.some(({ there }) => there.has(name)));
   }
 
   partition(
@@ -102,6 +136,7 @@ export class LinkFaults {
     const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses);
     partition.sides = { group: [...here], others: [...there], oneWay };
     this.#links.set(partition, crosses);
+    this.#sides.set(partition, { here, there, scopes });
     return partition;
   }
 
@@ -226,6 +261,7 @@ export class LinkFaults {
     const decided = new WeakMap<FrameInfo, boolean>();
     const fault: F = new Type(faults, description, () => {
       this.#links.delete(fault);
+      this.#sides.delete(fault);
       this.#cuts--;
       remove();
     });

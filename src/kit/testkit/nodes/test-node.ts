@@ -299,13 +299,16 @@ export class TestNode extends ShownNode {
     return this.#owner.clients.faults.refuse(this, options);
   }
 
-  /** Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. */
+  /**
+   * Silently blocks all traffic to and from the node, including that of clients, until the partition is healed. In virtual time and
+   * with `Connector`, a new connection does not open. A real socket does, because the kernel accepts it, and then gets no reply.
+   */
   blackhole(): HealableFault<MessageOf<TestNode>> {
     return this.#owner.links.partition('blackhole()', [this], undefined, { scope: 'all' });
   }
 
   /**
-   * Delays the replication stream to this replica, in virtual time.
+   * Delays the replication stream to this replica, in virtual time. What has not arrived when the master dies is lost.
    * @example
    * using lag = replica.lag('2s');
    */

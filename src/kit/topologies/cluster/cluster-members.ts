@@ -15,13 +15,12 @@ import type {
   RollingReplaceOptions,
 } from '../../testkit/types.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { untilSettled } from './moves/calm.js';
+import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/calm.js';
 import { failover } from './moves/failover.js';
 import { join, leave } from './moves/membership.js';
 import { checkMaster } from './moves/node-commands.js';
 import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
 import { createInstance, planNewNode } from './new-node.js';
-import { readinessProblem } from './readiness.js';
 
 export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Promise<TestNode> {
   const call = 'addNode()';
@@ -129,7 +128,7 @@ export async function rollingReplace(
   const call = 'rollingReplace()';
   await untilSettled(kit);
   const { onStep } = options;
-  const problem = readinessProblem(kit.members);
+  const problem = problemApartFromLag(kit);
   if (problem !== null) invalid(call, `the cluster must be ok: ${problem}`);
   const steps: Replacement[] = [];
   for (const replaced of [...kit.nodes.replicas, ...kit.nodes.masters]) {
@@ -139,9 +138,9 @@ export async function rollingReplace(
       ...(replaced.zone !== null && hasZones(kit.backend.version) && { zone: replaced.zone }),
     });
     if (master === replaced) await failover(kit, by);
-    await kit.time.waitFor('ok');
+    await untilOkApartFromLag(kit);
     await removeNode(kit, replaced);
-    await kit.time.waitFor('ok');
+    await untilOkApartFromLag(kit);
     steps.push({ replaced, by });
     await unlessCancelled(Promise.resolve(onStep?.({ replaced, by })));
   }

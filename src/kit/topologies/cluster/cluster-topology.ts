@@ -20,7 +20,7 @@ import { pendingFailures } from './pending-failures.js';
 import { restUntil, startTogether } from './preconfigured.js';
 import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
 
-const PROBLEMS = { ok: readinessProblem, converged: convergenceProblem, 'in-sync': syncProblem };
+const PROBLEMS = { converged: convergenceProblem, 'in-sync': syncProblem };
 
 const HEARTBEATS: Heartbeats = {
   idleUntilMs: ({ cluster }) =>
@@ -62,7 +62,7 @@ export class ClusterTopology implements Topology {
   }
 
   problem(condition: HealthCondition): string | null {
-    return PROBLEMS[condition](this.#kit.members);
+    return condition === 'ok' ? readinessProblem(this.#kit) : PROBLEMS[condition](this.#kit.members);
   }
 
   whatIsPending(): UnderWay | null {

@@ -12,11 +12,10 @@ import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { MissedNews } from '../../testkit/types.js';
 import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { untilSettled } from './moves/calm.js';
+import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/calm.js';
 import { checkMaster } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { createInstance } from './new-node.js';
-import { readinessProblem } from './readiness.js';
 
 /** A view can be frozen by several faults at once. */
 const staleViews = new WeakMap<TestNode, Set<Fault<MissedNews>>>();
@@ -46,7 +45,7 @@ export async function announce(
 
 export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<void> {
   await untilSettled(kit);
-  const wasOk = readinessProblem(kit.members) === null;
+  const wasOk = problemApartFromLag(kit) === null;
   const instance = await createInstance(kit, {
     disk: node.instance.disk,
     version: node.version,
@@ -59,7 +58,7 @@ export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<vo
   kit.pump.input(() => instance.start());
   await untilKnown(kit, node);
   await bringReplicasAlong(kit, node);
-  if (wasOk) await kit.time.waitFor('ok');
+  if (wasOk) await untilOkApartFromLag(kit);
 }
 
 /** A replica that learns its master's new address by gossip keeps connecting to the old one. */
@@ -150,7 +149,8 @@ async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<voi
       const own = stateOf(node)?.myself;
       if (own === undefined) return true;
       return kit.members.every((viewer) => {
-        if (viewer === node || viewer.state !== 'running') return true;
+        if (viewer === node || viewer.state !== 'running' || kit.links.separates('bus', viewer, node))
+          return true;
         const seen = stateOf(viewer)?.nodes.get(own.id);
         return (
           seen === undefined ||

@@ -4,6 +4,7 @@ import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { SlotSet } from '../../../server/cluster/slots/slot-bitmap.js';
+import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { isOnline } from '../replication.js';
 
@@ -26,21 +27,56 @@ export function convergenceProblem(nodes: readonly TestNode[]): string | null {
 
 /** A wait asks after every instant. In a cluster larger than this, the node that was not ready last time is checked first. */
 const FEW_NODES = 32;
+const NO_NODES: ReadonlySet<TestNode> = new Set();
 const lastUnready = new WeakMap<readonly TestNode[], number>();
+
+type Parts = Pick<Kit, 'members' | 'links'>;
 
 /**
  * Why the cluster is not ok; null when every running node says ok, every slot has a running master, all nodes agree on roles and
- * slots, and every running replica is in sync and listed. A paused node counts as not running.
+ * slots, and every running replica is in sync and listed. A paused node counts as not running, and so does a master that is cut off.
+ * @param mayLag selects replicas that need not be in sync.
  */
-export function readinessProblem(nodes: readonly TestNode[]): string | null {
-  const symptom = symptomOf(nodes);
+export function readinessProblem(kit: Parts, mayLag?: (replica: TestNode) => boolean): string | null {
+  const { members } = kit;
+  const cutOff = cutOffNodes(kit);
+  const nodes = cutOff.size === 0 ? members : members.filter((node) => !cutOff.has(node));
+  const symptom = symptomOf(nodes, mayLag);
   if (symptom === null) return null;
-  const known = nodes.find(({ state }) => state === 'running')?.instance.node.cluster?.state.nodes;
-  const down = nodes.find((node) => node.state !== 'running' && (known?.get(node.id)?.slots.count ?? 0) > 0);
-  return down === undefined ? symptom : `master ${down.name} is ${down.state} and has not been replaced`;
+  const known = [...nodes, ...cutOff].find(({ state }) => state === 'running')?.instance.node.cluster?.state;
+  const down = members.find(
+    (node) => (node.state !== 'running' || cutOff.has(node)) && known !== undefined && hasSlots(known, node),
+  );
+  if (down === undefined) return symptom;
+  const how = cutOff.has(down) ? 'cut off by a partition' : down.state;
+  return `master ${down.name} is ${how} and has not been replaced`;
 }
 
-function symptomOf(nodes: readonly TestNode[]): string | null {
+function hasSlots(view: ClusterState, { id }: TestNode): boolean {
+  return (view.nodes.get(id)?.slots.count ?? 0) > 0;
+}
+
+/** The running masters that partitions keep from a majority of the masters, and the nodes on their side. */
+function cutOffNodes({ members, links }: Parts): ReadonlySet<TestNode> {
+  if (!links.isCutting) return NO_NODES;
+  const running = members.filter(({ state }) => state === 'running');
+  const byName = new Map(members.map((node) => [node.name, node]));
+  const shards = running[0]?.instance.node.cluster?.state.nodes.list.filter(({ slots }) => slots.count > 0);
+  const size = shards?.length ?? 0;
+  const minority = running.filter((node) => {
+    const view = node.instance.node.cluster?.state;
+    if (view === undefined) return false;
+    // The only master is a majority by itself.
+    if (size === 1 && view.myself.slots.count > 0) return links.isolates('bus', node);
+    const separated = [...links.separatedFrom('bus', node)].flatMap((name) => byName.get(name) ?? []);
+    const missing = separated.filter((other) => hasSlots(view, other)).length;
+    return missing > 0 && size - missing <= size / 2;
+  });
+  const masters = minority.filter(({ role }) => role === 'master');
+  return new Set(minority.filter((node) => masters.some((master) => !links.separates('bus', master, node))));
+}
+
+function symptomOf(nodes: readonly TestNode[], mayLag?: (replica: TestNode) => boolean): string | null {
   const first = nodes.length > FEW_NODES ? (lastUnready.get(nodes) ?? 0) : 0;
   let served = 0;
   for (let checked = 0; checked < nodes.length; checked++) {
@@ -48,7 +84,7 @@ function symptomOf(nodes: readonly TestNode[]): string | null {
     const node = nodes[index] as TestNode;
     const state = node.state === 'running' ? node.instance.node.cluster?.state : undefined;
     if (state === undefined) continue;
-    const problem = problemOf(node, state);
+    const problem = problemOf(node, state, mayLag?.(node) === true);
     if (problem !== null) {
       lastUnready.set(nodes, index);
       return problem;
@@ -59,9 +95,9 @@ function symptomOf(nodes: readonly TestNode[]): string | null {
   return disagreement(nodes.filter(({ state }) => state === 'running'));
 }
 
-function problemOf(node: TestNode, { ok, myself }: ClusterState): string | null {
+function problemOf(node: TestNode, { ok, myself }: ClusterState, mayLag: boolean): string | null {
   if (!ok) return `${node.name} reports cluster_state:fail`;
-  if (myself.isMaster) return null;
+  if (myself.isMaster || mayLag) return null;
   if (!node.instance.node.replication.isMasterLinkUp()) return `${node.name} is not in sync with its master`;
   const { master } = node;
   if (master?.isRunning !== true) return null;

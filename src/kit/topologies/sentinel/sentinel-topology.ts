@@ -11,6 +11,7 @@ import {
   type Heartbeats,
   type Topology,
 } from '../../testkit/topology.js';
+import { withoutReplacedSide } from '../cut-off.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { failoverObstacle } from './failover-obstacle.js';
 import { type GroupShape, sentinelDirectives } from './sentinel-config.js';
@@ -115,7 +116,12 @@ export class SentinelTopology implements Topology {
   #symptom(condition: HealthCondition): string | null {
     if (condition === 'in-sync') return syncProblem(this.dataNodes);
     const { primary } = this;
-    const watching = this.sentinels.filter(({ state }) => state === 'running');
+    const { members } = this.#kit;
+    const counted =
+      condition === 'ok' ? withoutReplacedSide(this.#kit, primary, (node) => this.#isCutOff(node)) : members;
+    const counts = (node: TestNode): boolean =>
+      node.state === 'running' && (counted === members || counted.includes(node));
+    const watching = this.sentinels.filter(counts);
     for (const sentinel of watching) {
       const view = this.viewOf(sentinel);
       if (view === undefined) return `the Sentinel ${sentinel.name} does not monitor ${this.shape.name}`;
@@ -123,7 +129,7 @@ export class SentinelTopology implements Topology {
       if (this.#nodeAt(view.primaryPort) !== primary)
         return `the Sentinel ${sentinel.name} does not name ${primary.name} as the primary`;
     }
-    const replicas = this.dataNodes.filter((node) => node !== primary && node.state === 'running');
+    const replicas = this.dataNodes.filter((node) => node !== primary && counts(node));
     const stray = replicas.find(({ master }) => master !== primary);
     if (stray !== undefined) return `${stray.name} does not replicate the primary ${primary.name}`;
     if (condition === 'converged') return null;
@@ -137,7 +143,18 @@ export class SentinelTopology implements Topology {
       const unseen = [primary, ...replicas].find((node) => !this.reaches(sentinel, node));
       if (unseen !== undefined) return `the Sentinel ${sentinel.name} has no contact with ${unseen.name}`;
     }
-    return syncProblem(this.dataNodes);
+    if (this.#isCutOff(primary))
+      return `the primary ${primary.name} is cut off from the Sentinels, which have not replaced it`;
+    return syncProblem(replicas);
+  }
+
+  /** Partitions separate the node from enough Sentinels to declare it down, or from all that run. */
+  #isCutOff(node: TestNode): boolean {
+    const { links } = this.#kit;
+    if (!links.isCutting) return false;
+    const running = this.sentinels.filter(({ state }) => state === 'running');
+    const missing = running.filter((sentinel) => links.separates('replication', sentinel, node)).length;
+    return missing > 0 && missing >= Math.min(this.shape.quorum, running.length);
   }
 
   whatIsPending(): UnderWay | null {

@@ -1,7 +1,7 @@
 /** Promotes a replica of a standalone server with the commands that an operator would use. */
 
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
-import type { FailoverResultOf } from '../../../api/types/topology.js';
+import type { FailoverMode, FailoverResultOf } from '../../../api/types/topology.js';
 import { invalid } from '../../../base/arguments.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
@@ -9,7 +9,7 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Time } from '../../testkit/time/time.js';
 import type { ServerFailoverOptions } from '../../testkit/types.js';
-import { isHeldBack, syncProblem } from '../replication.js';
+import { isHeldBack, preferUndisturbed, syncProblem } from '../replication.js';
 import type { StandaloneTopology } from './standalone-topology.js';
 
 const CALL = 'failover()';
@@ -26,7 +26,8 @@ export async function failOver(
   await time.settle();
   assertNotCancelled();
   const demoted = topology.primary;
-  const promoted = candidateOf(kit, options.to);
+  const likelyMode = options.mode ?? (demoted.state === 'running' ? 'graceful' : 'force');
+  const promoted = candidateOf(kit, options.to, likelyMode);
   const isReachable = demoted.state === 'running' && !links.separates('replication', demoted, promoted);
   const mode = options.mode ?? (isReachable ? 'graceful' : 'force');
   const oldMaster = options.oldMaster ?? (mode === 'crash' || !demoted.isRunning ? 'dead' : 'replica');
@@ -75,14 +76,14 @@ async function watchPausedOffset(time: Time, primary: TestNode, replica: TestNod
 }
 
 /** By default the replica with the most data, among those that no partition has cut off if there are any. */
-function candidateOf({ members, links }: Kit, wanted: TestNode | undefined): TestNode {
+function candidateOf({ members, links }: Kit, wanted: TestNode | undefined, mode: FailoverMode): TestNode {
   const replicas = members.filter(({ state, role }) => state === 'running' && role === 'replica');
   if (wanted !== undefined)
     return replicas.includes(wanted) ? wanted : invalid(CALL, `to must be a running replica, got ${wanted}`);
   const cutOff = new Set(links.partitions.flatMap(({ sides }) => sides?.group ?? []));
   const reachable = replicas.filter(({ name }) => !cutOff.has(name));
   const offset = ({ instance }: TestNode): number => instance.node.replication.offset();
-  const [best] = (reachable.length > 0 ? reachable : replicas).sort(
+  const [best] = preferUndisturbed(links, reachable.length > 0 ? reachable : replicas, mode).toSorted(
     (one, other) => offset(other) - offset(one),
   );
   const remedy = members.length === 1 ? 'Use startServer({ replicas: 1 }).' : 'Restart or resume one first.';

@@ -7,6 +7,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { FORMATION_LIMIT_MS, type HealthCondition, type Topology } from '../../testkit/topology.js';
+import { withoutReplacedSide } from '../cut-off.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
@@ -86,9 +87,12 @@ export class StandaloneTopology implements Topology {
   }
 
   problem(condition: HealthCondition): string | null {
-    const { members } = this.#kit;
-    if (condition === 'in-sync') return syncProblem(members);
+    if (condition === 'in-sync') return syncProblem(this.#kit.members);
     const { primary } = this;
+    const members =
+      condition === 'ok'
+        ? withoutReplacedSide(this.#kit, primary, (former) => this.#isCutOff(former))
+        : this.#kit.members;
     const stray = members.find(
       (node) => node !== primary && node.state === 'running' && node.master !== primary,
     );
@@ -99,6 +103,8 @@ export class StandaloneTopology implements Topology {
     if (primary.role === 'replica') return `the primary ${primary.name} has become a replica`;
     if (primary.instance.builtIn?.node.loading === true)
       return `the primary ${primary.name} is loading its data`;
+    if (this.#kit.links.isolates('replication', primary))
+      return `the primary ${primary.name} is cut off by a partition, and there is no automatic failover. Call failover() or heal().`;
     return syncProblem(members);
   }
 

@@ -7,9 +7,9 @@ import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { Kit } from '../../../testkit/kit.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { isHeldBack, isStarting, syncProblem } from '../../replication.js';
+import { hasStreamFault, isHeldBack, isStarting, syncProblem } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
-import { disagreement } from '../readiness.js';
+import { disagreement, readinessProblem } from '../readiness.js';
 
 /** Virtual time after which a change begins anyway, and reports any obstacle itself. */
 const PATIENCE_MS = 60_000;
@@ -47,6 +47,18 @@ export async function untilSettledForLoss(
     replica.master?.isRunning !== true || replica.instance.node.replication.isMasterLinkUp();
   if (replicas().some((replica) => isHeldBack(kit.links, replica))) return;
   await untilAgreed(kit, () => replicas().every((replica) => isLinked(replica) || !needsSync(replica)));
+}
+
+/** Why the cluster is not ok, apart from replicas that a fault keeps behind; null if it is. */
+export function problemApartFromLag(kit: Kit): string | null {
+  return readinessProblem(kit, (replica) => hasStreamFault(kit.links, replica));
+}
+
+/** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
+export async function untilOkApartFromLag(kit: Kit): Promise<void> {
+  const { members, links, time } = kit;
+  if (!members.some((node) => hasStreamFault(links, node))) await time.waitFor('ok');
+  else await time.waitFor(() => problemApartFromLag(kit) === null, { what: 'the cluster to be ok' });
 }
 
 async function untilAgreed(kit: Kit, isReady: (running: readonly TestNode[]) => boolean): Promise<void> {

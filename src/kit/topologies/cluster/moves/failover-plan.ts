@@ -3,7 +3,9 @@
 import type { FailoverMode, FailoverOptions } from '../../../../api/types/topology.js';
 import { invalid } from '../../../../base/arguments.js';
 import { limitOf } from '../../../../base/limit.js';
+import type { LinkFaults } from '../../../testkit/faults/link-faults.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { preferUndisturbed } from '../../replication.js';
 
 export interface FailoverPlan {
   readonly mode: FailoverMode;
@@ -20,7 +22,7 @@ export interface FailoverPlan {
 const CALL = 'failover()';
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function planFailover(node: TestNode, options: FailoverOptions): FailoverPlan {
+export function planFailover(links: LinkFaults, node: TestNode, options: FailoverOptions): FailoverPlan {
   const mode = options.mode ?? 'graceful';
   const oldMaster = options.oldMaster ?? (mode === 'crash' ? 'dead' : 'replica');
   if (mode === 'graceful' && oldMaster === 'partitioned')
@@ -40,12 +42,17 @@ export function planFailover(node: TestNode, options: FailoverOptions): Failover
     oldMaster: master.isRunning ? oldMaster : 'dead',
     after: options.after && { ...options.after, limitMs: limitOf(`${CALL} after`, options.after) },
     master,
-    candidate: candidateOf(node, master, mode),
+    candidate: candidateOf(links, node, master, mode),
   };
 }
 
 /** The node itself when it is a replica; of a master the replica with most data, as the election would have it. */
-function candidateOf(node: TestNode, master: TestNode, mode: FailoverMode): TestNode | null {
+function candidateOf(
+  links: LinkFaults,
+  node: TestNode,
+  master: TestNode,
+  mode: FailoverMode,
+): TestNode | null {
   const running = master.replicas.filter(({ state }) => state === 'running');
   if (running.length === 0) invalid(CALL, `${master.name} has no running replica that could be promoted`);
   if (node !== master) {
@@ -53,5 +60,7 @@ function candidateOf(node: TestNode, master: TestNode, mode: FailoverMode): Test
   }
   if (mode === 'crash') return null;
   const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
-  return running.reduce((best, replica) => (offset(replica) > offset(best) ? replica : best));
+  return preferUndisturbed(links, running, mode).reduce((best, replica) =>
+    offset(replica) > offset(best) ? replica : best,
+  );
 }

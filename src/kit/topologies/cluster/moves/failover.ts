@@ -33,7 +33,7 @@ export async function failover(
       kit.topology.resyncing.has(replica) || (mode === 'crash' && cannotWinElection(target));
     await untilSettledForLoss(kit, target, needsSync);
   }
-  return await new Failover(kit, planFailover(target, options)).run(calledAtMs);
+  return await new Failover(kit, planFailover(kit.links, target, options)).run(calledAtMs);
 }
 
 /** A replica that has never been connected to its master starts no election, so a crash would never end in a failover. */

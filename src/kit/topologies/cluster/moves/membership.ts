@@ -4,7 +4,7 @@ import type { ClusterNode } from '../../../../server/cluster/membership/cluster-
 import type { Kit } from '../../../testkit/kit.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { isOnline } from '../../replication.js';
+import { hasStreamFault, isOnline } from '../../replication.js';
 import { assertAdmitted } from '../formation-wait.js';
 
 /** Virtual time after which a handshake has failed, or can safely be repeated. */
@@ -41,8 +41,11 @@ export async function join(kit: Kit, node: TestNode, master: TestNode | null): P
     assertAdmitted(node);
     // Where a master had no replica it may have gone there at once (cluster-allow-replica-migration).
     const followed = node.master ?? master;
+    const viewers = runningBeside(kit, node);
+    if (hasStreamFault(kit.links, node))
+      return viewers.every((other) => viewOf(other, node)?.replicaOf?.id === followed.id);
     const isInSync = node.instance.node.replication.isMasterLinkUp() && isOnline(followed, node);
-    return isInSync && runningBeside(kit, node).every((other) => lists(other, node, followed));
+    return isInSync && viewers.every((other) => lists(other, node, followed));
   }, `${node.name} to be a replica of ${master.name} that all nodes list`);
 }
 

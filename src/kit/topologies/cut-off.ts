@@ -1,0 +1,27 @@
+/**
+ * For `'ok'`, a primary that a partition has cut off counts like a paused one: nothing is ok until it has been replaced, and from
+ * then on it is left out, with the nodes on its side.
+ */
+
+import type { Kit } from '../testkit/kit.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+
+/**
+ * The members that have a say in `'ok'`, where one primary has all keys.
+ * @param isCutOff whether a former primary cannot learn that it has been replaced.
+ */
+export function withoutReplacedSide(
+  { members, links }: Pick<Kit, 'members' | 'links'>,
+  primary: TestNode,
+  isCutOff: (former: TestNode) => boolean,
+): readonly TestNode[] {
+  if (!links.isCutting) return members;
+  const reaches = (one: TestNode, other: TestNode): boolean => !links.separates('replication', one, other);
+  const replaced = members.filter(
+    (node) => node !== primary && node.state === 'running' && node.role === 'master' && isCutOff(node),
+  );
+  return members.filter(
+    (node) =>
+      !replaced.some((former) => node === former || (reaches(node, former) && !reaches(node, primary))),
+  );
+}
