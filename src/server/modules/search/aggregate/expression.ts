@@ -1,0 +1,186 @@
+/**
+ * The expressions of APPLY, FILTER and FT.CREATE's FILTER.
+ * https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/aggregations/
+ */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { fail, MAX_DEPTH, MAX_EXPRESSION_TOKENS, MAX_QUERY_BYTES, overLimit, unsupported } from '../errors.js';
+import { unescaped } from '../indexing/words.js';
+import { asNumber, compareValues, type Value } from '../values.js';
+import { FUNCTIONS, isTrue } from './functions.js';
+
+export interface Properties {
+  get(name: ByteString): Value | undefined;
+}
+
+type Evaluate = (row: Properties) => Value;
+
+export interface Expression {
+  readonly evaluate: Evaluate;
+  /** The names after `@`. */
+  readonly properties: readonly ByteString[];
+}
+
+const TOKEN =
+  /\s*(@(?:[\w\x80-\xff]|\\.)+|(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|[a-z_]\w*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[=!<>]=|&&|\|\||\S)/gisy;
+
+const ARITHMETIC: Readonly<Record<string, (left: number, right: number) => number>> = {
+  '+': (left, right) => left + right,
+  '-': (left, right) => left - right,
+  '*': (left, right) => left * right,
+  '/': (left, right) => left / right,
+  '%': (left, right) => left % right,
+  '^': (left, right) => left ** right,
+};
+const COMPARISONS: Readonly<Record<string, readonly number[]>> = {
+  '==': [0],
+  '!=': [-1, 1],
+  '<': [-1],
+  '<=': [-1, 0],
+  '>': [1],
+  '>=': [0, 1],
+};
+/** From the weakest to the strongest. */
+const LEVELS = [['||'], ['&&'], ['==', '!='], ['<', '<=', '>', '>='], ['+', '-'], ['*', '/', '%'], ['^']];
+
+export function parseExpression(text: ByteString): Expression {
+  if (text.length > MAX_QUERY_BYTES) overLimit('The length of the expression', MAX_QUERY_BYTES);
+  return new Parser(text).all();
+}
+
+function numberOf(value: Value): number {
+  return asNumber(value) ?? fail('SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value');
+}
+
+function compare(left: Value, right: Value): number {
+  const isMixed = typeof left === 'number' ? typeof right === 'string' : typeof left === 'string' && typeof right === 'number';
+  if (isMixed && (asNumber(left) === null || asNumber(right) === null)) return Number.NaN;
+  return compareValues(left, right);
+}
+
+function binary(operator: string, left: Evaluate, right: Evaluate): Evaluate {
+  if (operator === '||') return (row) => Number(isTrue(left(row)) || isTrue(right(row)));
+  if (operator === '&&') return (row) => Number(isTrue(left(row)) && isTrue(right(row)));
+  const calculate = ARITHMETIC[operator];
+  if (calculate !== undefined) return (row) => calculate(numberOf(left(row)), numberOf(right(row)));
+  return (row) => {
+    const order = compare(left(row), right(row));
+    if (!Number.isNaN(order)) return Number(COMPARISONS[operator]!.includes(order));
+    if (operator === '==' || operator === '!=') return Number(operator === '!=');
+    return fail('SEARCH_NUMERIC_VALUE_INVALID Error converting string');
+  };
+}
+
+class Parser {
+  readonly #tokens: { readonly text: string; readonly offset: number }[] = [];
+  readonly #properties = new Set<ByteString>();
+  #position = 0;
+  #depth = 0;
+
+  constructor(source: ByteString) {
+    for (const { 0: all, 1: text = '', index } of source.matchAll(TOKEN)) {
+      if (this.#tokens.push({ text, offset: index + all.length - text.length }) > MAX_EXPRESSION_TOKENS)
+        overLimit('The number of tokens in the expression', MAX_EXPRESSION_TOKENS);
+    }
+  }
+
+  all(): Expression {
+    const evaluate = this.#level(0);
+    if (this.#next !== '') this.#fail();
+    return { evaluate, properties: [...this.#properties] };
+  }
+
+  get #next(): string {
+    return this.#tokens[this.#position]?.text ?? '';
+  }
+
+  #accept(text: string): boolean {
+    const isNext = this.#next === text;
+    if (isNext) this.#position++;
+    return isNext;
+  }
+
+  #fail(): never {
+    const seen = this.#tokens.slice(0, this.#position + 1);
+    const near = seen.findLast(({ text }) => /^@?[a-z_]/i.test(text))?.text.replace('@', '') ?? '';
+    return fail(`SEARCH_EXPR Syntax error at offset ${seen.at(-1)?.offset ?? 0} near '${near}'`);
+  }
+
+  /** Reads operators of this level and stronger ones. */
+  #level(weakest: number): Evaluate {
+    if (++this.#depth > MAX_DEPTH) overLimit('The depth of the expression', MAX_DEPTH);
+    let left = this.#operand();
+    for (;;) {
+      const operator = this.#next;
+      const level = LEVELS.findIndex((operators) => operators.includes(operator));
+      if (level < weakest) break;
+      this.#position++;
+      left = binary(operator, left, this.#level(operator === '^' ? level : level + 1));
+    }
+    this.#depth--;
+    return left;
+  }
+
+  #operand(): Evaluate {
+    if (this.#accept('(')) {
+      const inner = this.#level(0);
+      return this.#accept(')') ? inner : this.#fail();
+    }
+    if (this.#accept('!')) {
+      const inner = this.#level(LEVELS.length);
+      return (row) => Number(!isTrue(inner(row)));
+    }
+    const sign = this.#accept('-') ? '-' : this.#accept('+') ? '+' : '';
+    const token = this.#next;
+    const number = /^(\.?\d|inf$)/i.test(token) ? asNumber(sign + token) : null;
+    if (number === null && (sign !== '' || !/^([@"'].|[a-z_])/is.test(token))) this.#fail();
+    this.#position++;
+    if (number !== null) return () => number;
+    if (token.startsWith('@')) {
+      const name = this.#property(token);
+      return (row) => {
+        const value = row.get(name);
+        return value !== undefined
+          ? value
+          : fail(
+              `SEARCH_VALUE_NOT_FOUND Could not find the value for a parameter name, consider using EXISTS if applicable for ${name}`,
+            );
+      };
+    }
+    if (/^["']/.test(token)) {
+      const text = unescaped(token.slice(1, -1));
+      return () => text;
+    }
+    if (this.#accept('(')) return this.#call(token);
+    return token === 'NULL' ? () => null : fail(`SEARCH_EXPR Unknown symbol '${token}'`);
+  }
+
+  #property(token: string): ByteString {
+    const name = unescaped(token.slice(1));
+    this.#properties.add(name);
+    return name;
+  }
+
+  #call(written: string): Evaluate {
+    const name = written.toLowerCase();
+    if (name === 'exists' && this.#next.startsWith('@') && this.#tokens[this.#position + 1]?.text === ')') {
+      const property = this.#property(this.#next);
+      this.#position += 2;
+      return (row) => Number(row.get(property) !== undefined);
+    }
+    const operands: Evaluate[] = [];
+    if (!this.#accept(')')) {
+      do operands.push(this.#level(0));
+      while (this.#accept(','));
+      if (!this.#accept(')')) this.#fail();
+    }
+    if (name === 'matched_terms' || name === 'parsetime') unsupported(`${name}()`);
+    const [min, max, run] = FUNCTIONS.get(name) ?? fail(`SEARCH_EXPR Unknown function name '${written}'`);
+    if (operands.length < min || operands.length > max) {
+      const expected = min === max ? min : `between ${min} and ${max}`;
+      fail(`SEARCH_EXPR Function '${name}' expects ${expected} arguments, but got ${operands.length}`);
+    }
+    // Only the chosen branch may fail for a missing value.
+    if (name === 'case') return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);
+    return (row) => run(...operands.map((operand) => operand(row)));
+  }
+}

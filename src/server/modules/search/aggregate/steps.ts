@@ -1,0 +1,102 @@
+/** Reads the steps of FT.AGGREGATE. https://redis.io/docs/latest/commands/ft.aggregate/ */
+import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
+import { Arguments, badValue, integerIn, WRONG_TYPE } from '../arguments.js';
+import { badArguments, MAX_STEPS, overLimit } from '../errors.js';
+import { type Page, takePage } from '../query/request.js';
+
+export interface SortKey {
+  readonly name: ByteString;
+  isDescending: boolean;
+}
+
+export interface Reduction {
+  readonly reducer: ByteString;
+  readonly args: readonly ByteString[];
+  readonly name: ByteString;
+}
+
+export type Step =
+  | { readonly kind: 'load'; readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[] }
+  | { readonly kind: 'load-all' }
+  | { readonly kind: 'apply'; readonly text: ByteString; readonly name: ByteString }
+  | { readonly kind: 'filter'; readonly text: ByteString }
+  | { readonly kind: 'group'; readonly names: readonly ByteString[]; readonly reductions: readonly Reduction[] }
+  | { readonly kind: 'arrange'; keys: readonly SortKey[] | null; page: Page | null };
+
+const MAX_SORT_KEYS = 8;
+const MAX_RESULTS = 2 ** 31;
+
+export const withoutAt = (name: ByteString): ByteString => name.replace(/^@/, '');
+
+/** @returns false if the next argument begins no step. */
+export function takeStep(args: Arguments, steps: Step[]): boolean {
+  if (steps.length > MAX_STEPS) overLimit('The number of steps', MAX_STEPS);
+  if (args.accept('LOAD')) steps.push(takeLoad(args));
+  else if (args.accept('GROUPBY')) steps.push(takeGroup(args));
+  else if (args.accept('FILTER')) steps.push({ kind: 'filter', text: args.text('APPLY/FILTER') });
+  else if (args.accept('APPLY')) {
+    const text = args.text('APPLY/FILTER');
+    const name = args.accept('AS') ? (args.next() ?? badArguments('AS needs argument')) : text;
+    steps.push({ kind: 'apply', text, name });
+  } else if (args.accept('LIMIT')) {
+    arrangementOf(steps).page = takePage(args, MAX_RESULTS);
+  } else if (args.accept('SORTBY')) {
+    const step = arrangementOf(steps);
+    if (step.keys !== null) badArguments('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
+    step.keys = sortKeysIn(args.list('SORTBY'));
+    if (args.accept('MAX')) {
+      const count = integerIn(args.next()) ?? -1;
+      if (count < 0) badValue('MAX', WRONG_TYPE);
+      if (count > 0) step.page = { offset: 0, count };
+    }
+  } else return false;
+  return true;
+}
+
+/** A SORTBY and a LIMIT next to each other are one step, in either order. */
+function arrangementOf(steps: Step[]): Step & { kind: 'arrange' } {
+  if (steps.at(-1)?.kind !== 'arrange') steps.push({ kind: 'arrange', keys: null, page: null });
+  return steps.at(-1) as Step & { kind: 'arrange' };
+}
+
+function sortKeysIn(list: readonly ByteString[]): SortKey[] {
+  const keys: SortKey[] = [];
+  for (const item of list) {
+    const [word, last] = [toUpperAscii(item), keys.at(-1)];
+    if (item.startsWith('@')) keys.push({ name: item.slice(1), isDescending: false });
+    else if (word !== 'ASC' && word !== 'DESC') badArguments(`MISSING ASC or DESC after sort field (${item})`);
+    else if (last !== undefined) last.isDescending = word === 'DESC';
+  }
+  if (keys.length > MAX_SORT_KEYS) badArguments(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
+  return keys;
+}
+
+function takeLoad(args: Arguments): Step {
+  if (args.accept('*')) return { kind: 'load-all' };
+  if (args.remaining > 0 && integerIn(args.word) === null) badValue('LOAD', 'Expected number of fields or `*`');
+  const list = new Arguments(args.list('LOAD'));
+  const fields = [];
+  while (list.remaining > 0) {
+    const path = withoutAt(list.next()!);
+    const name = list.accept('AS') ? (list.next() ?? badArguments('LOAD path AS name - must be accompanied with NAME')) : path;
+    fields.push({ path, name });
+  }
+  return { kind: 'load', fields };
+}
+
+function takeGroup(args: Arguments): Step {
+  const names: ByteString[] = [];
+  for (let left = args.integer('GROUPBY'); left > 0; left--) {
+    const name = args.text('GROUPBY');
+    if (!name.startsWith('@')) badValue('GROUPBY', `Unknown property \`${name}\`. Did you mean \`@${name}\`?`);
+    names.push(name.slice(1));
+  }
+  const reductions: Reduction[] = [];
+  while (args.accept('REDUCE')) {
+    const reducer = args.text('REDUCE');
+    const list = args.list(reducer);
+    const name = args.accept('AS') ? args.text('AS') : toLowerAscii(`__generated_alias${reducer}${list.map(withoutAt)}`);
+    reductions.push({ reducer, args: list, name });
+  }
+  return { kind: 'group', names, reductions };
+}

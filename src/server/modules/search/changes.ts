@@ -1,0 +1,166 @@
+/** The commands that change indexes and aliases, on one node. */
+import type { CommandContext, NodeContext } from '../../commands/context.js';
+import type { Definition } from '../../commands/modules-port.js';
+import type { ModuleDefinitions } from '../../commands/redis-module.js';
+import { type ByteString, toUpperAscii } from '../../resp/byte-string.js';
+import { wrongArity } from '../../resp/errors/index.js';
+import { Arguments } from './arguments.js';
+import { badArguments, fail, noSuchIndex, SearchError } from './errors.js';
+import { Indexes } from './indexing/indexes.js';
+import { parseFields, parseSchema } from './indexing/parse-schema.js';
+import type { Schema } from './indexing/schema.js';
+import { SearchIndex } from './indexing/search-index.js';
+
+type Argv = readonly ByteString[];
+
+export interface Change {
+  /** What replicas get. It does nothing where `isDone`. */
+  readonly replicatedAs: string;
+  isDone(indexes: Indexes, argv: Argv): boolean;
+  run(context: CommandContext, argv: Argv): void;
+}
+
+/** Redis checks the rest of the arity in the command that each shard runs. */
+function checkCount(name: string, isRight: boolean): void {
+  if (!isRight) fail(wrongArity('').text.replace("''", `'_FT.${name}'`));
+}
+
+function schemaFor({ commands }: NodeContext, argv: Argv): Schema {
+  const schema = parseSchema(argv.slice(2));
+  if (schema.isJson && !commands.modules.some(({ name }) => name === 'ReJSON'))
+    fail("ERR ON JSON needs the module 'json'. Start with modules: true, or add it to the list");
+  return schema;
+}
+
+function createIndex(node: NodeContext, argv: Argv): SearchIndex {
+  const { byName } = Indexes.of(node);
+  if (byName.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Index already exists');
+  const index = new SearchIndex(argv[1]!, schemaFor(node, argv), node.clock.nowMs());
+  index.definitions.push(['FT.CREATE', ...argv.slice(1)]);
+  byName.set(index.name, index);
+  return index;
+}
+
+/** @returns whether the keys have to be indexed again. */
+function addFields(index: SearchIndex, argv: Argv): boolean {
+  const args = new Arguments(argv, 2);
+  const skipsScan = args.accept('SKIPINITIALSCAN');
+  if (!args.accept('SCHEMA')) badArguments('ALTER must be followed by SCHEMA');
+  if (!args.accept('ADD')) badArguments('Unknown action passed to ALTER SCHEMA');
+  for (const field of parseFields(args, index.schema)) index.schema.fields.set(field.name, field);
+  index.definitions.push(['FT.ALTER', index.name, ...argv.slice(2)]);
+  return !skipsScan;
+}
+
+function hasFields(indexes: Indexes, argv: Argv): boolean {
+  const added = JSON.stringify(argv.slice(2));
+  return indexes.find(argv[1]!)?.definitions.some((known) => JSON.stringify(known.slice(2)) === added) ?? true;
+}
+
+function aliasTarget(indexes: Indexes, name: string, argv: Argv): SearchIndex {
+  const index = indexes.byName.get(argv[2]!) ?? noSuchIndex(argv[2]!);
+  checkCount(name, argv.length === 3);
+  return index;
+}
+
+export const CHANGES: Readonly<Record<string, Change>> = {
+  CREATE: {
+    replicatedAs: '_FT._CREATEIFNX',
+    isDone: ({ byName }, argv) => byName.has(argv[1]!),
+    run({ node, session, db }, argv) {
+      checkCount('CREATE', argv.length >= 5);
+      if (db.index !== 0) fail('Cannot create index on db != 0');
+      const index = createIndex(node, argv);
+      if (!index.schema.flags.has('SKIPINITIALSCAN')) Indexes.of(node).scan(index, session.kind === 'aof');
+    },
+  },
+  ALTER: {
+    replicatedAs: '_FT._ALTERIFNX',
+    isDone: hasFields,
+    run({ node, session }, argv) {
+      const indexes = Indexes.of(node);
+      const index = indexes.get(argv[1]!);
+      if (addFields(index, argv)) indexes.scan(index, session.kind === 'aof');
+    },
+  },
+  DROPINDEX: {
+    replicatedAs: '_FT._DROPINDEXIFX',
+    isDone: (indexes, argv) => indexes.find(argv[1]!) === undefined,
+    run(context, argv) {
+      const indexes = Indexes.of(context.node);
+      const index = indexes.get(argv[1]!);
+      checkCount('DROPINDEX', argv.length <= 3);
+      if (argv.length === 3 && toUpperAscii(argv[2]!) !== 'DD') fail('SEARCH_ARG_UNRECOGNIZED Unknown argument');
+      indexes.drop(index);
+      context.propagateAs(['_FT._DROPINDEXIFX', index.name]);
+      const { db } = context;
+      for (const { key } of argv.length === 3 ? index.documents : []) {
+        if (!db.delete(key)) continue;
+        db.signalModified(key);
+        context.notify('g', 'del', key);
+        context.alsoPropagate(['DEL', key]);
+      }
+    },
+  },
+  ALIASADD: {
+    replicatedAs: '_FT._ALIASADDIFNX',
+    isDone: ({ aliases, byName }, argv) => aliases.has(argv[1]!) || !byName.has(argv[2]!),
+    run({ node }, argv) {
+      const indexes = Indexes.of(node);
+      const index = aliasTarget(indexes, 'ALIASADD', argv);
+      if (indexes.aliases.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Alias already exists');
+      indexes.aliases.set(argv[1]!, index);
+    },
+  },
+  ALIASUPDATE: {
+    replicatedAs: '_FT.ALIASUPDATE',
+    isDone: () => false,
+    run({ node }, argv) {
+      const indexes = Indexes.of(node);
+      indexes.aliases.set(argv[1]!, aliasTarget(indexes, 'ALIASUPDATE', argv));
+    },
+  },
+  ALIASDEL: {
+    replicatedAs: '_FT._ALIASDELIFX',
+    isDone: ({ aliases }, argv) => !aliases.has(argv[1]!),
+    run({ node }, argv) {
+      checkCount('ALIASDEL', argv.length === 2);
+      if (!Indexes.of(node).aliases.delete(argv[1]!)) fail('Alias does not exist');
+    },
+  },
+};
+
+function restore(node: NodeContext, definition: Definition): void {
+  const indexes = Indexes.of(node);
+  const name = definition[0]!.slice('FT.'.length);
+  if (CHANGES[name]?.isDone(indexes, definition)) return;
+  if (name === 'CREATE') createIndex(node, definition);
+  else if (name === 'ALIASADD') indexes.aliases.set(definition[1]!, indexes.get(definition[2]!));
+  else messageOf(() => addFields(indexes.get(definition[1]!), definition));
+}
+
+/** Null if it succeeds. */
+function messageOf(attempt: () => unknown): string | null {
+  try {
+    attempt();
+    return null;
+  } catch (error) {
+    if (error instanceof SearchError) return error.message;
+    throw error;
+  }
+}
+
+export const DEFINITIONS: ModuleDefinitions = {
+  restoreCommand: '_FT._RESTOREIFNX',
+  problemWith(node, definition) {
+    const [command] = definition;
+    if (command === 'FT.CREATE') return messageOf(() => schemaFor(node, definition));
+    if (command === 'FT.ALTER') {
+      const added = definition.slice(definition.findIndex((word, at) => at > 2 && toUpperAscii(word) === 'ADD') + 1);
+      return messageOf(() => parseSchema(['SCHEMA', ...added]));
+    }
+    return command === 'FT.ALIASADD' && definition.length === 3 ? null : `${command} does not define an index`;
+  },
+  // A node that has another index of that name keeps its own, and the fields of FT.ALTER that fit.
+  restore,
+};

@@ -1,0 +1,22 @@
+// A node knows these directives only if it has loaded the module.
+// https://redis.io/docs/latest/develop/ai/search-and-query/administration/configuration/
+
+import type { Config } from '../../config/config.js';
+import { directiveTable } from '../../config/directive.js';
+import { integer } from '../../config/number-directives.js';
+
+const MAX_INT = 2 ** 31 - 1;
+
+export const SEARCH_DIRECTIVES = directiveTable({
+  'search-default-dialect': integer(1, 1, 2),
+  'search-timeout': integer(500, 0, MAX_INT),
+  'search-min-prefix': integer(2, 1, MAX_INT),
+  'search-max-prefix-expansions': integer(200, 1, MAX_INT),
+  'search-max-search-results': integer(1_000_000, 0, MAX_INT),
+});
+
+export type SearchConfig = Readonly<Record<keyof typeof SEARCH_DIRECTIVES, number>>;
+
+export function searchConfig({ values }: Config): SearchConfig {
+  return values as unknown as SearchConfig;
+}

@@ -1,0 +1,128 @@
+/** The commands of the search module. https://redis.io/docs/latest/develop/ai/search-and-query/ */
+import type { Command, CommandHandler } from '../../commands/command.js';
+import type { AclCategory, CommandFlag } from '../../commands/command-facts.js';
+import type { CommandContext } from '../../commands/context.js';
+import { moduleCategory } from '../../commands/known-module.js';
+import type { ModuleCode } from '../../commands/redis-module.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { wrongArity } from '../../resp/errors/index.js';
+import { OK, type Reply, SetReply } from '../../resp/reply.js';
+import { Aggregate } from './aggregate/aggregate.js';
+import { CHANGES, DEFINITIONS } from './changes.js';
+import { changeShards, checkSlots, hasShards, readShards } from './cluster.js';
+import { fail, replying, unsupported } from './errors.js';
+import { Indexes } from './indexing/indexes.js';
+import { Info, tagValues } from './info.js';
+import { type ShardedRead, simple } from './replies.js';
+import { Search } from './search.js';
+import { encodePartial, type Partial } from './values.js';
+
+type Argv = readonly ByteString[];
+type Facts = readonly [arity: number, flags: readonly CommandFlag[], categories: readonly AclCategory[]];
+
+const GROWS: readonly CommandFlag[] = ['write', 'denyoom'];
+const REFUSED =
+  'HYBRID PROFILE EXPLAIN EXPLAINCLI CURSOR SUGADD SUGGET SUGDEL SUGLEN SPELLCHECK DICTADD DICTDEL DICTDUMP SYNUPDATE SYNDUMP CONFIG ADD DEL GET MGET DROP';
+
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  'ft.create': 'index option?* !SCHEMA field*',
+  'ft.alter': 'index !SKIPINITIALSCAN? !SCHEMA !ADD field*',
+  'ft.dropindex': 'index !DD?',
+  'ft.aliasadd': 'alias index',
+  'ft.aliasupdate': 'alias index',
+  'ft.aliasdel': 'alias',
+  'ft.search': 'index query option?*',
+  'ft.aggregate': 'index query step?*',
+  'ft.info': 'index',
+  'ft.tagvals': 'index field',
+};
+
+function declare(name: string, [arity, flags, categories]: Facts, summary: string, run: CommandHandler): Command {
+  return {
+    name,
+    summary,
+    since: '1.0.0',
+    group: 'module',
+    arity,
+    flags: [...flags, 'module'],
+    aclCategories: [...categories, moduleCategory('search')],
+    run: (context, argv) => replying(() => run(context, argv)),
+  };
+}
+
+function internal(name: string, facts: Facts, run: CommandHandler): Command {
+  return { ...declare(name, facts, 'Internal command between nodes.', run), isSystemCommand: true };
+}
+
+/** The command, its form for one shard, and its form for replicas. */
+function change(name: string, facts: Facts, summary: string): Command[] {
+  const { replicatedAs, isDone, run } = CHANGES[name]!;
+  const runHere: CommandHandler = (context, argv) => {
+    context.propagateAs([replicatedAs, ...argv.slice(1)]);
+    run(context, argv);
+    context.node.keyspace.dirty++;
+    return OK;
+  };
+  const commands = [
+    declare(`FT.${name}`, facts, summary, (context, argv) => (hasShards(context) ? changeShards : runHere)(context, argv)),
+    internal(`_FT.${name}`, facts, runHere),
+    internal(replicatedAs, facts, (context, argv) => (isDone(Indexes.of(context.node), argv) ? OK : runHere(context, argv))),
+  ];
+  return replicatedAs === `_FT.${name}` ? commands.slice(0, 2) : commands;
+}
+
+/** The command, and its form for one shard, whose last argument is the slots. */
+function read(
+  name: string,
+  facts: Facts,
+  summary: string,
+  prepare: (context: CommandContext, argv: Argv) => ShardedRead<Partial>,
+): Command[] {
+  const [arity, ...access] = facts;
+  const isInfo = name === 'INFO';
+  return [
+    declare(`FT.${name}`, facts, summary, (context, argv) => {
+      if (isInfo && argv.length > 2) return wrongArity('FT.INFO');
+      if (hasShards(context)) return readShards(context, argv, () => prepare(context, argv), isInfo);
+      const prepared = prepare(context, argv);
+      return prepared.merge([prepared.readShard(true)], true);
+    }),
+    internal(`_FT.${name}`, [-Math.abs(arity) - 1, ...access], (context, argv) => {
+      if (!isInfo) checkSlots(context.node, argv.at(-1)!);
+      return encodePartial(prepare(context, argv.slice(0, -1)).readShard(false));
+    }),
+  ];
+}
+
+function list({ node }: CommandContext, argv: Argv): Reply {
+  return argv.length > 2 ? wrongArity('FT._LIST') : new SetReply([...Indexes.of(node).byName.keys()].map(simple));
+}
+
+function restore({ node }: CommandContext, [, ...definition]: Argv): Reply {
+  const problem = DEFINITIONS.problemWith(node, definition);
+  if (problem !== null) fail(problem);
+  DEFINITIONS.restore(node, definition);
+  node.keyspace.dirty++;
+  return OK;
+}
+
+export function loadSearch(): ModuleCode {
+  const commands = [
+    ...change('CREATE', [-4, GROWS, []], 'Creates an index over hashes or JSON documents.'),
+    ...change('ALTER', [-6, GROWS, []], 'Adds fields to an index.'),
+    ...change('DROPINDEX', [-2, ['write'], ['write', 'slow', 'dangerous']], 'Deletes an index, and optionally its keys.'),
+    ...change('ALIASADD', [-3, GROWS, []], 'Gives an index another name.'),
+    ...change('ALIASUPDATE', [-3, GROWS, []], 'Points an alias at an index.'),
+    ...change('ALIASDEL', [-2, ['write'], []], 'Deletes an alias.'),
+    ...read('SEARCH', [-3, ['readonly'], ['read']], 'Finds documents.', (context, argv) => new Search(context, argv)),
+    ...read('AGGREGATE', [-3, ['readonly'], ['read']], 'Groups, computes and sorts over the documents that a query finds.', (context, argv) => new Aggregate(context, argv)),
+    ...read('INFO', [-2, ['readonly'], []], 'Describes an index.', (context, argv) => new Info(context, argv)),
+    ...read('TAGVALS', [3, ['readonly'], ['read', 'slow', 'dangerous']], 'Lists the tags of a field.', tagValues),
+    declare('FT._LIST', [-1, ['readonly'], ['admin', 'slow']], 'Lists the indexes.', list),
+    internal(DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
+    ...REFUSED.split(' ').map((name) =>
+      declare(`FT.${name}`, [-1, ['readonly'], []], 'Refused: it needs a real server.', () => unsupported(`FT.${name}`)),
+    ),
+  ];
+  return { commands, types: [], argumentDocs: ARGUMENTS, definitions: DEFINITIONS };
+}

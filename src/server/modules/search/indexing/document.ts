@@ -1,0 +1,192 @@
+/** What an index takes from one key. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { parseDouble } from '../../../resp/double.js';
+import { LATITUDE_LIMIT, LONGITUDE_LIMIT, type Position, positionToScore } from '../../../structures/geohash.js';
+import { isArray, isNumber, isObject, isString, type Json } from '../../json/tree.js';
+import { fail } from '../errors.js';
+import { asNumber, type Value } from '../values.js';
+import type { Field, Schema } from './schema.js';
+import { loadValue, matchesOf, type Source } from './source.js';
+import { blobBytes, type Vector, type VectorOptions, vectorOf } from './vectors.js';
+import { lowerCase, stemOf, wordsOf } from './words.js';
+
+/** The uses of a term in a document. */
+export interface Occurrences {
+  /** Weighted, over all fields. */
+  frequency: number;
+  readonly fields: Field[];
+  readonly positions: number[];
+}
+
+export interface FieldValues {
+  /** Tags, numbers, geohashes or vectors. */
+  readonly items: readonly (ByteString | number | Vector)[];
+  /** Set for SORTABLE fields. */
+  readonly sortKey: Value | undefined;
+}
+
+export interface Document {
+  /** Grows with each write to the index, and breaks ties. */
+  id: number;
+  key: ByteString;
+  readonly score: number;
+  /** Its words, each counted by the weight of its field. */
+  length: number;
+  readonly words: Map<ByteString, Occurrences>;
+  /** Only of words that differ from their stem. */
+  readonly stems: Map<ByteString, Occurrences>;
+  /** Lacks the fields that the key lacks. */
+  readonly values: Map<Field, FieldValues>;
+}
+
+const MIN_STEMMED_BYTES = 4;
+/** Between the strings of a JSON array, so that no phrase spans two of them. */
+const POSITION_GAP = 100;
+const JSON_TYPE = 'SEARCH_JSON_TYPE_INVALID Invalid JSON type:';
+
+/** @throws SearchError if a value does not fit its field. */
+export function readDocument(schema: Schema, key: ByteString, source: Source): Document {
+  const ownScore = schema.scoreField === null ? null : asNumber(loadValue(source, schema.scoreField, true));
+  const document: Document = {
+    id: 0,
+    key,
+    score: Math.fround(ownScore ?? schema.defaultScore),
+    length: 0,
+    words: new Map(),
+    stems: new Map(),
+    values: new Map(),
+  };
+  let position = 0;
+  for (const field of schema.fields.values()) {
+    const inputs = source.type === 'hash' ? hashInputs(field, source.get(field.path)) : jsonInputs(field, matchesOf(source, field.path));
+    if (inputs === null) continue;
+    const isIndexed = !field.flags.has('NOINDEX');
+    if (field.type === 'TEXT' && isIndexed) {
+      for (const [index, text] of inputs.entries())
+        position = addText(document, schema, field, text as ByteString, position + (index > 0 ? POSITION_GAP - 1 : 0));
+    }
+    const items = isIndexed ? itemsOf(field, inputs) : [];
+    document.values.set(field, { items, sortKey: field.flags.has('SORTABLE') ? sortKeyOf(field, inputs[0]) : undefined });
+  }
+  return document;
+}
+
+type Input = ByteString | number | Vector;
+
+function sortKeyOf({ flags }: Field, input: Input | undefined): Value | undefined {
+  if (typeof input === 'object') return undefined;
+  return typeof input === 'string' && !flags.has('UNF') ? lowerCase(input) : input;
+}
+
+function itemsOf(field: Field, inputs: readonly Input[]): readonly Input[] {
+  if (field.type === 'TEXT') return [];
+  if (field.type === 'VECTOR') return inputs;
+  if (field.type === 'NUMERIC') return inputs.length === 1 ? inputs : [...new Set(inputs)];
+  const texts = inputs as readonly ByteString[];
+  return [...new Set<Input>(field.type === 'GEO' ? texts.map(geohashOf) : texts.flatMap((text) => tagsOf(field, text)))];
+}
+
+function hashInputs({ type, vector, flags }: Field, text: ByteString | undefined): Input[] | null {
+  if (text === undefined) return null;
+  if (flags.has('NOINDEX') && !flags.has('SORTABLE')) return [];
+  if (type === 'NUMERIC')
+    return [parseDouble(text) ?? fail(`SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value: '${text}'`)];
+  if (vector === null) return [text];
+  if (text.length !== blobBytes(vector))
+    fail(
+      `SEARCH_VECTOR_BLOB_SIZE_MISMATCH Could not add vector with blob size ${text.length} (expected size ${blobBytes(vector)})`,
+    );
+  return [vectorOf(vector, text)];
+}
+
+function jsonInputs({ type, vector }: Field, matches: readonly Json[]): Input[] | null {
+  const [first] = matches;
+  if (first === undefined) return null;
+  if (matches.length === 1 && !isArray(first)) return first === null ? [] : [jsonScalar(type, first)];
+  const elements = matches.length === 1 && isArray(first) ? first.items : matches;
+  if (vector !== null) {
+    const lists = elements.some(isArray) ? elements.filter(isArray).map(({ items }) => items) : [elements];
+    return lists.map((list) => jsonVector(vector, list));
+  }
+  const present = elements.filter((element) => element !== null);
+  if (type === 'NUMERIC')
+    return present.every(isNumber) ? present.map(Number) : fail('SEARCH_VALUE_BAD NUMERIC fields can only contain numeric or nulls');
+  return present.every(isString) ? present : fail('SEARCH_VALUE_BAD TEXT/TAG fields can only contain strings or nulls');
+}
+
+function jsonScalar(type: Field['type'], value: Json): Input {
+  if (isObject(value)) return fail(`${JSON_TYPE} Object type can represent only GEOMETRY fields`);
+  if (isNumber(value))
+    return type === 'NUMERIC' ? Number(value) : fail(`${JSON_TYPE} Numeric type can represent only NUMERIC field`);
+  if (!isString(value))
+    return type === 'TAG' ? String(value) : fail(`${JSON_TYPE} Boolean type can be represent only TAG field`);
+  if (type === 'NUMERIC' || type === 'VECTOR')
+    fail(`${JSON_TYPE} String type can represent only TEXT, TAG, GEO or GEOMETRY field`);
+  return value;
+}
+
+function jsonVector(options: VectorOptions, elements: readonly Json[]): Vector {
+  if (elements.length !== options.dimensions)
+    fail(`SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${options.dimensions}, got ${elements.length}`);
+  const wrong = elements.findIndex((element) => !isNumber(element));
+  if (wrong >= 0) fail(`SEARCH_VALUE_BAD Invalid vector element at index ${wrong}`);
+  return vectorOf(options, elements.map(Number));
+}
+
+function tagsOf({ separator, flags }: Field, text: ByteString): ByteString[] {
+  const cased = flags.has('CASESENSITIVE') ? (tag: ByteString) => tag : lowerCase;
+  const tags = separator === '' ? [text] : text.split(separator).map(trimmed);
+  return tags.filter((tag) => tag !== '' || flags.has('INDEXEMPTY')).map(cased);
+}
+
+/** `trim()` would also remove 0xa0, which is a part of many UTF-8 characters. */
+function trimmed(text: ByteString): ByteString {
+  const isSpace = (at: number): boolean => ' \t\n\v\f\r'.includes(text[at]!);
+  let [start, end] = [0, text.length];
+  while (start < end && isSpace(start)) start++;
+  while (end > start && isSpace(end - 1)) end--;
+  return text.slice(start, end);
+}
+
+/** Reads `longitude,latitude`; null if it is something else. */
+export function positionIn(text: ByteString): Position | null {
+  const [longitude, latitude, ...more] = text.split(/, ?| /).map((part) => parseDouble(part));
+  return longitude == null || latitude == null || more.length > 0 ? null : { longitude, latitude };
+}
+
+export function isOnMap({ longitude, latitude }: Position): boolean {
+  return Math.abs(longitude) <= LONGITUDE_LIMIT && Math.abs(latitude) <= LATITUDE_LIMIT;
+}
+
+function geohashOf(text: ByteString): number {
+  const position = positionIn(text) ?? fail('SEARCH_PARSE_ARGS Invalid geo string');
+  if (!isOnMap(position))
+    fail(`SEARCH_VALUE_BAD Invalid geo coordinates: ${position.longitude.toFixed(6)}, ${position.latitude.toFixed(6)}`);
+  return Number(positionToScore(position));
+}
+
+/** @returns the position of the last word. */
+function addText(document: Document, { stopWords }: Schema, field: Field, text: ByteString, after: number): number {
+  const weight = Math.max(1, Math.floor(field.weight));
+  const isStemmed = !field.flags.has('NOSTEM');
+  let position = after;
+  const add = (terms: Map<ByteString, Occurrences>, term: ByteString): void => {
+    const known = terms.get(term);
+    if (known === undefined) {
+      terms.set(term, { frequency: weight, fields: [field], positions: [position] });
+      return;
+    }
+    known.frequency += weight;
+    known.positions.push(position);
+    if (known.fields.at(-1) !== field) known.fields.push(field);
+  };
+  for (const word of text === '' && field.flags.has('INDEXEMPTY') ? [''] : wordsOf(text)) {
+    if (stopWords.has(word)) continue;
+    position++;
+    document.length += weight;
+    add(document.words, word);
+    const stem = isStemmed && word.length >= MIN_STEMMED_BYTES ? stemOf(word) : word;
+    if (stem !== word) add(document.stems, stem);
+  }
+  return position;
+}

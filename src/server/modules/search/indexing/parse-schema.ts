@@ -1,0 +1,192 @@
+/** The arguments of FT.CREATE and FT.ALTER. https://redis.io/docs/latest/commands/ft.create/ */
+import { type ByteString, toUpperAscii } from '../../../resp/byte-string.js';
+import { parseDouble } from '../../../resp/double.js';
+import { parseExpression } from '../aggregate/expression.js';
+import { Arguments, badValue } from '../arguments.js';
+import { badArguments, fail, MAX_FIELDS, MAX_TEXT_FIELDS, unsupported } from '../errors.js';
+import { FIELD_TYPES, type Field, type FieldType, type Schema } from './schema.js';
+import { jsonPathOf } from './source.js';
+import type { VectorOptions } from './vectors.js';
+import { DEFAULT_STOP_WORDS, lowerCase } from './words.js';
+
+const OTHER_LANGUAGES =
+  'arabic armenian basque catalan chinese danish dutch finnish french german greek hindi hungarian indonesian irish italian lithuanian nepali norwegian portuguese romanian russian serbian spanish swedish tamil turkish yiddish'.split(
+    ' ',
+  );
+const INDEX_FLAGS = ['SKIPINITIALSCAN', 'MAXTEXTFIELDS', 'NOHL'];
+const REFUSED_OPTIONS = 'TEMPORARY NOOFFSETS NOFIELDS NOFREQS PAYLOAD_FIELD LANGUAGE_FIELD ASYNC'.split(' ');
+const OTHER_VECTOR_TYPES = ['FLOAT16', 'BFLOAT16', 'INT8', 'UINT8'];
+const MAX_DIMENSIONS = 32_768;
+
+const FIELD_FLAGS: Readonly<Record<FieldType, readonly string[]>> = {
+  TEXT: ['NOSTEM', 'WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEXMISSING'],
+  TAG: ['CASESENSITIVE', 'WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEXMISSING'],
+  NUMERIC: ['INDEXMISSING'],
+  GEO: ['INDEXMISSING'],
+  VECTOR: ['INDEXMISSING'],
+};
+
+const VECTOR_NUMBERS = {
+  FLAT: ['DIM', 'INITIAL_CAP', 'BLOCK_SIZE'],
+  HNSW: ['DIM', 'INITIAL_CAP', 'M', 'EF_CONSTRUCTION', 'EF_RUNTIME'],
+};
+
+/** @returns false for a word that is no language. */
+export function checkLanguage(language: ByteString): boolean {
+  if (OTHER_LANGUAGES.includes(lowerCase(language))) unsupported(`LANGUAGE ${language}`);
+  return lowerCase(language) === 'english';
+}
+
+/** @param argv what follows the name of the index. */
+export function parseSchema(argv: readonly ByteString[]): Schema {
+  const args = new Arguments(argv);
+  const schema: Schema = {
+    isJson: false,
+    prefixes: [''],
+    filter: null,
+    defaultScore: 1,
+    scoreField: null,
+    hasLanguage: false,
+    stopWords: DEFAULT_STOP_WORDS,
+    flags: new Set(),
+    fields: new Map(),
+  };
+  // Redis checks these values after it has found the schema.
+  const texts = new Map<string, ByteString>();
+  while (!args.accept('SCHEMA')) {
+    const { word } = args;
+    const option = args.next() ?? badArguments('No schema found');
+    if (['ON', 'FILTER', 'LANGUAGE', 'SCORE', 'SCORE_FIELD', 'INDEXALL'].includes(word))
+      texts.set(word, args.text(word));
+    else if (word === 'PREFIX') schema.prefixes = args.list(word);
+    else if (word === 'STOPWORDS') schema.stopWords = new Set(args.list(word).map(lowerCase));
+    else if (INDEX_FLAGS.includes(word)) schema.flags.add(word);
+    else if (REFUSED_OPTIONS.includes(word)) unsupported(`FT.CREATE ${word}`);
+    else fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\``);
+  }
+  if (schema.prefixes.length === 0) schema.prefixes = [''];
+  for (const [option, text] of texts) applyOption(schema, option, text);
+  if (args.remaining === 0) badArguments('Fields arguments are missing');
+  for (const field of parseFields(args, schema)) schema.fields.set(field.name, field);
+  return schema;
+}
+
+function applyOption(schema: Schema, option: string, text: ByteString): void {
+  const word = toUpperAscii(text);
+  if (option === 'ON') {
+    if (word !== 'HASH' && word !== 'JSON') fail(`SEARCH_ADD_ARGS Invalid rule type: ${text}`);
+    schema.isJson = word === 'JSON';
+  } else if (option === 'FILTER') {
+    schema.filter = { text, expression: parseExpression(text) };
+  } else if (option === 'LANGUAGE') {
+    schema.hasLanguage = checkLanguage(text) || fail('SEARCH_ADD_ARGS Invalid language');
+  } else if (option === 'SCORE') {
+    const score = text === '' ? -1 : (parseDouble(text) ?? -1);
+    schema.defaultScore = score >= 0 && score <= 1 ? score : fail('SEARCH_ADD_ARGS Invalid score');
+  } else if (option === 'SCORE_FIELD') {
+    schema.scoreField = text;
+  } else if (word !== 'DISABLE') {
+    unsupported(`FT.CREATE INDEXALL ${text}`);
+  }
+}
+
+/** Reads all remaining arguments, and leaves the schema as it is. */
+export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[] {
+  const all = new Map(fields);
+  while (args.remaining > 0) {
+    if (all.size === MAX_FIELDS) fail(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_FIELDS} fields`);
+    const path = args.next()!;
+    const name = args.accept('AS') ? (args.next() ?? badArguments('AS requires an argument')) : path;
+    if (all.has(name)) fail(`SEARCH_QUERY_BAD Duplicate field in schema - ${name}`);
+    all.set(name, parseField(args, path, name, isJson));
+    if (isJson && jsonPathOf(path) === null) badArguments(`Invalid JSONPath '${path}' in attribute '${name}'`);
+  }
+  if ([...all.values()].filter(({ type }) => type === 'TEXT').length > MAX_TEXT_FIELDS)
+    fail(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_TEXT_FIELDS} TEXT fields`);
+  return [...all.values()].slice(fields.size);
+}
+
+function parseField(args: Arguments, path: ByteString, name: ByteString, isJson: boolean): Field {
+  if (args.remaining === 0) badArguments(`Field \`${name}\` does not have a type`);
+  if (args.word === 'GEOSHAPE') unsupported('GEOSHAPE');
+  const type = FIELD_TYPES.find((word) => args.accept(word)) ?? badArguments(`Invalid field type for field \`${name}\``);
+  const flags = new Set<string>();
+  const vector = type === 'VECTOR' ? parseVector(args) : null;
+  const field: Field = { path, name, type, flags, weight: 1, separator: isJson ? '' : ',', vector };
+  while (takeTypeOption(args, field));
+  // An option of the type after one of these is read as the next field, as in Redis.
+  while (type !== 'VECTOR') {
+    if (args.accept('SORTABLE')) {
+      flags.add('SORTABLE');
+      if (args.accept('UNF') || isJson || type === 'NUMERIC' || flags.has('CASESENSITIVE')) flags.add('UNF');
+    } else if (args.accept('NOINDEX')) flags.add('NOINDEX');
+    else break;
+  }
+  if (flags.has('NOINDEX') && flags.has('INDEXMISSING'))
+    badArguments(`'Field \`${name}\` cannot be defined with both \`NOINDEX\` and \`INDEXMISSING\``);
+  return field;
+}
+
+function takeTypeOption(args: Arguments, field: Field): boolean {
+  const { type } = field;
+  if (FIELD_FLAGS[type].includes(args.word)) {
+    field.flags.add(args.word);
+    args.next();
+  } else if (type === 'TEXT' && args.accept('WEIGHT')) {
+    field.weight = args.number('weight');
+  } else if (type === 'TEXT' && args.accept('PHONETIC')) {
+    unsupported('PHONETIC');
+  } else if (type === 'TAG' && args.accept('SEPARATOR')) {
+    field.separator = args.next() ?? badArguments('SEPARATOR requires an argument');
+    // The placeholder is in Redis's text.
+    if (field.separator.length !== 1)
+      badArguments(`Tag separator must be a single character. Got \`%s\`${field.separator}`);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+function parseVector(args: Arguments): VectorOptions {
+  const algorithm = toUpperAscii(args.text('vector similarity algorithm'));
+  if (algorithm === 'SVS-VAMANA') unsupported(algorithm);
+  if (algorithm !== 'FLAT' && algorithm !== 'HNSW') return badValue('vector similarity algorithm', 'Unknown argument');
+  if (args.word === '' && args.remaining > 0) args.number('vector similarity number of parameters');
+  const count = args.integer('vector similarity number of parameters');
+  if (count > args.remaining) badValue('vector similarity', 'not enough arguments');
+  if (count % 2 === 1)
+    badArguments(`Bad number of arguments for vector similarity index: got ${count} but expected even number`);
+  const given = new Map<string, string | number>();
+  for (let left = count; left > 0; left -= 2) {
+    const { word } = args;
+    const option = args.next();
+    const label = `vector similarity ${algorithm} index \`${word}\``;
+    if (word === 'TYPE' || word === 'DISTANCE_METRIC') {
+      const choice = toUpperAscii(args.text(label));
+      if (word === 'TYPE' && OTHER_VECTOR_TYPES.includes(choice)) unsupported(`The vector type ${choice}`);
+      const choices = word === 'TYPE' ? ['FLOAT32', 'FLOAT64'] : ['L2', 'IP', 'COSINE'];
+      given.set(word, choices.includes(choice) ? choice : badValue(label, 'Unknown argument'));
+    } else if (VECTOR_NUMBERS[algorithm].includes(word)) {
+      if (args.word === '') args.number(label);
+      given.set(word, args.integer(label, word === 'INITIAL_CAP' ? 0 : 1));
+    } else if (word === 'EPSILON' && algorithm === 'HNSW') {
+      args.number(label);
+    } else {
+      badValue(`algorithm ${algorithm}`, option ?? '');
+    }
+  }
+  const required = (word: string): string | number =>
+    given.get(word) ??
+    badArguments(`Missing mandatory parameter: cannot create ${algorithm} index without specifying ${word} argument`);
+  const type = required('TYPE') as VectorOptions['type'];
+  const dimensions = Number(required('DIM'));
+  if (dimensions > MAX_DIMENSIONS) unsupported(`DIM above ${MAX_DIMENSIONS}`);
+  return {
+    algorithm,
+    type,
+    dimensions,
+    metric: required('DISTANCE_METRIC') as VectorOptions['metric'],
+    m: Number(given.get('M') ?? 16),
+    efConstruction: Number(given.get('EF_CONSTRUCTION') ?? 200),
+  };
+}

@@ -1,0 +1,178 @@
+/** One index on one node: its documents, and the tables that find them. */
+import type { Definition } from '../../../commands/modules-port.js';
+import type { StoredValue } from '../../../keyspace/values/stored-value.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
+import { isTrue } from '../aggregate/functions.js';
+import { SearchError } from '../errors.js';
+import type { Value } from '../values.js';
+import { type Document, readDocument } from './document.js';
+import type { Field, Schema } from './schema.js';
+import { loadValue, type Source, sourceOf } from './source.js';
+import { TermTable } from './term-table.js';
+
+/** The defaults of Redis's garbage collector. */
+const CLEAN_UP_INTERVAL_MS = 30_000;
+const CLEAN_UP_THRESHOLD = 100;
+
+export interface NumberEntry extends RankedEntry {
+  readonly document: Document;
+}
+
+export class SearchIndex {
+  readonly name: ByteString;
+  readonly schema: Schema;
+  /** The FT.CREATE and the FT.ALTERs that made it. */
+  readonly definitions: Definition[] = [];
+  /** In the order of their ids. */
+  readonly documents = new Set<Document>();
+  readonly words = new TermTable();
+  readonly stems = new TermTable();
+  readonly #byKey = new Map<ByteString, Document>();
+  readonly #tags = new Map<Field, TermTable>();
+  readonly #numbers = new Map<Field, RankedTree>();
+  readonly #missing = new Map<Field, Set<Document>>();
+  lastId = 0;
+  totalLength = 0;
+  records = 0;
+  failures = 0;
+  lastFailure: { readonly message: string; readonly key: ByteString } | null = null;
+  uses = 0;
+  pendingScans = 0;
+  #removals = 0;
+  #cleanedAtMs: number;
+
+  constructor(name: ByteString, schema: Schema, nowMs: number) {
+    this.name = name;
+    this.schema = schema;
+    this.#cleanedAtMs = nowMs;
+  }
+
+  tagsOf(field: Field): TermTable {
+    return entryOf(this.#tags, field, TermTable);
+  }
+
+  /** The numbers or geohashes of a field, as NumberEntry. */
+  numbersOf(field: Field): RankedTree {
+    return entryOf(this.#numbers, field, RankedTree);
+  }
+
+  /** Kept for fields with INDEXMISSING. */
+  lacking(field: Field): Set<Document> {
+    return entryOf(this.#missing, field, Set<Document>);
+  }
+
+  covers(key: ByteString): boolean {
+    return this.schema.prefixes.some((prefix) => key.startsWith(prefix));
+  }
+
+  documentOf(key: ByteString): Document | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** The value of a field of the schema, or else of a field of the hash or a JSON path. */
+  load(source: Source, name: ByteString): Value | undefined {
+    const field = this.schema.fields.get(name);
+    return loadValue(source, field?.path ?? name, field?.type === 'NUMERIC');
+  }
+
+  /** @param value undefined: the key is gone. */
+  update(key: ByteString, value: StoredValue | undefined): void {
+    const old = this.#byKey.get(key);
+    if (old !== undefined) this.#remove(old);
+    const source = this.#accepted(key, value);
+    if (source === null) return;
+    try {
+      this.#add(readDocument(this.schema, key, source));
+    } catch (error) {
+      if (!(error instanceof SearchError)) throw error;
+      this.failures++;
+      this.lastFailure = { message: error.message, key };
+    }
+  }
+
+  /** The document keeps its id. As in Redis 8.8, one that the target key had stays behind, so queries find that key twice. */
+  rename(from: ByteString, to: ByteString, value: StoredValue | undefined): void {
+    const document = this.#byKey.get(from);
+    if (document === undefined || !this.covers(to) || this.#accepted(to, value) === null) {
+      this.update(from, undefined);
+      if (this.covers(to)) this.update(to, value);
+      return;
+    }
+    this.#byKey.delete(from);
+    this.#byKey.set(to, document);
+    document.key = to;
+  }
+
+  /** Does what Redis's periodic garbage collection would have done by now. */
+  cleanUp(nowMs: number): void {
+    const sinceMs = nowMs - this.#cleanedAtMs;
+    if (sinceMs < CLEAN_UP_INTERVAL_MS) return;
+    this.#cleanedAtMs = nowMs - (sinceMs % CLEAN_UP_INTERVAL_MS);
+    if (this.#removals < CLEAN_UP_THRESHOLD) return;
+    this.#removals = 0;
+    for (const table of [this.words, this.stems, ...this.#tags.values()]) table.cleanUp();
+  }
+
+  #accepted(key: ByteString, value: StoredValue | undefined): Source | null {
+    const { isJson, filter } = this.schema;
+    const source = sourceOf(value, isJson);
+    if (source === null || filter === null) return source;
+    try {
+      const row = { get: (name: ByteString) => (name === '__key' ? key : this.load(source, name)) };
+      return isTrue(filter.expression.evaluate(row)) ? source : null;
+    } catch (error) {
+      if (error instanceof SearchError) return null;
+      throw error;
+    }
+  }
+
+  #add(document: Document): void {
+    document.id = ++this.lastId;
+    this.documents.add(document);
+    this.#byKey.set(document.key, document);
+    this.totalLength += document.length;
+    this.records += recordsOf(document);
+    for (const word of document.words.keys()) this.words.add(word, document);
+    for (const stem of document.stems.keys()) this.stems.add(stem, document);
+    for (const field of this.schema.fields.values()) {
+      const values = document.values.get(field);
+      if (values === undefined && field.flags.has('INDEXMISSING')) this.lacking(field).add(document);
+      for (const item of values?.items ?? []) {
+        if (typeof item === 'string') this.tagsOf(field).add(item, document);
+        if (typeof item !== 'number') continue;
+        const entry: NumberEntry = { score: item, member: String(document.id), document };
+        this.numbersOf(field).insert(entry);
+      }
+    }
+  }
+
+  #remove(document: Document): void {
+    this.documents.delete(document);
+    this.#byKey.delete(document.key);
+    this.totalLength -= document.length;
+    this.records -= recordsOf(document);
+    this.#removals++;
+    for (const word of document.words.keys()) this.words.remove(word, document);
+    for (const stem of document.stems.keys()) this.stems.remove(stem, document);
+    for (const lacking of this.#missing.values()) lacking.delete(document);
+    for (const [field, { items }] of document.values) {
+      for (const item of items) {
+        if (typeof item === 'string') this.tagsOf(field).remove(item, document);
+        else if (typeof item === 'number') this.numbersOf(field).remove(item, String(document.id));
+      }
+    }
+  }
+}
+
+function recordsOf({ words, stems, values }: Document): number {
+  let records = words.size + stems.size;
+  for (const { items } of values.values()) records += items.length;
+  return records;
+}
+
+function entryOf<Table>(tables: Map<Field, Table>, field: Field, kind: new () => Table): Table {
+  const table = tables.get(field) ?? new kind();
+  tables.set(field, table);
+  return table;
+}

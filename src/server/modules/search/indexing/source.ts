@@ -1,0 +1,65 @@
+/** Reads fields from the value of a key: a hash or a JSON document. */
+import type { HashValue } from '../../../keyspace/values/hash-value.js';
+import type { StoredValue } from '../../../keyspace/values/stored-value.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import { parseDouble } from '../../../resp/double.js';
+import { JsonError } from '../../json/errors.js';
+import { JsonValue } from '../../json/json-value.js';
+import { parsePath, type Step } from '../../json/parse-path.js';
+import { printJson } from '../../json/print-json.js';
+import { select } from '../../json/select.js';
+import { isNumber, isString, type Json } from '../../json/tree.js';
+import { fail } from '../errors.js';
+import type { Value } from '../values.js';
+
+export type Source = HashValue | JsonValue;
+
+const MAX_CACHED_PATHS = 4096;
+const paths = new Map<ByteString, readonly Step[] | null>();
+
+/** Null if the key is missing, or of another type than the index. */
+export function sourceOf(value: StoredValue | undefined, isJson: boolean): Source | null {
+  if (isJson) return value instanceof JsonValue ? value : null;
+  return typeof value === 'object' && value.type === 'hash' ? value : null;
+}
+
+/** Null for a malformed path. */
+export function jsonPathOf(path: ByteString): readonly Step[] | null {
+  let steps = paths.get(path);
+  if (steps !== undefined) return steps;
+  try {
+    steps = parsePath(path);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    steps = null;
+  }
+  if (paths.size === MAX_CACHED_PATHS) paths.clear();
+  paths.set(path, steps);
+  return steps;
+}
+
+export function matchesOf({ root }: JsonValue, path: ByteString): Json[] {
+  const steps = jsonPathOf(path);
+  try {
+    return steps === null ? [] : select(root, steps).map(({ value }) => value);
+  } catch (error) {
+    // The path exceeds a limit of the JSON module.
+    return error instanceof JsonError ? fail(error.message) : fail(String(error));
+  }
+}
+
+/** What RETURN and LOAD give. */
+export function loadValue(source: Source, path: ByteString, isNumeric: boolean): Value | undefined {
+  if (source.type === 'hash') {
+    const text = source.get(path);
+    return isNumeric && text !== undefined ? (parseDouble(text) ?? text) : text;
+  }
+  const [first] = path.startsWith('$') ? matchesOf(source, path) : [];
+  if (first === undefined || first === null || isString(first)) return first;
+  return typeof first === 'boolean' || isNumber(first) ? Number(first) : printJson(first);
+}
+
+/** A whole hash, or a whole JSON document as `$`. */
+export function loadAll(source: Source): Iterable<readonly [ByteString, ByteString]> {
+  return source.type === 'hash' ? source.entries() : [['$', printJson(source.root)]];
+}

@@ -1,0 +1,126 @@
+/** FT.INFO and FT.TAGVALS. */
+import type { CommandContext } from '../../commands/context.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { DoubleReply, MapReply, type Reply, SetReply } from '../../resp/reply.js';
+import { fail } from './errors.js';
+import { Indexes } from './indexing/indexes.js';
+import type { Field, Schema } from './indexing/schema.js';
+import type { SearchIndex } from './indexing/search-index.js';
+import { DEFAULT_STOP_WORDS } from './indexing/words.js';
+import { record, type ShardedRead, simple } from './replies.js';
+
+const COUNTS = ['documents', 'lastId', 'terms', 'records', 'failures', 'indexing', 'uses'] as const;
+
+type Part = readonly [counts: readonly number[], lastError: ByteString | null, lastErrorKey: ByteString | null];
+
+const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(' ');
+/** These describe Redis's own data structures, and are reported as 0. */
+const SIZES =
+  'offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb total_index_memory_sz_mb geoshapes_sz_mb';
+const AVERAGES = 'bytes_per_record_avg offsets_per_term_avg offset_bits_per_record_avg';
+const GC_STATS =
+  'bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms gc_numeric_trees_missed gc_blocks_denied';
+
+const double = (value: number): Reply => new DoubleReply(value);
+
+function zeros(names: string, zero: Reply = double(0)): Record<string, Reply> {
+  return Object.fromEntries(names.split(' ').map((name) => [name, zero]));
+}
+
+export class Info implements ShardedRead<Part> {
+  readonly #index: SearchIndex;
+  readonly #isResp3: boolean;
+
+  constructor({ node, session }: CommandContext, argv: readonly ByteString[]) {
+    this.#index = Indexes.of(node).get(argv[1]!);
+    this.#isResp3 = session.protocol === 3;
+  }
+
+  readShard(): Part {
+    const { documents, lastId, words, stems, records, failures, pendingScans, lastFailure } = this.#index;
+    const uses = ++this.#index.uses;
+    const counts = [documents.size, lastId, words.size + stems.size, records, failures, Math.min(1, pendingScans), uses];
+    return [counts, lastFailure?.message ?? null, lastFailure?.key ?? null];
+  }
+
+  merge(parts: readonly Part[]): Reply {
+    const { name, schema } = this.#index;
+    const each = (count: (typeof COUNTS)[number]): number[] => parts.map(([counts]) => counts[COUNTS.indexOf(count)]!);
+    const sum = (count: (typeof COUNTS)[number]): number => each(count).reduce((total, value) => total + value, 0);
+    const [, lastError, lastErrorKey] = parts.find((part) => part[1] !== null) ?? [];
+    const fields = [...schema.fields.values()];
+    return record({
+      index_name: simple(name),
+      index_options: ['NOHL', 'MAXTEXTFIELDS'].filter((flag) => schema.flags.has(flag)).map(simple),
+      index_definition: describeSchema(schema),
+      attributes: fields.map((field) => this.#describeField(field)),
+      num_docs: sum('documents'),
+      max_doc_id: Math.max(0, ...each('lastId')),
+      num_terms: sum('terms'),
+      num_records: sum('records'),
+      ...zeros('inverted_sz_mb vector_index_sz_mb'),
+      total_inverted_index_blocks: 0,
+      ...zeros(SIZES),
+      records_per_doc_avg: double(sum('records') / sum('documents')),
+      ...zeros(AVERAGES),
+      hash_indexing_failures: sum('failures'),
+      total_indexing_time: double(0),
+      indexing: sum('indexing'),
+      percent_indexed: double(1 - sum('indexing') / Math.max(1, parts.length)),
+      number_of_uses: Math.max(0, ...each('uses')),
+      cleaning: 0,
+      gc_stats: record(zeros(GC_STATS)),
+      cursor_stats: record({ global_idle: 0, global_total: 0, index_capacity: 128, index_total: 0 }),
+      stopwords_list: schema.stopWords === DEFAULT_STOP_WORDS ? undefined : [...schema.stopWords].sort(),
+      dialect_stats: record(zeros('dialect_1 dialect_2 dialect_3 dialect_4', 0)),
+      'Index Errors': record({
+        'indexing failures': sum('failures'),
+        'last indexing error': simple(lastError ?? 'N/A'),
+        'last indexing error key': lastErrorKey ?? 'N/A',
+        'background indexing status': simple('OK'),
+      }),
+      'field statistics': fields.map(({ path, name }) => record({ identifier: simple(path), attribute: simple(name) })),
+    });
+  }
+
+  #describeField({ path, name, type, weight, separator, vector, flags }: Field): Reply {
+    const set = FLAG_ORDER.filter((flag) => flags.has(flag)).map(simple);
+    const { flat } = record({
+      identifier: simple(path),
+      attribute: simple(name),
+      type: simple(type),
+      WEIGHT: type === 'TEXT' ? double(weight) : undefined,
+      SEPARATOR: type === 'TAG' ? simple(separator) : undefined,
+      ...(vector !== null && {
+        algorithm: simple(vector.algorithm),
+        data_type: simple(vector.type),
+        dim: vector.dimensions,
+        distance_metric: simple(vector.metric),
+      }),
+      ...(vector?.algorithm === 'HNSW' && { M: vector.m, ef_construction: vector.efConstruction }),
+    });
+    return this.#isResp3 ? new MapReply([...flat, simple('flags'), set]) : [...flat, ...set];
+  }
+}
+
+function describeSchema({ isJson, prefixes, filter, hasLanguage, defaultScore, scoreField }: Schema): Reply {
+  return record({
+    key_type: simple(isJson ? 'JSON' : 'HASH'),
+    prefixes: prefixes.map(simple),
+    filter: filter === null ? undefined : simple(filter.text),
+    default_language: hasLanguage ? simple('english') : undefined,
+    default_score: double(defaultScore),
+    score_field: scoreField === null ? undefined : simple(scoreField),
+    indexes_all: simple('false'),
+  });
+}
+
+export function tagValues({ node }: CommandContext, argv: readonly ByteString[]): ShardedRead<readonly ByteString[]> {
+  const index = Indexes.of(node).get(argv[1]!);
+  const field = index.schema.fields.get(argv[2]!) ?? fail('SEARCH_ATTR_BAD No such field');
+  if (field.type !== 'TAG') fail('SEARCH_ATTR_BAD Not a tag field');
+  return {
+    readShard: () => [...index.tagsOf(field).startingWith('')],
+    merge: (parts) => new SetReply([...new Set(parts.flat())].sort()),
+  };
+}

@@ -1,0 +1,292 @@
+/** The parts of a query that do not nest: patterns, tag lists, ranges, vector clauses and attributes. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { parseDouble } from '../../../resp/double.js';
+import { formatFixed } from '../../../resp/number-format.js';
+import { integerIn } from '../arguments.js';
+import { badArguments, fail, SearchError, unsupported } from '../errors.js';
+import { isOnMap } from '../indexing/document.js';
+import type { Field, FieldType, Schema } from '../indexing/schema.js';
+import { blobBytes, vectorOf } from '../indexing/vectors.js';
+import { unescaped } from '../indexing/words.js';
+import type { Circle, Pattern, Query, QueryNode, Range, VectorTarget } from './syntax.js';
+import { type Token, Tokens } from './tokens.js';
+
+export const PATTERN_TOKENS = ['prefix', 'suffix', 'infix', 'wildcard'];
+export const NOTHING = (): QueryNode => ({ kind: 'nothing' });
+
+const METERS = new Map(Object.entries({ m: 1, km: 1000, mi: 1609.34, ft: 0.3048 }));
+const VECTOR_ERROR = 'SEARCH_QUERY_BAD Error parsing vector similarity query:';
+const BAD_VECTOR_OPTION = 'SEARCH_OPTION_INVALID Invalid option (Error parsing vector similarity parameters)';
+
+export function circleOf(longitude: number, latitude: number, radius: number, unit: ByteString): Circle {
+  const meters = METERS.get(unit.toLowerCase()) ?? fail('SEARCH_SYNTAX Invalid GeoFilter unit');
+  if (!isOnMap({ longitude, latitude })) fail('SEARCH_SYNTAX Invalid GeoFilter lat/lon');
+  if (radius <= 0) fail('SEARCH_SYNTAX Invalid GeoFilter radius');
+  return { center: { longitude, latitude }, meters: radius * meters };
+}
+
+interface Bound {
+  readonly token: Token;
+  readonly isExcluded: boolean;
+  readonly sign: number;
+}
+
+export class Clauses {
+  readonly tokens: Tokens;
+  readonly targets: VectorTarget[] = [];
+  /** Redis looks at parameters and values only if the whole query is well formed. */
+  laterError: SearchError | null = null;
+  readonly #schema: Schema;
+  readonly #params: ReadonlyMap<ByteString, ByteString>;
+  readonly #isSecond: boolean;
+
+  constructor(query: ByteString, dialect: 1 | 2, schema: Schema, params: ReadonlyMap<ByteString, ByteString>) {
+    this.tokens = new Tokens(query, dialect);
+    this.#schema = schema;
+    this.#params = params;
+    this.#isSecond = dialect === 2;
+  }
+
+  /** Dialect 1 finds nothing where dialect 2 has an error. */
+  field(token: Token, type?: FieldType): Field | null {
+    const field = this.#schema.fields.get(unescaped(token.text));
+    if (field !== undefined && (type ?? field.type) === field.type) return field;
+    if (!this.#isSecond) return null;
+    return this.tokens.fail(field === undefined ? 'Unknown field' : `Expected a ${type} field`, token);
+  }
+
+  /** The value of a parameter, or the text without its escapes. */
+  textOf({ kind, text, isParam }: Token): ByteString {
+    if (kind !== 'param' && isParam !== true) return kind === 'wildcard' ? text : unescaped(text);
+    const value = this.#params.get(text);
+    if (value === undefined) this.#later(() => fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${text}\``));
+    return value ?? '';
+  }
+
+  /** A word, a number, or in dialect 2 a parameter. */
+  get isAtWord(): boolean {
+    return this.tokens.is('word', 'number') || (this.#isSecond && this.tokens.is('param'));
+  }
+
+  pattern(): Pattern {
+    const token = this.tokens.take();
+    return { kind: token.kind as 'prefix', text: this.textOf(token) };
+  }
+
+  /** After `{`. In dialect 1 the closing brace is optional, and the list goes on after it. */
+  tags(fieldToken: Token): QueryNode {
+    const { tokens } = this;
+    const patterns: Pattern[] = [];
+    do {
+      patterns.push(this.#tag());
+      while (!this.#isSecond && tokens.accept('}'));
+    } while (tokens.accept('|'));
+    if (this.#isSecond) tokens.expect('}');
+    const field = this.field(fieldToken, 'TAG');
+    return field === null ? NOTHING() : { kind: 'tags', field, patterns };
+  }
+
+  #tag(): Pattern {
+    const { tokens } = this;
+    if (tokens.is(...PATTERN_TOKENS)) return this.pattern();
+    if (tokens.is('quoted')) return { kind: 'word', text: this.textOf(tokens.take()) };
+    if (!this.isAtWord) tokens.fail();
+    const isStopWord = this.#schema.stopWords.has(tokens.peek().text.toLowerCase());
+    const words = [this.textOf(tokens.take())];
+    const continues = (): boolean =>
+      this.isAtWord && (this.#isSecond || (!isStopWord && (words.length > 1 || !this.#schema.stopWords.has(tokens.peek().text))));
+    while (continues()) words.push(this.textOf(tokens.take()));
+    return { kind: 'word', text: words.join(' ') };
+  }
+
+  /** After `[`. */
+  brackets(fieldToken: Token): QueryNode {
+    const { tokens } = this;
+    if (this.#isSecond && tokens.is('word')) return this.#vectorRange(fieldToken);
+    const bounds = [this.#bound()];
+    if (!(this.#isSecond && tokens.is(']') && !bounds[0]!.isExcluded)) bounds.push(this.#bound());
+    if (!tokens.accept(']')) return this.#circle(fieldToken, [...bounds, this.#bound()]);
+    const field = this.field(fieldToken, 'NUMERIC');
+    const [low, high = low] = bounds as [Bound, Bound?];
+    return this.#later(() => {
+      const [min, max] = [this.#number(low, 'Bad lower range:'), this.#number(high, 'Bad upper range:')];
+      if (field === null) return NOTHING();
+      if (min > max)
+        fail(
+          `SEARCH_SYNTAX Invalid numeric range (min > max): @${field.name}:[${formatFixed(min, 6)} ${formatFixed(max, 6)}]`,
+        );
+      const isOpen = (bound: Bound): boolean =>
+        bound.isExcluded || (bound.token.kind === 'param' && this.textOf(bound.token).startsWith('('));
+      return { kind: 'range', field, range: { min, max, excludesMin: isOpen(low), excludesMax: isOpen(high) } };
+    });
+  }
+
+  /** At the operator of `@n>1`. */
+  comparison(fieldToken: Token): QueryNode {
+    const operator = this.tokens.take().text;
+    if (this.tokens.is('(')) this.tokens.fail();
+    const bound = this.#bound();
+    const field = this.field(fieldToken, 'NUMERIC')!;
+    return this.#later(() => {
+      const value = this.#number(bound, 'Bad lower range:');
+      const range: Range = {
+        min: operator.startsWith('<') ? Number.NEGATIVE_INFINITY : value,
+        max: operator.startsWith('>') ? Number.POSITIVE_INFINITY : value,
+        excludesMin: operator === '>',
+        excludesMax: operator === '<',
+      };
+      if (operator !== '!=') return { kind: 'range', field, range };
+      const sides = [
+        { ...range, min: Number.NEGATIVE_INFINITY, excludesMax: true },
+        { ...range, max: Number.POSITIVE_INFINITY, excludesMin: true },
+      ];
+      return { kind: 'or', children: sides.map((side) => ({ kind: 'range', field, range: side })) };
+    });
+  }
+
+  #bound(): Bound {
+    const { tokens } = this;
+    const isExcluded = tokens.accept('(');
+    const sign = tokens.accept('-') ? -1 : 1;
+    return { isExcluded, sign, token: this.#isSecond ? tokens.expect('number', 'param') : tokens.expect('number') };
+  }
+
+  #number({ token, sign }: Bound, problem: string): number {
+    const text = this.textOf(token);
+    return sign * (parseDouble(text.replace(/^\(/, '')) ?? badArguments(`${problem} ${text}`));
+  }
+
+  #circle(fieldToken: Token, bounds: readonly Bound[]): QueryNode {
+    const unit = this.#isSecond ? this.tokens.expect('word', 'param') : this.tokens.expect('word');
+    this.tokens.expect(']');
+    const field = this.field(fieldToken, 'GEO');
+    return this.#later(() => {
+      const [longitude = 0, latitude = 0, radius = 0] = bounds.map((bound) => this.#number(bound, 'Invalid numeric value:'));
+      const circle = circleOf(longitude, latitude, radius, this.textOf(unit));
+      return field === null ? NOTHING() : { kind: 'circle', field, circle };
+    });
+  }
+
+  #vectorRange(fieldToken: Token): QueryNode {
+    const { tokens } = this;
+    const isRange = tokens.isKeyword('VECTOR_RANGE');
+    const predicate = tokens.take();
+    if (/^(within|contains|intersects|disjoint)$/i.test(predicate.text)) unsupported('GEOSHAPE');
+    const bound = { token: tokens.expect('number', 'param'), isExcluded: false, sign: 1 };
+    const blob = tokens.expect('param');
+    tokens.expect(']');
+    if (!isRange) tokens.fail('Syntax error: expecting vector similarity command', predicate);
+    const field = this.field(fieldToken, 'VECTOR')!;
+    return this.#later(() => {
+      const radius = this.#number(bound, 'Invalid numeric value:');
+      const target = this.#target(field, blob);
+      if (radius < 0) fail(`${VECTOR_ERROR} negative radius (${radius}) given in a range query`);
+      return { kind: 'vector-range', target, radius };
+    });
+  }
+
+  /** After `=>[`. */
+  nearest(): Query['nearest'] {
+    const { tokens } = this;
+    if (!tokens.isKeyword('KNN')) tokens.fail();
+    tokens.take();
+    if (tokens.is('number') && !/^\d+$/.test(tokens.peek().text)) tokens.fail();
+    const countToken = tokens.expect('number', 'param');
+    const fieldToken = tokens.expect('field');
+    const blob = tokens.expect('param');
+    const options: [string, ByteString][] = [];
+    while (tokens.is('word')) {
+      const name = tokens.take().text.toLowerCase();
+      options.push([name === 'as' ? 'yield_distance_as' : name, this.textOf(tokens.expect('word', 'number', 'param'))]);
+    }
+    tokens.expect(']');
+    const field = this.field(fieldToken, 'VECTOR')!;
+    if (tokens.accept('=>')) options.push(...this.attributes());
+    let nearest: Query['nearest'] = null;
+    this.#later(() => {
+      const text = this.textOf(countToken);
+      const count = text === '' ? -1 : (integerIn(text) ?? -1);
+      if (count < 0) badArguments(`Invalid numeric value (${text}) for parameter \`${countToken.text}\``);
+      const target = this.#target(field, blob);
+      for (const [name, value] of options) applyVectorOption(target, name, value, false);
+      target.distanceName ??= `__${field.name}_score`;
+      nearest = { target, count };
+      return NOTHING();
+    });
+    return nearest;
+  }
+
+  #target(field: Field, blobToken: Token): VectorTarget {
+    const blob = this.textOf(blobToken);
+    const expected = blobBytes(field.vector!);
+    if (blob.length !== expected)
+      fail(`${VECTOR_ERROR} query vector blob size (${blob.length}) does not match index's expected size (${expected}).`);
+    const target = { field, vector: vectorOf(field.vector!, blob), distanceName: null };
+    this.targets.push(target);
+    return target;
+  }
+
+  /** After `=>`: `{ $name: value; ... }`, with the names in lower case. */
+  attributes(): [string, ByteString][] {
+    const { tokens } = this;
+    const attributes: [string, ByteString][] = [];
+    tokens.expect('{');
+    while (tokens.is('param')) {
+      const name = tokens.take().text.toLowerCase();
+      tokens.expect(':');
+      attributes.push([name, this.textOf(this.isAtWord ? tokens.take() : tokens.fail())]);
+      if (!tokens.accept(';')) break;
+    }
+    tokens.expect('}');
+    return attributes;
+  }
+
+  apply(node: QueryNode, attributes: readonly [string, ByteString][]): void {
+    this.#later(() => {
+      for (const [name, value] of attributes) applyAttribute(node, name, value);
+      return node;
+    });
+  }
+
+  #later(build: () => QueryNode): QueryNode {
+    try {
+      return this.laterError === null ? build() : NOTHING();
+    } catch (error) {
+      if (!(error instanceof SearchError)) throw error;
+      this.laterError ??= error;
+      return NOTHING();
+    }
+  }
+}
+
+function applyAttribute(node: QueryNode, name: string, value: ByteString): void {
+  const invalid = (): never => fail(`SEARCH_SYNTAX Invalid value (${value}) for \`${name}\``);
+  if (name === 'weight') {
+    node.weight = parseDouble(value) ?? -1;
+    if (node.weight < 0) invalid();
+  } else if (name === 'slop') {
+    node.slop = integerIn(value) ?? -2;
+    if (node.slop < -1) invalid();
+  } else if (name === 'inorder') {
+    node.inOrder = /^(true|1)$/i.test(value) || (/^(false|0)$/i.test(value) ? false : invalid());
+  } else if (name === 'phonetic') {
+    unsupported('PHONETIC');
+  } else if (node.kind === 'vector-range') {
+    applyVectorOption(node.target, name, value, true);
+  } else {
+    fail(`SEARCH_OPTION_INVALID Invalid attribute ${name}`);
+  }
+}
+
+/** The other options tune an approximate search, so they are checked and cannot change an exact result. */
+function applyVectorOption(target: VectorTarget, name: string, value: ByteString, isRange: boolean): void {
+  if (name === 'yield_distance_as') {
+    target.distanceName = value;
+    return;
+  }
+  if (name === 'shard_k_ratio') unsupported('SHARD_K_RATIO');
+  const isTuning = target.field.vector?.algorithm === 'HNSW' && name === (isRange ? 'epsilon' : 'ef_runtime');
+  if (!isTuning && (isRange || (name !== 'hybrid_policy' && name !== 'batch_size'))) fail(BAD_VECTOR_OPTION);
+  const isValid = name === 'hybrid_policy' ? /^(batches|adhoc_bf)$/i.test(value) : (parseDouble(value) ?? 0) > 0;
+  if (!isValid) fail('SEARCH_VALUE_BAD Invalid value was given (Error parsing vector similarity parameters)');
+}

@@ -1,0 +1,233 @@
+/** Turns a parsed query into matchers over one index, with BM25 scores. */
+import { type ByteString, fromByteString } from '../../../resp/byte-string.js';
+import { cellsCovering, distanceBetween } from '../../../structures/geo-search.js';
+import { scoresOf, scoreToPosition } from '../../../structures/geohash.js';
+import { globMatches } from '../../../structures/glob.js';
+import type { SearchConfig } from '../directives.js';
+import { fail } from '../errors.js';
+import type { Document, Occurrences } from '../indexing/document.js';
+import type { Field } from '../indexing/schema.js';
+import type { NumberEntry, SearchIndex } from '../indexing/search-index.js';
+import type { Term, TermTable } from '../indexing/term-table.js';
+import { distanceOf, type Vector } from '../indexing/vectors.js';
+import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
+import { among, EMPTY, intersection, type Matcher, NO_MATCH, union, weighted } from './matchers.js';
+import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.js';
+
+// Redis has the constants as floats, which shows in the digits of a score.
+const K1 = Math.fround(1.2);
+const K1_PLUS_1 = Math.fround(K1 + 1);
+const B = 0.75;
+
+export interface MatchOptions {
+  readonly isVerbatim: boolean;
+  readonly slop: number;
+  readonly inOrder: boolean;
+}
+
+/** The TEXT fields that words have to be in; null for any. */
+type Scope = readonly Field[] | null;
+
+/** The smallest distance of the document's vectors; undefined if it has none. */
+export function distanceTo({ field, vector }: VectorTarget, document: Document): number | undefined {
+  let best: number | undefined;
+  for (const item of document.values.get(field)?.items ?? []) {
+    const distance = distanceOf(field.vector!, vector, item as Vector);
+    if (best === undefined || distance < best) best = distance;
+  }
+  return best;
+}
+
+export class Compiler {
+  /** A pattern matched more terms than search-max-prefix-expansions. */
+  isTruncated = false;
+  /** The distances that vector ranges have found. */
+  readonly distances = new Map<VectorTarget, Map<Document, number>>();
+  readonly #index: SearchIndex;
+  readonly #options: MatchOptions;
+  readonly #config: SearchConfig;
+
+  constructor(index: SearchIndex, options: MatchOptions, config: SearchConfig) {
+    this.#index = index;
+    this.#options = options;
+    this.#config = config;
+  }
+
+  compile(node: QueryNode, scope: Scope): Matcher {
+    const matcher = this.#unweighted(node, scope);
+    return node.weight === undefined ? matcher : weighted(matcher, node.weight);
+  }
+
+  #unweighted(node: QueryNode, scope: Scope): Matcher {
+    const { documents } = this.#index;
+    const all = (nodes: readonly QueryNode[]): Matcher[] => nodes.map((child) => this.compile(child, scope));
+    switch (node.kind) {
+      case 'nothing':
+        return EMPTY;
+      case 'all':
+        return among(documents, (document) => this.#bm25(1, 1, document));
+      case 'and':
+        return intersection(all(node.children), node.slop ?? this.#options.slop, node.inOrder ?? this.#options.inOrder);
+      case 'phrase':
+        return intersection(all(node.children), 0, true);
+      case 'or':
+        return union(all(node.children), true);
+      case 'not': {
+        const child = this.compile(node.child, scope);
+        return among(documents, (document) => (child.score(document) === NO_MATCH ? 0 : NO_MATCH));
+      }
+      case 'optional': {
+        const child = this.compile(node.child, scope);
+        const positions: Matcher['positions'] =
+          child.positions && ((document) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)));
+        return { ...among(documents, (document) => Math.max(0, child.score(document))), positions };
+      }
+      case 'in-fields': {
+        const { fields, child, slop, inOrder } = node;
+        const inner = { ...child, ...(slop !== undefined && { slop }), ...(inOrder !== undefined && { inOrder }) };
+        return this.compile(inner, scope === null ? fields : fields.filter((field) => scope.includes(field)));
+      }
+      case 'tags':
+        return union(
+          node.patterns.map((pattern) => this.#tags(node.field, pattern)),
+          true,
+        );
+      case 'range':
+        return this.#numbers(node.field, [node.range], (value) => isInRange(value, node.range));
+      case 'circle':
+        return this.#circle(node.field, node.circle);
+      case 'missing': {
+        const lacking = this.#index.lacking(node.field);
+        return among(lacking, (document) => (lacking.has(document) ? 0 : NO_MATCH));
+      }
+      case 'vector-range':
+        return this.#vectorRange(node.target, node.radius);
+      default:
+        return this.#words(node, scope);
+    }
+  }
+
+  #bm25(idf: number, frequency: number, { length }: Document): number {
+    const { totalLength, documents } = this.#index;
+    const relativeLength = totalLength === 0 ? 0 : (B * length) / (totalLength / documents.size);
+    return (idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - B + relativeLength));
+  }
+
+  #idf({ indexings }: Term): number {
+    const total = Math.max(this.#index.documents.size, indexings);
+    return Math.log(1 + (total - indexings + 0.5) / (indexings + 0.5));
+  }
+
+  #term(kind: 'words' | 'stems', text: ByteString, scope: Scope): Matcher {
+    const term = this.#index[kind].get(text);
+    if (term === undefined || scope?.length === 0) return EMPTY;
+    const idf = this.#idf(term);
+    const isInScope = ({ fields }: Occurrences): boolean => scope === null || fields.some((field) => scope.includes(field));
+    return {
+      ...among(term.documents, (document) => {
+        const found = document[kind].get(text);
+        return found !== undefined && isInScope(found) ? this.#bm25(idf, found.frequency, document) : NO_MATCH;
+      }),
+      positions: (document) => document[kind].get(text)?.positions ?? [],
+    };
+  }
+
+  #words(pattern: Pattern, scope: Scope): Matcher {
+    const text = lowerCase(pattern.text);
+    if (pattern.kind !== 'word') {
+      const words = this.#expand(this.#index.words, { ...pattern, text });
+      return union(
+        words.map((word) => this.#term('words', word, scope)),
+        false,
+      );
+    }
+    if (text === '' && scope?.every(({ flags }) => !flags.has('INDEXEMPTY'))) refuseEmpty();
+    const word = this.#term('words', text, scope);
+    if (pattern.isVerbatim || this.#options.isVerbatim) return word;
+    const stem = stemOf(text);
+    const stemmed = scope?.filter(({ flags }) => !flags.has('NOSTEM')) ?? null;
+    const bare = stem === text ? EMPTY : this.#term('words', stem, stemmed);
+    return union([word, this.#term('stems', stem, stemmed), bare], true);
+  }
+
+  #tags(field: Field, pattern: Pattern): Matcher {
+    const table = this.#index.tagsOf(field);
+    const text = field.flags.has('CASESENSITIVE') ? pattern.text : lowerCase(pattern.text);
+    const tags = pattern.kind === 'word' ? [text] : this.#expand(table, { ...pattern, text });
+    const matchers = tags.map((tag) => {
+      const term = table.get(tag);
+      if (term === undefined) return EMPTY;
+      const idf = this.#idf(term);
+      return among(term.documents, (document) => (term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH));
+    });
+    return union(matchers, false);
+  }
+
+  #expand(table: TermTable, pattern: Pattern): ByteString[] {
+    const { kind, text } = pattern;
+    if (kind !== 'fuzzy' && kind !== 'wildcard' && text.length < this.#config['search-min-prefix']) return [];
+    const prefix = kind === 'prefix' ? text : kind === 'wildcard' ? text.split(/[*?\\]/, 1)[0]! : '';
+    const fits = testOf(pattern);
+    const terms: ByteString[] = [];
+    for (const term of table.startingWith(prefix)) {
+      if (!fits(term)) continue;
+      if (terms.length === this.#config['search-max-prefix-expansions']) {
+        this.isTruncated = true;
+        break;
+      }
+      terms.push(term);
+    }
+    return terms;
+  }
+
+  #numbers(field: Field, ranges: readonly Range[], fits: (value: number) => boolean): Matcher {
+    const tree = this.#index.numbersOf(field);
+    const spans = ranges.map(({ min, max, excludesMin, excludesMax }) => ({
+      start: tree.rankOfFirst(({ score }) => (excludesMin ? score > min : score >= min)),
+      end: tree.rankOfFirst(({ score }) => (excludesMax ? score >= max : score > max)),
+    }));
+    const found = spans.filter(({ start, end }) => start < end);
+    return {
+      size: found.reduce((sum, { start, end }) => sum + end - start, 0),
+      candidates: () =>
+        new Set(found.flatMap(({ start, end }) => tree.slice(start, end).map((entry) => (entry as NumberEntry).document))),
+      score: (document) => (document.values.get(field)?.items.some((item) => fits(item as number)) ? 0 : NO_MATCH),
+    };
+  }
+
+  #circle(field: Field, { center, meters }: Circle): Matcher {
+    const cells = cellsCovering({ center, radius: meters, unitMeters: 1, box: null });
+    const ranges = cells.map((cell) => ({ ...scoresOf(cell), excludesMin: false, excludesMax: true }));
+    return this.#numbers(field, ranges, (geohash) => distanceBetween(center, scoreToPosition(geohash)) <= meters);
+  }
+
+  #vectorRange(target: VectorTarget, radius: number): Matcher {
+    const distances = new Map<Document, number>();
+    this.distances.set(target, distances);
+    const limit = target.field.vector?.type === 'FLOAT32' ? Math.fround(radius) : radius;
+    return among(this.#index.documents, (document) => {
+      const distance = distances.get(document) ?? distanceTo(target, document);
+      if (distance === undefined || !(distance <= limit)) return NO_MATCH;
+      distances.set(document, distance);
+      return 0;
+    });
+  }
+}
+
+function refuseEmpty(): never {
+  return fail('SEARCH_SYNTAX Use `INDEXEMPTY` in field creation in order to index and query for empty strings');
+}
+
+function isInRange(value: number, { min, max, excludesMin, excludesMax }: Range): boolean {
+  return (excludesMin ? value > min : value >= min) && (excludesMax ? value < max : value <= max);
+}
+
+function testOf(pattern: Pattern): (term: ByteString) => boolean {
+  const { text } = pattern;
+  const characters = fromByteString(text);
+  if (pattern.kind === 'fuzzy') return (term) => isWithinEdits(characters, fromByteString(term), pattern.edits);
+  if (pattern.kind === 'suffix') return (term) => term.endsWith(text);
+  if (pattern.kind !== 'wildcard') return (term) => term.includes(text);
+  const glob = characters.replace(/\\.|\[/gs, (found) => (found === '[' ? '\\[' : found));
+  return (term) => globMatches(glob, fromByteString(term));
+}

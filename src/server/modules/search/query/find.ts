@@ -1,0 +1,75 @@
+/** Runs a query on this node's documents. */
+import type { CommandContext } from '../../../commands/context.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import type { Document } from '../indexing/document.js';
+import { firstSorted } from '../values.js';
+import { Compiler, distanceTo } from './compile.js';
+import { EMPTY, intersection, NO_MATCH } from './matchers.js';
+import type { Request } from './request.js';
+
+const TRUNCATED = 'Max prefix expansions limit was reached';
+
+export interface Match {
+  readonly document: Document;
+  readonly score: number;
+  /** To the vector of the KNN clause. */
+  readonly distance: number | undefined;
+}
+
+export interface Found {
+  /** In no particular order. */
+  readonly matches: Match[];
+  readonly warnings: readonly string[];
+  /** The distances that the query has named. */
+  distancesOf(match: Match): [ByteString, number][];
+}
+
+/** A zero vector has no cosine distance, and comes last. */
+export function compareDistances(one: number | undefined, other: number | undefined): number {
+  return one! - other! || Number(Number.isNaN(one)) - Number(Number.isNaN(other));
+}
+
+export function find({ node, nowMs }: CommandContext, request: Request): Found {
+  const { index, query, inKeys, inFields } = request;
+  const { nearest } = query;
+  const database = node.keyspace.database(0);
+  const { host } = node.keyspace;
+  // Expired fields of hashes must not match, even if the cron has not come to them yet.
+  while (!host.isReplica() && !host.expiryPaused()) {
+    const key = database.firstWithExpiredFields(nowMs);
+    if (key === null) break;
+    database.deleteExpiredFields(key, nowMs);
+  }
+  index.uses++;
+  index.cleanUp(nowMs);
+
+  const compiler = new Compiler(index, request, request.config);
+  const scope = inFields?.length ? inFields.flatMap((name) => index.schema.fields.get(name) ?? []) : null;
+  const parts = query.root === null ? [EMPTY] : [query.root, ...request.filters].map((part) => compiler.compile(part, scope));
+  const matcher = parts.length === 1 ? parts[0]! : intersection(parts);
+  const isScored = nearest === null || query.root?.kind !== 'all';
+  const hasExpired = database.firstExpired(nowMs) !== null;
+  let matches: Match[] = [];
+  for (const document of inKeys === null ? matcher.candidates() : [...inKeys].flatMap((key) => index.documentOf(key) ?? [])) {
+    const score = matcher.score(document);
+    if (score === NO_MATCH || (hasExpired && database.isExpired(document.key))) continue;
+    const distance = nearest === null ? undefined : distanceTo(nearest.target, document);
+    if (nearest === null || distance !== undefined)
+      matches.push({ document, score: isScored ? score * document.score : 0, distance });
+  }
+  if (nearest !== null)
+    matches = firstSorted(
+      matches,
+      nearest.count,
+      (one, other) => compareDistances(one.distance, other.distance) || one.document.id - other.document.id,
+    );
+  return {
+    matches,
+    warnings: compiler.isTruncated ? [TRUNCATED] : [],
+    distancesOf: (match) =>
+      query.targets.flatMap((target) => {
+        const distance = target === nearest?.target ? match.distance : compiler.distances.get(target)?.get(match.document);
+        return target.distanceName === null || distance === undefined ? [] : [[target.distanceName, distance]];
+      }),
+  };
+}

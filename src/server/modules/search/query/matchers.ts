@@ -1,0 +1,128 @@
+/** The parts of a running query. An intersection lists its smallest part and tests the others, so it costs what that part finds. */
+import type { Document } from '../indexing/document.js';
+
+/** In place of a score. */
+export const NO_MATCH = -1;
+
+export interface Matcher {
+  /** At least the number of candidates. */
+  readonly size: number;
+  /** Every document that may match, once. */
+  candidates(): Iterable<Document>;
+  score(document: Document): number;
+  /** Where its words are in a document that it matches, ascending. Absent if it is not about words. */
+  readonly positions?: ((document: Document) => readonly number[]) | undefined;
+}
+
+export const EMPTY: Matcher = { size: 0, candidates: () => [], score: () => NO_MATCH };
+
+export function among(documents: ReadonlySet<Document>, score: Matcher['score']): Matcher {
+  return { size: documents.size, candidates: () => documents, score };
+}
+
+export function weighted(matcher: Matcher, weight: number): Matcher {
+  return {
+    ...matcher,
+    score(document) {
+      const score = matcher.score(document);
+      return score === NO_MATCH ? score : score * weight;
+    },
+  };
+}
+
+function positionsOf(children: readonly Matcher[]): Matcher['positions'] {
+  const worded = children.filter(({ positions }) => positions !== undefined);
+  if (worded.length === 0) return undefined;
+  return (document) =>
+    worded
+      .flatMap((child) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)))
+      .sort((one, other) => one - other);
+}
+
+/** @param addsScores false: the first child that matches gives the score. */
+export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
+  const children = all.filter(({ size }) => size > 0);
+  if (children.length <= 1) return children[0] ?? EMPTY;
+  const size = children.reduce((sum, child) => sum + child.size, 0);
+  const combine = (sum: number, score: number): number =>
+    sum === NO_MATCH ? score : addsScores && score !== NO_MATCH ? sum + score : sum;
+  let scores: Map<Document, number> | null = null;
+  let tests = 0;
+  const listed = (): Map<Document, number> => {
+    if (scores !== null) return scores;
+    scores = new Map();
+    for (const child of children) {
+      for (const document of child.candidates()) {
+        const score = child.score(document);
+        if (score !== NO_MATCH) scores.set(document, combine(scores.get(document) ?? NO_MATCH, score));
+      }
+    }
+    return scores;
+  };
+  return {
+    size,
+    candidates: () => listed().keys(),
+    score(document) {
+      // Testing each child is cheaper than listing them all only for a few documents.
+      tests += children.length;
+      if (scores !== null || tests > size) return listed().get(document) ?? NO_MATCH;
+      return children.reduce((sum, child) => combine(sum, child.score(document)), NO_MATCH);
+    },
+    positions: positionsOf(children),
+  };
+}
+
+/** @param slop how many other words may lie between those of the children; negative for any number. */
+export function intersection(children: readonly Matcher[], slop = -1, inOrder = false): Matcher {
+  const smallest = children.reduce((best, child) => (child.size < best.size ? child : best));
+  const worded = slop < 0 && !inOrder ? [] : children.filter(({ positions }) => positions !== undefined);
+  const maxGaps = slop < 0 ? Number.POSITIVE_INFINITY : slop;
+  return {
+    size: smallest.size,
+    candidates: () => smallest.candidates(),
+    score(document) {
+      let sum = 0;
+      for (const child of children) {
+        const score = child.score(document);
+        if (score === NO_MATCH) return NO_MATCH;
+        sum += score;
+      }
+      if (worded.length < 2) return sum;
+      const lists = worded.map((child) => child.positions!(document)).filter(({ length }) => length > 0);
+      return lists.length < 2 || (inOrder ? areInSequence : areNear)(lists, maxGaps) ? sum : NO_MATCH;
+    },
+    positions: positionsOf(children),
+  };
+}
+
+/** As in Redis, one word of the document can stand for two equal words in a row. */
+function areInSequence(lists: readonly (readonly number[])[], maxGaps: number): boolean {
+  const cursors = lists.map(() => 0);
+  return lists[0]!.some((start) => {
+    let last = start;
+    for (let index = 1; index < lists.length; index++) {
+      const list = lists[index]!;
+      while (list[cursors[index]!]! < last) cursors[index]!++;
+      const next = list[cursors[index]!];
+      if (next === undefined || next - start - index > maxGaps) return false;
+      last = next;
+    }
+    return true;
+  });
+}
+
+function areNear(lists: readonly (readonly number[])[], maxGaps: number): boolean {
+  const cursors = lists.map(() => 0);
+  for (;;) {
+    let lowest = 0;
+    let [min, max] = [Number.POSITIVE_INFINITY, 0];
+    for (const [index, list] of lists.entries()) {
+      const position = list[cursors[index]!];
+      if (position === undefined) return false;
+      if (position < min) [min, lowest] = [position, index];
+      max = Math.max(max, position);
+    }
+    if (min !== max && max - min - (lists.length - 1) <= maxGaps) return true;
+    cursors[lowest]!++;
+  }
+}

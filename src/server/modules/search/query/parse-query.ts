@@ -1,0 +1,217 @@
+/**
+ * The grammar of queries in dialects 1 and 2. A part that has only stop words is null, and vanishes.
+ * https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/query_syntax/
+ */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { fail, MAX_DEPTH, overLimit } from '../errors.js';
+import type { Schema } from '../indexing/schema.js';
+import { lowerCase, wordsOf } from '../indexing/words.js';
+import { Clauses, PATTERN_TOKENS } from './clauses.js';
+import type { Query, QueryNode } from './syntax.js';
+import type { Token, Tokens } from './tokens.js';
+
+type Part = QueryNode | null;
+
+const MAX_EDITS = 3;
+const STARTS = ['word', 'number', 'quoted', '"', '(', '-', '~', '%', 'field', ...PATTERN_TOKENS];
+
+export function parseQuery(
+  text: ByteString,
+  dialect: 1 | 2,
+  schema: Schema,
+  params: ReadonlyMap<ByteString, ByteString>,
+): Query {
+  const clauses = new Clauses(text, dialect, schema, params);
+  const { root, nearest } = new Parser(clauses, dialect === 2, schema).query();
+  if (clauses.laterError !== null) throw clauses.laterError;
+  const names = new Set<ByteString>();
+  for (const { distanceName: name } of clauses.targets) {
+    if (name === null) continue;
+    if (schema.fields.has(name)) fail(`SEARCH_INDEX_EXISTS Property \`${name}\` already exists in schema`);
+    if (names.has(name)) fail(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
+    names.add(name);
+  }
+  return { root, nearest, targets: clauses.targets };
+}
+
+function joined(kind: 'and' | 'or', parts: readonly Part[]): Part {
+  const children = parts.filter((part) => part !== null);
+  return children.length > 1 ? { kind, children } : (children[0] ?? null);
+}
+
+class Parser {
+  readonly #clauses: Clauses;
+  readonly #tokens: Tokens;
+  readonly #isSecond: boolean;
+  readonly #schema: Schema;
+  #depth = 0;
+  /** How many clauses have named a field so far. A part that adds none is plain text. */
+  #fieldClauses = 0;
+  /** The units of the outermost level. Only a single one can be the filter of KNN. */
+  #outerUnits = 0;
+
+  constructor(clauses: Clauses, isSecond: boolean, schema: Schema) {
+    this.#clauses = clauses;
+    this.#tokens = clauses.tokens;
+    this.#isSecond = isSecond;
+    this.#schema = schema;
+  }
+
+  query(): Pick<Query, 'root' | 'nearest'> {
+    const tokens = this.#tokens;
+    if (tokens.is('end')) return { root: null, nearest: null };
+    const root: Part = this.#acceptsStar() ? { kind: 'all' } : this.#expression(false);
+    let nearest: Query['nearest'] = null;
+    if (this.#isSecond && this.#outerUnits <= 1 && tokens.accept('=>')) {
+      tokens.expect('[');
+      nearest = this.#clauses.nearest();
+    }
+    tokens.expect('end');
+    return { root, nearest };
+  }
+
+  #acceptsStar(): boolean {
+    const tokens = this.#tokens;
+    let depth = 0;
+    while (this.#isSecond && tokens.peek(depth).kind === '(') depth++;
+    if (tokens.peek(depth).kind !== '*') return false;
+    for (let left = depth + 1; left > 0; left--) tokens.take();
+    for (let left = depth; left > 0; left--) tokens.expect(')');
+    return true;
+  }
+
+  /** @param isText inside `@field:(...)` in dialect 2, where no clause may name a field. */
+  #expression(isText: boolean): Part {
+    return this.#isSecond ? this.#alternatives(isText) : this.#firstDialectExpression();
+  }
+
+  get #isAtUnit(): boolean {
+    return this.#tokens.is(...STARTS) || this.#clauses.isAtWord;
+  }
+
+  #alternatives(isText: boolean): Part {
+    const before = this.#fieldClauses;
+    const parts: Part[] = [];
+    do {
+      // After two alternatives of plain text, Redis accepts no other kind.
+      const units = [this.#unit(isText || (parts.length > 1 && this.#fieldClauses === before))];
+      while (this.#isAtUnit) units.push(this.#unit(isText));
+      parts.push(joined('and', units));
+    } while (this.#tokens.accept('|'));
+    return joined('or', parts);
+  }
+
+  #firstDialectExpression(): Part {
+    const parts: Part[] = [];
+    do {
+      const units = [this.#unit(false)];
+      while (this.#isAtUnit) units.push(this.#unit(false));
+      parts.push(joined('and', units));
+    } while (this.#tokens.accept('|'));
+    return joined('or', parts);
+  }
+
+  #unit(isText: boolean): Part {
+    const tokens = this.#tokens;
+    if (this.#depth === 0) this.#outerUnits++;
+    if (++this.#depth > MAX_DEPTH) overLimit('The depth of the query', MAX_DEPTH);
+    const part = this.#bareUnit(isText);
+    while (tokens.is('=>') && tokens.peek(1).kind === '{') {
+      tokens.take();
+      const attributes = this.#clauses.attributes();
+      if (part !== null) this.#clauses.apply(part, attributes);
+    }
+    this.#depth--;
+    return part;
+  }
+
+  /** In dialect 1, `-`, `~` and `@field:` reach further than the next unit. */
+  #operand(isText: boolean): Part {
+    if (this.#isSecond) return this.#unit(isText);
+    const units = [this.#unit(false)];
+    while (this.#isAtUnit) units.push(this.#unit(false));
+    return joined('and', units);
+  }
+
+  #bareUnit(isText: boolean): Part {
+    const tokens = this.#tokens;
+    if (tokens.accept('(')) {
+      const part = this.#expression(isText);
+      tokens.expect(')');
+      return part;
+    }
+    if (tokens.is('-', '~')) {
+      const kind = tokens.take().kind === '-' ? 'not' : 'optional';
+      const child = this.#operand(isText);
+      if (kind === 'not' && child?.kind === 'not') return child.child;
+      return child === null ? null : { kind, child };
+    }
+    if (tokens.is('field')) return isText ? tokens.fail() : this.#fieldClause();
+    if (this.#isSecond && tokens.isKeyword('ISMISSING') && tokens.peek(1).kind === '(')
+      return isText ? tokens.fail() : this.#missing();
+    if (tokens.is('quoted', '"')) return this.#phrase();
+    if (tokens.is('%')) return this.#fuzzy();
+    if (tokens.is(...PATTERN_TOKENS)) return this.#clauses.pattern();
+    const token = this.#clauses.isAtWord ? tokens.take() : tokens.fail();
+    return this.#isStopWord(token) ? null : { kind: 'word', text: this.#clauses.textOf(token) };
+  }
+
+  #isStopWord({ kind, text }: Token): boolean {
+    return kind === 'word' && this.#schema.stopWords.has(lowerCase(text));
+  }
+
+  #phrase(): Part {
+    const tokens = this.#tokens;
+    const opening = tokens.take();
+    let words: ByteString[] = [];
+    if (opening.kind === 'quoted') {
+      words = opening.text === '' ? [''] : wordsOf(opening.text);
+    } else {
+      do {
+        const isRefused = !this.#isSecond && words.length < 2 && this.#isStopWord(tokens.peek());
+        words.push(this.#clauses.textOf(this.#clauses.isAtWord && !isRefused ? tokens.take() : tokens.fail()));
+      } while (!tokens.accept('"'));
+    }
+    const children = words.map((text): QueryNode => ({ kind: 'word', text, isVerbatim: true }));
+    return children.length > 1 ? { kind: 'phrase', children } : (children[0] ?? { kind: 'nothing' });
+  }
+
+  #fuzzy(): Part {
+    const tokens = this.#tokens;
+    let edits = 0;
+    while (edits < MAX_EDITS && tokens.accept('%')) edits++;
+    const text = this.#clauses.textOf(this.#clauses.isAtWord ? tokens.take() : tokens.fail());
+    for (let left = edits; left > 0; left--) tokens.expect('%');
+    return { kind: 'fuzzy', text, edits };
+  }
+
+  #missing(): Part {
+    const tokens = this.#tokens;
+    this.#fieldClauses++;
+    tokens.take();
+    tokens.take();
+    const token = tokens.expect('field');
+    const field = this.#clauses.field(token)!;
+    tokens.expect(')');
+    if (!field.flags.has('INDEXMISSING'))
+      tokens.fail("'ismissing' requires defining the field with 'INDEXMISSING'", token);
+    return { kind: 'missing', field };
+  }
+
+  #fieldClause(): Part {
+    const tokens = this.#tokens;
+    const clauses = this.#clauses;
+    this.#fieldClauses++;
+    const first = tokens.take();
+    clauses.field(first);
+    if (tokens.is('comparison')) return clauses.comparison(first);
+    const names = [first];
+    while (tokens.accept('|')) names.push(tokens.expect('word'));
+    tokens.expect(':');
+    if (names.length === 1 && tokens.accept('{')) return clauses.tags(first);
+    if (names.length === 1 && tokens.accept('[')) return clauses.brackets(first);
+    const child = this.#operand(true);
+    const fields = names.flatMap((name) => clauses.field(name, 'TEXT') ?? []);
+    return child === null ? null : { kind: 'in-fields', fields, child };
+  }
+}

@@ -1,0 +1,102 @@
+/** The options that FT.SEARCH and FT.AGGREGATE share. */
+import type { NodeContext } from '../../../commands/context.js';
+import { type ByteString, toUpperAscii } from '../../../resp/byte-string.js';
+import { Arguments, integerIn } from '../arguments.js';
+import { type SearchConfig, searchConfig } from '../directives.js';
+import { badArguments, fail, unsupported } from '../errors.js';
+import { Indexes } from '../indexing/indexes.js';
+import { checkLanguage } from '../indexing/parse-schema.js';
+import type { SearchIndex } from '../indexing/search-index.js';
+import { parseQuery } from './parse-query.js';
+import type { Query, QueryNode } from './syntax.js';
+
+const REFUSED = 'WITHCURSOR HIGHLIGHT SUMMARIZE EXPLAINSCORE EXPANDER PAYLOAD WITHPAYLOADS WITHOUTCOUNT'.split(' ');
+/** The name of the command, the index and the query. */
+const FIRST_OPTION = 3;
+
+export class Request {
+  readonly index: SearchIndex;
+  readonly config: SearchConfig;
+  readonly query: Query;
+  /** Further conditions, from the options FILTER and GEOFILTER. */
+  readonly filters: QueryNode[] = [];
+  inKeys: ReadonlySet<ByteString> | null = null;
+  inFields: readonly ByteString[] | null = null;
+  isVerbatim = false;
+  slop = -1;
+  inOrder = false;
+  /** Applies to the wait for other shards. Local work takes no virtual time. */
+  timeoutMs: number;
+  #dialect: number;
+  #params: Map<ByteString, ByteString> | null = null;
+  #keepsStopWords = false;
+
+  /** @param takeOption reads an option of the command itself, and returns false if the next argument is none. */
+  constructor(node: NodeContext, argv: readonly ByteString[], takeOption: (args: Arguments, request: Request) => boolean) {
+    this.index = Indexes.of(node).get(argv[1]!);
+    this.config = searchConfig(node.config);
+    this.timeoutMs = this.config['search-timeout'];
+    this.#dialect = this.config['search-default-dialect'];
+    const args = new Arguments(argv, FIRST_OPTION);
+    while (args.remaining > 0) if (!takeOption(args, this)) this.#takeCommonOption(args);
+    if (this.#dialect > 2) unsupported(`DIALECT ${this.#dialect}`);
+    const { schema } = this.index;
+    const grammar = this.#keepsStopWords ? { ...schema, stopWords: new Set<ByteString>() } : schema;
+    this.query = parseQuery(argv[2]!, this.#dialect as 1 | 2, grammar, this.#params ?? new Map());
+  }
+
+  #takeCommonOption(args: Arguments): void {
+    const { word, position } = args;
+    const option = args.next();
+    if (word === 'VERBATIM') this.isVerbatim = true;
+    else if (word === 'NOSTOPWORDS') this.#keepsStopWords = true;
+    else if (word === 'INORDER') this.inOrder = true;
+    else if (word === 'SLOP') this.slop = args.integer(word, -1);
+    else if (word === 'INKEYS') this.inKeys = new Set(args.list(word));
+    else if (word === 'INFIELDS') this.inFields = args.list(word);
+    else if (word === 'PARAMS') this.#takeParams(args.list(word));
+    else if (word === 'TIMEOUT') {
+      this.timeoutMs = integerIn(args.next() ?? badArguments('Need argument for TIMEOUT')) ?? -1;
+      if (this.timeoutMs < 0) badArguments('TIMEOUT requires a non negative integer');
+    } else if (word === 'DIALECT') {
+      this.#dialect = integerIn(args.next() ?? badArguments('Need an argument for DIALECT')) ?? 0;
+      if (this.#dialect < 1 || this.#dialect > 4) badArguments('DIALECT requires a non negative integer >=1 and <= 4');
+    } else if (word === 'LANGUAGE') {
+      if (!checkLanguage(args.text(word))) fail('SEARCH_QUERY_BAD No such language');
+    } else if (word === 'SCORER' || word === 'FORMAT') {
+      const choice = args.text(word);
+      if (toUpperAscii(choice) !== (word === 'SCORER' ? 'BM25STD' : 'STRING')) unsupported(`${word} ${choice}`);
+    } else if (REFUSED.includes(word)) unsupported(word);
+    // Totals are always exact.
+    else if (word !== 'WITHCOUNT')
+      fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\` at position ${position - FIRST_OPTION + 1} for <main>`);
+  }
+
+  #takeParams(list: readonly ByteString[]): void {
+    if (this.#params !== null)
+      fail('SEARCH_ADD_ARGS Multiple PARAMS are not allowed. Parameters can be defined only once');
+    if (list.length === 0 || list.length % 2 === 1) fail('SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs');
+    this.#params = new Map();
+    for (let at = 0; at < list.length; at += 2) {
+      if (this.#params.has(list[at]!)) fail(`SEARCH_ADD_ARGS Duplicate parameter \`${list[at]}\``);
+      this.#params.set(list[at]!, list[at + 1]!);
+    }
+  }
+}
+
+export interface Page {
+  readonly offset: number;
+  readonly count: number;
+}
+
+/** After LIMIT. */
+export function takePage(args: Arguments, maxResults: number): Page {
+  if (args.remaining < 2) badArguments('LIMIT requires two arguments');
+  const [offset, count] = [integerIn(args.next()) ?? -1, integerIn(args.next()) ?? -1];
+  if (offset < 0 || count < 0) badArguments('LIMIT needs two numeric arguments');
+  if (count === 0 && offset !== 0)
+    fail('SEARCH_LIMIT_OVER The `offset` of the LIMIT must be 0 when `num` is 0');
+  if (count > maxResults) fail(`SEARCH_LIMIT_OVER LIMIT exceeds maximum of ${maxResults}`);
+  if (offset > maxResults) fail(`SEARCH_LIMIT_OVER OFFSET exceeds maximum of ${maxResults}`);
+  return { offset, count };
+}

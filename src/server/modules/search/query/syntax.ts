@@ -1,0 +1,51 @@
+/** A parsed query. Its parameters are filled in, and its fields are looked up. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import type { Position } from '../../../structures/geohash.js';
+import type { Field } from '../indexing/schema.js';
+import type { Vector } from '../indexing/vectors.js';
+
+/** What selects words or tags. */
+export type Pattern =
+  | { readonly kind: 'word'; readonly text: ByteString; readonly isVerbatim?: boolean }
+  | { readonly kind: 'prefix' | 'suffix' | 'infix' | 'wildcard'; readonly text: ByteString }
+  | { readonly kind: 'fuzzy'; readonly text: ByteString; readonly edits: number };
+
+export interface Range {
+  readonly min: number;
+  readonly max: number;
+  readonly excludesMin: boolean;
+  readonly excludesMax: boolean;
+}
+
+export interface Circle {
+  readonly center: Position;
+  readonly meters: number;
+}
+
+export interface VectorTarget {
+  readonly field: Field;
+  readonly vector: Vector;
+  /** The name under which hits have their distance. */
+  distanceName: ByteString | null;
+}
+
+export type QueryNode = (
+  | Pattern
+  | { readonly kind: 'all' | 'nothing' }
+  | { readonly kind: 'and' | 'or' | 'phrase'; readonly children: readonly QueryNode[] }
+  | { readonly kind: 'not' | 'optional'; readonly child: QueryNode }
+  | { readonly kind: 'in-fields'; readonly fields: readonly Field[]; readonly child: QueryNode }
+  | { readonly kind: 'tags'; readonly field: Field; readonly patterns: readonly Pattern[] }
+  | { readonly kind: 'range'; readonly field: Field; readonly range: Range }
+  | { readonly kind: 'circle'; readonly field: Field; readonly circle: Circle }
+  | { readonly kind: 'missing'; readonly field: Field }
+  | { readonly kind: 'vector-range'; readonly target: VectorTarget; readonly radius: number }
+) & { weight?: number; slop?: number; inOrder?: boolean };
+
+export interface Query {
+  /** Null: there are only stop words. */
+  readonly root: QueryNode | null;
+  readonly nearest: { readonly target: VectorTarget; readonly count: number } | null;
+  /** Of the KNN clause and of all vector ranges. */
+  readonly targets: readonly VectorTarget[];
+}

@@ -1,0 +1,36 @@
+/** What the replies of FT.SEARCH and FT.AGGREGATE share. */
+import type { ByteString } from '../../resp/byte-string.js';
+import { MapReply, type Reply, SimpleString } from '../../resp/reply.js';
+import { type Value, valueReply } from './values.js';
+
+export const simple = (text: ByteString): SimpleString => new SimpleString(text.replace(/\r/g, '\\r').replace(/\n/g, '\\n'));
+
+/** A map whose keys are simple strings. */
+export function record(entries: Readonly<Record<string, Reply | undefined>>): MapReply {
+  return new MapReply(
+    Object.entries(entries).flatMap(([name, value]): Reply[] => (value === undefined ? [] : [simple(name), value])),
+  );
+}
+
+export function fieldsReply(fields: Iterable<readonly [ByteString, Value]>): MapReply {
+  const flat: Reply[] = [];
+  for (const [name, value] of fields) flat.push(name, valueReply(value));
+  return new MapReply(flat);
+}
+
+/** For RESP3. @param isMerged the order of the keys in a cluster's FT.SEARCH. */
+export function resultsReply(total: number, results: Reply[], warnings: readonly string[], isMerged = false): Reply {
+  const [format, warning] = [simple('STRING'), [...new Set(warnings)].map(simple)];
+  return isMerged
+    ? record({ attributes: [], warning, total_results: total, format, results })
+    : record({ attributes: [], format, results, total_results: total, warning });
+}
+
+/** A command that reads each shard, and merges their parts. A standalone server is one shard. */
+export interface ShardedRead<Part> {
+  /** @param isAlone no other part will be merged with it. */
+  readShard(isAlone: boolean): Part;
+  merge(parts: readonly Part[], isAlone: boolean): Reply;
+  /** The limit of the wait for the shards, and the reply after it. */
+  readonly timeout?: { readonly ms: number; reply(): Reply };
+}

@@ -1,0 +1,168 @@
+/** FT.SEARCH. https://redis.io/docs/latest/commands/ft.search/ */
+import type { CommandContext } from '../../commands/context.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { parseDouble } from '../../resp/double.js';
+import { formatGeneral } from '../../resp/number-format.js';
+import { DoubleReply, type Reply } from '../../resp/reply.js';
+import { Arguments } from './arguments.js';
+import { badArguments, fail } from './errors.js';
+import { loadAll, sourceOf } from './indexing/source.js';
+import { circleOf } from './query/clauses.js';
+import { compareDistances, type Found, find, type Match } from './query/find.js';
+import { type Page, Request, takePage } from './query/request.js';
+import type { QueryNode } from './query/syntax.js';
+import { fieldsReply, record, resultsReply, type ShardedRead } from './replies.js';
+import { asText, compareSortKeys, firstSorted, type Value } from './values.js';
+
+type Fields = readonly (readonly [ByteString, Value])[];
+/** `fields` is null if the key is gone. */
+type Hit = readonly [
+  key: ByteString,
+  score: number,
+  sortKey: Value | undefined,
+  distance: number | undefined,
+  fields: Fields | null,
+];
+type Part = readonly [total: number, hits: readonly Hit[], warnings: readonly string[]];
+
+export class Search implements ShardedRead<Part> {
+  readonly #context: CommandContext;
+  readonly #request: Request;
+  #page: Page = { offset: 0, count: 10 };
+  #sort: { readonly name: ByteString; readonly isDescending: boolean } | null = null;
+  /** What to load, by the name that it gets. Null for everything. */
+  #returned: Map<ByteString, ByteString> | null = null;
+  readonly #flags = new Set<string>();
+
+  constructor(context: CommandContext, argv: readonly ByteString[]) {
+    this.#context = context;
+    this.#request = new Request(context.node, argv, (args, request) => this.#takeOption(args, request));
+    const { index, query } = this.#request;
+    const name = this.#sort?.name;
+    if (name !== undefined && !index.schema.fields.has(name) && !query.targets.some((target) => target.distanceName === name))
+      fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
+  }
+
+  get #hasContent(): boolean {
+    return !this.#flags.has('NOCONTENT') && this.#returned?.size !== 0;
+  }
+
+  readShard(isAlone: boolean): Part {
+    const found = find(this.#context, this.#request);
+    const { offset, count } = this.#page;
+    const isDescending = this.#sort?.isDescending === true;
+    const ranked = found.matches.map((match) => ({ match, sortKey: this.#sortKeyOf(found, match) }));
+    // Which of its neighbours are among the nearest of all shards is not known here.
+    const needed = isAlone || this.#request.query.nearest === null ? offset + count : ranked.length;
+    const first = firstSorted(ranked, needed, (one, other) => {
+      const byId = one.match.document.id - other.match.document.id;
+      return this.#compare(one.match.score, one.sortKey, other.match.score, other.sortKey) || (isDescending ? -byId : byId);
+    });
+    const hits = first.map(({ match, sortKey }, rank): Hit => {
+      const isShown = this.#hasContent && (!isAlone || rank >= offset);
+      return [match.document.key, match.score, sortKey, match.distance, isShown ? this.#load(found, match, sortKey) : null];
+    });
+    return [ranked.length, hits, found.warnings];
+  }
+
+  merge(parts: readonly Part[], isAlone: boolean): Reply {
+    const { nearest } = this.#request.query;
+    const { offset, count } = this.#page;
+    let total = parts.reduce((sum, [found]) => sum + found, 0);
+    let hits = parts.flatMap((part) => part[1]);
+    if (!isAlone && nearest !== null) {
+      hits = firstSorted(hits, nearest.count, (one, other) => compareDistances(one[3], other[3]));
+      total = hits.length;
+    }
+    if (!isAlone) hits.sort((one, other) => this.#compare(one[1], one[2], other[1], other[2]));
+    const results = hits.slice(offset, offset + count).map((hit) => this.#describe(hit));
+    if (this.#context.session.protocol === 2)
+      return [total, ...results.flatMap((result) => Object.values(result).filter((value) => value !== undefined))];
+    const maps = results.map((result) => record({ ...result, values: [] }));
+    return resultsReply(total, maps, parts.flatMap((part) => part[2]), !isAlone);
+  }
+
+  #describe([id, score, sortKey, , fields]: Hit): Record<string, Reply | undefined> {
+    const key = typeof sortKey === 'number' ? `#${formatGeneral(sortKey, 17)}` : sortKey == null ? null : `$${asText(sortKey)}`;
+    return {
+      id,
+      score: this.#flags.has('WITHSCORES') ? new DoubleReply(score) : undefined,
+      sortkey: this.#flags.has('WITHSORTKEYS') ? key : undefined,
+      extra_attributes: this.#hasContent ? fields && fieldsReply(fields) : undefined,
+    };
+  }
+
+  #compare(score: number, sortKey: Value | undefined, otherScore: number, otherKey: Value | undefined): number {
+    return this.#sort === null ? otherScore - score : compareSortKeys(sortKey, otherKey, this.#sort.isDescending);
+  }
+
+  #sortKeyOf(found: Found, match: Match): Value | undefined {
+    if (this.#sort === null) return undefined;
+    const { index } = this.#request;
+    const { name } = this.#sort;
+    const field = index.schema.fields.get(name);
+    if (field === undefined) return new Map(found.distancesOf(match)).get(name);
+    if (field.flags.has('SORTABLE')) return match.document.values.get(field)?.sortKey;
+    const source = sourceOf(this.#context.db.peek(match.document.key), index.schema.isJson);
+    return source === null ? undefined : index.load(source, name);
+  }
+
+  #load(found: Found, match: Match, sortKey: Value | undefined): Fields | null {
+    const { index } = this.#request;
+    const source = sourceOf(this.#context.db.peek(match.document.key), index.schema.isJson);
+    if (source === null) return null;
+    const distances = new Map<ByteString, Value>(found.distancesOf(match));
+    const returned = this.#returned;
+    const fields = new Map([...distances].filter(([name]) => returned === null || returned.get(name) === name));
+    if (returned === null) {
+      if (this.#sort !== null && sortKey !== undefined) fields.set(this.#sort.name, sortKey);
+      for (const [name, value] of loadAll(source)) if (typeof fields.get(name) !== 'number') fields.set(name, value);
+    }
+    for (const [name, path] of returned ?? []) {
+      const value = distances.get(path) ?? index.load(source, path);
+      if (value !== undefined) fields.set(name, value);
+    }
+    return [...fields];
+  }
+
+  #takeOption(args: Arguments, request: Request): boolean {
+    const { word } = args;
+    if (args.accept('NOCONTENT') || args.accept('WITHSCORES') || args.accept('WITHSORTKEYS')) this.#flags.add(word);
+    else if (args.accept('LIMIT')) this.#page = takePage(args, request.config['search-max-search-results']);
+    else if (args.accept('RETURN')) this.#takeReturned(new Arguments(args.list(word)));
+    else if (args.accept('FILTER') || args.accept('GEOFILTER')) request.filters.push(takeFilter(word, args, request));
+    else if (args.accept('SORTBY')) {
+      if (this.#sort !== null) badArguments('Multiple SORTBY steps are not allowed');
+      const name = args.next() ?? badArguments('Bad SORTBY arguments');
+      this.#sort = { name, isDescending: !args.accept('ASC') && args.accept('DESC') };
+    } else return false;
+    return true;
+  }
+
+  #takeReturned(list: Arguments): void {
+    this.#returned ??= new Map();
+    while (list.remaining > 0) {
+      const path = list.next()!;
+      const hasAlias = list.accept('AS');
+      if (hasAlias && list.word === 'AS') badArguments('Alias for RETURN cannot be `AS`');
+      const name = hasAlias ? (list.next() ?? badArguments('RETURN path AS name - must be accompanied with NAME')) : path;
+      if (!this.#returned.has(name)) this.#returned.set(name, path);
+    }
+  }
+}
+
+/** The older way to write a range or a radius. */
+function takeFilter(option: string, args: Arguments, { index }: Request): QueryNode {
+  const isGeo = option === 'GEOFILTER';
+  if (args.remaining < (isGeo ? 5 : 3)) badArguments(`${option} requires ${isGeo ? 5 : 3} arguments`);
+  const field = index.schema.fields.get(args.next()!);
+  if (isGeo) {
+    const circle = circleOf(args.number('<lon>'), args.number('<lat>'), args.number('<radius>'), args.next()!);
+    return field?.type === 'GEO' ? { kind: 'circle', field, circle } : { kind: 'nothing' };
+  }
+  const [low, high] = [args.next()!, args.next()!];
+  const min = parseDouble(low.replace(/^\(/, '')) ?? badArguments(`Bad lower range: ${low}`);
+  const max = parseDouble(high.replace(/^\(/, '')) ?? badArguments(`Bad upper range: ${high}`);
+  const range = { min, max, excludesMin: low.startsWith('('), excludesMax: high.startsWith('(') };
+  return field?.type === 'NUMERIC' ? { kind: 'range', field, range } : { kind: 'nothing' };
+}

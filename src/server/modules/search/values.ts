@@ -1,0 +1,85 @@
+/** The values of fields, rows and expressions, and their forms in replies. */
+import type { ByteString } from '../../resp/byte-string.js';
+import { parseDouble } from '../../resp/double.js';
+import { formatGeneral } from '../../resp/number-format.js';
+import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
+
+/** A missing value is undefined. */
+export type Value = ByteString | number | null | readonly Value[];
+
+export function formatNumber(value: number): ByteString {
+  if (Number.isSafeInteger(value)) return String(value);
+  return Number.isInteger(value) && Math.abs(value) < 2 ** 63 ? String(BigInt(value)) : formatGeneral(value, 12);
+}
+
+export function asNumber(value: Value | undefined): number | null {
+  return typeof value === 'number' ? value : typeof value === 'string' ? parseDouble(value) : null;
+}
+
+export function asText(value: Value): ByteString {
+  return typeof value === 'string' ? value : typeof value === 'number' ? formatNumber(value) : '';
+}
+
+export function valueReply(value: Value): Reply {
+  if (typeof value === 'number') return formatNumber(value);
+  return value === null || typeof value === 'string' ? value : value.map(valueReply);
+}
+
+function order<Key>(one: Key, other: Key): number {
+  return one < other ? -1 : one > other ? 1 : 0;
+}
+
+/** Null comes first. A number and a text compare as numbers if the text is one. */
+export function compareValues(one: Value, other: Value): number {
+  if (one === null || other === null) return Number(other === null) - Number(one === null);
+  if (typeof one === 'object') return compareValues(one[0] ?? null, other);
+  if (typeof other === 'object') return compareValues(one, other[0] ?? null);
+  if (typeof one === typeof other) return order(one, other);
+  const [left, right] = [asNumber(one), asNumber(other)];
+  return left === null || right === null ? order(asText(one), asText(other)) : order(left, right);
+}
+
+/** Missing values come last in both directions. */
+export function compareSortKeys(one: Value | undefined, other: Value | undefined, isDescending: boolean): number {
+  if (one === undefined || other === undefined) return Number(one === undefined) - Number(other === undefined);
+  return isDescending ? compareValues(other, one) : compareValues(one, other);
+}
+
+/** Equal for equal values, for grouping. */
+export function identityOf(value: Value): string {
+  if (value === null || typeof value === 'number') return String(value);
+  return typeof value === 'string' ? `${value.length}:${value}` : `[${value.map(identityOf)}]`;
+}
+
+/** The first `count` items in sorted order. It does not sort those that cannot be among them. */
+export function firstSorted<Item>(
+  items: Iterable<Item>,
+  count: number,
+  compare: (one: Item, other: Item) => number,
+): Item[] {
+  const kept: Item[] = [];
+  let last: Item | undefined;
+  for (const item of count === 0 ? [] : items) {
+    if (last !== undefined && compare(item, last) >= 0) continue;
+    if (kept.push(item) < 2 * count + 64) continue;
+    kept.sort(compare).length = count;
+    last = kept.at(-1);
+  }
+  return kept.sort(compare).slice(0, count);
+}
+
+/** The partial result of a shard. */
+export type Partial = Value | undefined | readonly Partial[];
+
+/** For RESP3, without losing digits or types. */
+export function encodePartial(part: Partial): Reply {
+  if (part === undefined) return OK;
+  if (typeof part === 'number') return new DoubleReply(part, String(part));
+  return part === null || typeof part === 'string' ? part : part.map(encodePartial);
+}
+
+export function decodePartial(reply: Reply): Partial {
+  if (reply instanceof DoubleReply) return reply.value;
+  if (Array.isArray(reply)) return reply.map(decodePartial);
+  return reply === null || typeof reply === 'string' ? reply : undefined;
+}
