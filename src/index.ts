@@ -122,6 +122,7 @@ export type {
 export { attachCluster } from './kit/start/attach-cluster.js';
 export type { AttachOptions, ClusterSeed } from './kit/start/attach-options.js';
 export type { ClusterOptions } from './kit/start/cluster-options.js';
+export { currentDeployment } from './kit/start/current-deployment.js';
 export type { SentinelOptions } from './kit/start/launch-sentinel.js';
 export { startCluster } from './kit/start/start-cluster.js';
 export { startSentinel } from './kit/start/start-sentinel.js';

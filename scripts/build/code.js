@@ -7,6 +7,7 @@ import { bundle, PACKAGES } from './bundle.js';
 import { startChunks } from './chunks.js';
 import { lazyImports } from './lazy-imports.js';
 import { CLUSTER_START, FIRST_COMMANDS, LAZY_BUILTINS, LAZY_PARTS, START } from './lazy-parts.js';
+import { SETUP_ENTRIES } from './setup-entries.js';
 
 export const TARGET = 'dist/src';
 export const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
@@ -50,7 +51,13 @@ export async function buildCode(plugins) {
     [lazyImports({}, ['node:zlib']).plugin],
   );
   await bundle(
-    { ...FOR_BOTH, 'of-hooks': OF_HOOKS, cli: 'src/cli/main.ts', ...lazy.entries },
+    {
+      ...FOR_BOTH,
+      'of-hooks': OF_HOOKS,
+      cli: 'src/cli/main.ts',
+      'setup-child': 'src/hooks/setup/child.ts',
+      ...lazy.entries,
+    },
     {
       ...PLAIN,
       dir: `${TARGET}/shared`,
@@ -66,6 +73,7 @@ export async function buildCode(plugins) {
   );
   for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks']) await writeEntry(entry);
   await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
+  for (const [name, code] of Object.entries(SETUP_ENTRIES)) await writeFile(`${TARGET}/${name}`, code);
   await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
 }
 

@@ -1,6 +1,9 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 export type { SharedClusterSetup } from './global-setup.js';
 export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';
+export type { FileTimeOptions } from './setup/file-time.js';
+export type { SetupAddresses, SetupOptions } from './setup/options.js';
+export { setUpTests } from './setup/set-up-tests.js';
 export {
   sharedCluster,
   sharedSentinel,

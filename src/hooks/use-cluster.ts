@@ -3,9 +3,9 @@
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
 import { stopAfterCalls } from './runners/running-test.js';
 import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
-import { startOptionsOf, useDeployment } from './use-deployment.js';
+import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
-export interface UseClusterOptions extends ClusterOptions {
+export interface UseClusterOptions extends ClusterOptions, UseOptions {
   /**
    * What to do before each test: `'reset'` (default) calls `reset({ rewind: true })`, `'flush'` only deletes the data, and
    * `'nothing'` lets tests build on each other. A snapshot is restored after a reset. Nothing is done while another test is running.
@@ -19,7 +19,7 @@ export interface UseClusterOptions extends ClusterOptions {
  * @param masters the number of masters, default 3; or one object with all options.
  * @param replicasPerMaster default 1.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
- * @param options those of startCluster(), and `betweenTests`. They may come before or after the hooks.
+ * @param options those of startCluster(), `betweenTests` and `virtualTime`. They may come before or after the hooks.
  * @returns a proxy for the cluster. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
@@ -48,13 +48,15 @@ export function useCluster(
   const [first, second, ...rest] = hooks === undefined ? given : given.filter((one) => one !== hooks);
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
-  const { betweenTests = 'reset', ...options }: UseClusterOptions = startOptionsOf(
-    hooks,
-    isOptions ? first : third,
-  );
+  const {
+    betweenTests = 'reset',
+    virtualTime,
+    ...options
+  }: UseClusterOptions = startOptionsOf(hooks, isOptions ? first : third);
   return useDeployment('useCluster()', Cluster.prototype, {
     hooks,
     betweenTests,
+    virtualTime,
     example: 'useCluster(3, 1, hooks)',
     begin: () =>
       isOptions || (first ?? second) === undefined

@@ -9,9 +9,20 @@ import { handleProxy } from './handle-proxy.js';
 import { ResetGuard } from './reset-guard.js';
 import { isInConcurrentJestTest } from './runners/in-jest.js';
 import type { WithCalls } from './runners/running-test.js';
+import { FileTime, type FileTimeOptions } from './setup/file-time.js';
 import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from './test-hooks.js';
 
+/** The options that useCluster(), useServer() and useSentinel() have besides `betweenTests` and those of the start. */
+export interface UseOptions {
+  /**
+   * Runs the hooks and tests of the file or suite in virtual time, as inVirtualTime() does for one function. Create the clients
+   * in hooks or tests. Default false.
+   */
+  readonly virtualTime?: boolean | FileTimeOptions;
+}
+
 interface Usage<Handle> {
+  readonly virtualTime?: UseOptions['virtualTime'];
   readonly hooks: TestHooks | undefined;
   readonly betweenTests: BetweenTests;
   /** Shows in an error how to pass the hooks. */
@@ -24,7 +35,10 @@ interface Usage<Handle> {
 
 /** The options of useCluster() or useServer(), including those that were written beside the hooks. */
 export function startOptionsOf(hooks: TestHooks | undefined, given: unknown): object {
-  return { ...optionsAmong(hooks, ['betweenTests', ...Object.keys(startOptions())]), ...(given as object) };
+  return {
+    ...optionsAmong(hooks, ['betweenTests', 'virtualTime', ...Object.keys(startOptions())]),
+    ...(given as object),
+  };
 }
 
 export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
@@ -34,10 +48,11 @@ export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
 export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'> & WithCalls>(
   call: string,
   prototype: Handle,
-  { hooks, betweenTests, example, timeoutMs, begin, end }: Usage<Handle>,
+  { hooks, betweenTests, virtualTime, example, timeoutMs, begin, end }: Usage<Handle>,
 ): Handle {
   const snapshot = noted(v.looseObject({ format: text() }), { expects: 'a snapshot' });
   checkValue(call, v.union([oneOf('reset', 'flush', 'nothing'), snapshot]), betweenTests, 'betweenTests');
+  const time = FileTime.of(call, virtualTime);
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let beginning: Promise<Handle> | null = null;
@@ -48,19 +63,28 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     // The hook timed out, and the suite has ended.
     if (beginning !== own) return await end(handle);
     current = handle;
+    await time?.open([handle]);
     // Another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests))
       await ResetGuard.of(handle).cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
   };
   const stop = async (): Promise<void> => {
     beginning = null;
+    await time?.close();
     if (current !== null) await end(current);
     current = null;
   };
   around(start, stop, timeoutMs);
+  // A hook of its own, because the runner is recognised by the stack.
+  if (time !== null)
+    around(
+      async () => time.beginTests(),
+      async () => undefined,
+    );
   beforeEach(async (test, isInHook) => {
     const handle = current;
     if (handle === null) return;
+    time?.beginTest(test);
     await test.use(handle);
     if (betweenTests === 'nothing' || !isInHook) return;
     await ResetGuard.of(handle).begin(call, test, async () => {

@@ -10,9 +10,9 @@ import {
 } from '../index.js';
 import { stopAfterCalls } from './runners/running-test.js';
 import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from './test-hooks.js';
-import { startOptionsOf, useDeployment } from './use-deployment.js';
+import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
-export interface UseServerOptions extends ServerOptions {
+export interface UseServerOptions extends ServerOptions, UseOptions {
   /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
   readonly betweenTests?: BetweenTests;
 }
@@ -21,7 +21,7 @@ export interface UseServerOptions extends ServerOptions {
  * Starts a server before the tests, resets it before each, and stops it after the last. Call it at the top of a file or in a
  * describe block.
  *
- * @param options those of startServer(), and `betweenTests`.
+ * @param options those of startServer(), `betweenTests` and `virtualTime`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
  * @returns a proxy for the server. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
@@ -35,7 +35,7 @@ export function useServer(...given: readonly (UseServerOptions | TestHooks | und
   return usePrimary('useServer()', Server.prototype, startServer, [], given);
 }
 
-export interface UseSentinelOptions extends SentinelOptions {
+export interface UseSentinelOptions extends SentinelOptions, UseOptions {
   /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
   readonly betweenTests?: BetweenTests;
 }
@@ -44,7 +44,7 @@ export interface UseSentinelOptions extends SentinelOptions {
  * Starts a primary, replicas and Sentinels before the tests, resets them before each, and stops them after the last. Call it at the
  * top of a file or in a describe block.
  *
- * @param options those of startSentinel(), and `betweenTests`.
+ * @param options those of startSentinel(), `betweenTests` and `virtualTime`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
  * @returns a proxy for the group. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
@@ -71,7 +71,11 @@ function usePrimary<Handle extends Server | SentinelGroup>(
   given: readonly (object | undefined)[],
 ): Handle {
   const hooks = given.find(areHooks);
-  const { betweenTests = 'reset', ...options }: { readonly betweenTests?: BetweenTests } = {
+  const {
+    betweenTests = 'reset',
+    virtualTime,
+    ...options
+  }: UseServerOptions = {
     ...optionsAmong(hooks, ownOptions),
     ...startOptionsOf(
       hooks,
@@ -81,6 +85,7 @@ function usePrimary<Handle extends Server | SentinelGroup>(
   return useDeployment(call, prototype, {
     hooks,
     betweenTests,
+    virtualTime,
     example: call.replace('()', '(hooks)'),
     begin: () => start(options),
     end: (handle) => stopAfterCalls(handle),

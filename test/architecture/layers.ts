@@ -58,13 +58,14 @@ const ALLOWED: Record<string, readonly string[]> = {
   // From the last two it takes only types: see forbiddenImports().
   remote: ['base', 'fixtures', 'releases', 'io', 'api', 'testkit', 'topologies'],
   index: library,
-  hooks: ['base', 'api', 'index'],
+  hooks: ['base', 'api', 'index', 'setup'],
+  setup: [...library, 'index', 'hooks'],
   cli: [...library, 'redis-server'],
   'web-ui': library,
 };
 
 function layerOf(path: string): string {
-  return path.replace(/^src\/(?:server\/|kit\/)?/, '').replace(/[/.].*/, '');
+  return path.replace(/^src\/(?:server\/|kit\/|hooks\/(?=setup\/))?/, '').replace(/[/.].*/, '');
 }
 
 /** The shared parts and the topologies see only the interface of a backend. */

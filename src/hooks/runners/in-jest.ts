@@ -3,7 +3,13 @@ import { RunningTest } from './running-test.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
-interface JestTest {
+interface JestBlock {
+  readonly name: string;
+  readonly parent?: JestBlock;
+  readonly hooks: { readonly fn: object }[];
+}
+
+interface JestTest extends Omit<JestBlock, 'hooks'> {
   fn: Callable;
   readonly concurrent: boolean;
   readonly errors: unknown[];
@@ -13,13 +19,16 @@ interface JestEvent {
   readonly name: string;
   readonly test?: JestTest;
   readonly error?: unknown;
-  readonly describeBlock?: { readonly hooks: { readonly fn: object }[] };
+  readonly describeBlock?: JestBlock;
 }
 
 const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: Callable }>();
 const lastHooks = new WeakSet<object>();
 /** Jest runs no beforeEach hook for a concurrent test. These are called instead. */
 export const onConcurrentJestTest = new Set<(test: RunningTest) => Promise<void>>();
+
+/** Called after the last hook of the file, and also if no hook has run. */
+export const afterJestFile = new Set<() => Promise<void>>();
 
 /** Call it before the tests begin. @returns false outside of Jest 30. */
 export function followJest(): boolean {
@@ -37,6 +46,25 @@ export function currentJestTest(): RunningTest | undefined {
 /** Jest runs the afterAll hooks of a block in the order of their definition. This one goes behind the others. */
 export function runLastInJest(hook: object): void {
   lastHooks.add(hook);
+  if (followJest()) return;
+  // Jest 29 shows no events, only its state.
+  const key = Object.getOwnPropertySymbols(globalThis).find(
+    ({ description }) => description === 'JEST_STATE_SYMBOL',
+  );
+  const block = key && (Reflect.get(globalThis, key).currentDescribeBlock as JestBlock);
+  if (block === undefined) return;
+  block.hooks.push = (...added) => {
+    Array.prototype.push.apply(block.hooks, added);
+    return sortHooks(block).length;
+  };
+}
+
+function sortHooks({ hooks }: JestBlock): JestBlock['hooks'] {
+  return hooks.sort((one, other) => Number(lastHooks.has(one.fn)) - Number(lastHooks.has(other.fn)));
+}
+
+function nameOf({ name, parent }: JestTest | JestBlock): string {
+  return parent === undefined ? '' : `${nameOf(parent)} > ${name}`;
 }
 
 /** Whether the calling code belongs to a concurrent test. */
@@ -49,10 +77,8 @@ export function isInConcurrentJestTest(): boolean {
 }
 
 function onEvent({ name, test, error, describeBlock }: JestEvent): Promise<void> | undefined {
-  if (name === 'run_describe_start')
-    describeBlock?.hooks.sort(
-      (one, other) => Number(lastHooks.has(one.fn)) - Number(lastHooks.has(other.fn)),
-    );
+  if (name === 'run_describe_start' && describeBlock !== undefined) sortHooks(describeBlock);
+  if (name === 'run_finish') return endFile();
   if (test === undefined) return undefined;
   if (name === 'test_fn_failure' || name === 'hook_failure') onFailure(test, error);
   if (name === 'test_started') return begin(test);
@@ -61,6 +87,7 @@ function onEvent({ name, test, error, describeBlock }: JestEvent): Promise<void>
 
 async function begin(entry: JestTest): Promise<void> {
   const test = new RunningTest();
+  test.name = nameOf(entry);
   const { fn } = entry;
   tests.set(entry, { test, fn });
   // Jest looks at the function's length and kind.
@@ -83,4 +110,8 @@ async function end(entry: JestTest): Promise<void> {
   tests.delete(entry);
   entry.fn = running.fn;
   await running.test.end();
+}
+
+async function endFile(): Promise<void> {
+  for (const listener of afterJestFile) await listener();
 }

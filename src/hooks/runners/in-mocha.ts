@@ -7,6 +7,7 @@ type Done = (error?: unknown) => void;
 interface Runnable {
   readonly parent: MochaSuite;
   readonly timedOut?: boolean;
+  fullTitle(): string;
   run(done: Done): void;
 }
 
@@ -36,6 +37,7 @@ export function mochaTestOf({ currentTest: runnable }: MochaContext): RunningTes
   // A hook of the previous test has failed, and Mocha has skipped ours.
   void latest?.test.end();
   const test = new RunningTest();
+  test.name = runnable.fullTitle();
   latest = { runnable, test };
   endAfterAllHooks(runnable.parent);
   const { run } = runnable;

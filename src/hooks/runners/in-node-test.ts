@@ -42,6 +42,7 @@ export function nodeTestOf(context: NodeTestContext): RunningTest {
   if (known !== undefined) return known;
   const test = new RunningTest();
   test.path = context.fullName;
+  test.name = context.fullName ?? '';
   tests.set(context, test);
   ownFunctions();
   let resource: NodeTest | undefined;

@@ -36,6 +36,7 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   const known = tests.get(task);
   if (known !== undefined) return known;
   const test = new RunningTest();
+  test.name = nameOf(task);
   const errors = (): readonly unknown[] => (task as VitestTask).result?.errors ?? [];
   // Those of earlier attempts.
   const earlier = errors().length;
@@ -52,6 +53,12 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   signal?.addEventListener('abort', onAbort);
   tests.set(task, test);
   return test;
+}
+
+function nameOf(task: object): string {
+  const { name, suite, file } = task as { name?: string; suite?: object; file?: object };
+  const parent = suite ?? (file === task ? undefined : file);
+  return parent === undefined ? String(name) : `${nameOf(parent)} > ${name}`;
 }
 
 /** Makes vitest run each test's function through RunningTest.run(). A runner with a runTask() of its own is left alone. */

@@ -10,12 +10,15 @@ export interface WithCalls {
 export class RunningTest {
   /** The same in all hooks of this test. */
   readonly identity: unknown;
+  /** With those of its suites, and of its file where the runner tells it. */
+  name = '';
   /** In node:test, its name after those of its suites and parent tests. */
   path: string | undefined;
   /** False where the runner does not report its end. It then owns nothing. */
   willEnd = true;
   readonly #owner = new CallOwner();
   readonly #endings: (() => void)[] = [];
+  readonly #cleanUps: (() => Promise<void>)[] = [];
   readonly #notes = new Set<() => string>();
   #hasFailed = false;
 
@@ -30,6 +33,11 @@ export class RunningTest {
 
   onEnd(callback: () => void): void {
     this.#endings.push(callback);
+  }
+
+  /** The runner waits for it, after the test's calls have ended. */
+  afterEnd(cleanUp: () => Promise<void>): void {
+    this.#cleanUps.push(cleanUp);
   }
 
   /** If the test fails, the text is added to its error. */
@@ -65,6 +73,7 @@ export class RunningTest {
   async end(): Promise<void> {
     this.release();
     await this.#owner.end(this.#hasFailed);
+    for (const cleanUp of this.#cleanUps.splice(0)) await cleanUp();
   }
 }
 

@@ -1,0 +1,30 @@
+/** The files behind `redis-test-cluster/setup`. They are written out, because each runner needs a different form of module. */
+
+export const SETUP_ENTRIES = {
+  'setup.js': `import { setUpTests } from './hooks.js';
+export const { mochaHooks } = await setUpTests();
+`,
+  'setup.d.ts': `import type { setUpTests } from './hooks.js';
+/** Mocha takes its root hooks from here. */
+export declare const mochaHooks: Awaited<ReturnType<typeof setUpTests>>['mochaHooks'];
+`,
+  // Jest awaits an exported function. It has '@jest/globals' whether or not that is installed, but not in setupFiles.
+  'setup-jest.cjs': `module.exports = async () => {
+  const hasFakes = setTimeout.clock !== undefined;
+  let hooks;
+  try {
+    hooks = require('@jest/globals');
+  } catch {}
+  if (hasFakes) hooks?.jest.useRealTimers();
+  await require('./hooks.cjs').setUpTests({}, hooks);
+  if (hasFakes) hooks?.jest.useFakeTimers();
+};
+`,
+  'setup-jest.d.cts': `declare const setUp: () => Promise<void>;
+export = setUp;
+`,
+  // NODE_OPTIONS names it for the child processes of a test.
+  'setup-child.cjs': `const name = 'setup-child.cjs';
+(require('./loader.cjs').loadBuilt(__filename, name) ?? require('./shared/setup-child.cjs')).followParent();
+`,
+};

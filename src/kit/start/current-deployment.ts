@@ -1,0 +1,52 @@
+/** currentDeployment(): the handles of the setup entry. */
+import type { TopologyKind } from '../../api/capabilities.js';
+import { invalid, show } from '../../base/arguments.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import type { Cluster } from '../topologies/cluster/cluster.js';
+import type { Deployment } from '../topologies/deployment.js';
+import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
+import type { Server } from '../topologies/standalone/server.js';
+
+const CALL = 'currentDeployment()';
+const KINDS = new Map<unknown, TopologyKind>([
+  ['server', 'standalone'],
+  ['cluster', 'cluster'],
+  ['sentinel', 'sentinel'],
+]);
+
+/** In the order of their start. The setup entry fills it. */
+export const setUpDeployments: Deployment[] = [];
+
+/**
+ * The handle of what `redis-test-cluster/setup` has started for this file.
+ * @param kind which kind, and so which type. Default: the first deployment of any kind.
+ * @param index among the servers of the option `servers`. Default 0.
+ * @throws RedisTestClusterError NOT_STARTED without the setup entry; INVALID_ARGUMENT if it has started no such deployment.
+ * @example
+ * currentDeployment().inject({ error: 'LOADING' }, { times: 2 });
+ * await currentDeployment('server', 2).primary.kill();
+ */
+export function currentDeployment(): Deployment;
+export function currentDeployment(kind: 'server', index?: number): Server;
+export function currentDeployment(kind: 'cluster'): Cluster;
+export function currentDeployment(kind: 'sentinel'): SentinelGroup;
+export function currentDeployment(kind?: string, index = 0): Deployment {
+  if (kind !== undefined && !KINDS.has(kind))
+    invalid(CALL, `kind must be 'server', 'cluster' or 'sentinel', got ${show(kind)}`);
+  if (setUpDeployments.length === 0)
+    throw new RedisTestClusterError(
+      'NOT_STARTED',
+      `${CALL}: the setup entry is not running. Add 'redis-test-cluster/setup' to setupFiles (vitest), --require (Mocha) or --import (node:test), or 'redis-test-cluster/setup/jest' to setupFilesAfterEnv.`,
+    );
+  const found = setUpDeployments.filter(
+    ({ parts }) => kind === undefined || parts.topology.kind === KINDS.get(kind),
+  );
+  const handle = Number.isInteger(index) ? found[index] : undefined;
+  if (handle !== undefined) return handle;
+  return invalid(
+    CALL,
+    found.length === 0
+      ? `the setup entry has started no ${kind}. Give it the option ${kind}: {}`
+      : `index must be an integer from 0 to ${found.length - 1}, got ${show(index)}`,
+  );
+}

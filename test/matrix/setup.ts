@@ -1,0 +1,70 @@
+/** The setup entry with two applications, one of them on a real PostgreSQL, in each runner and on each release of Node.js. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Runner, runProject } from '../package/runners.js';
+import {
+  APPLICATION_PACKAGES,
+  bookings,
+  defaults,
+  jest,
+  mocha,
+  nodeTest,
+  setupEntryInOtherModes,
+  shop,
+  vitest,
+} from '../setup/runners.js';
+import { type Database, startPostgres } from '../support/databases.js';
+import { needs, postgres } from '../support/needs.js';
+import { folderWith, install } from './folders.js';
+
+const LIMIT_MS = 900_000;
+const NODE = `node-${process.platform}-${process.arch}`;
+const VERSIONS = [20, 22, 24, 26];
+
+const NEWEST = ['vitest@4', 'jest@30', 'mocha@12'];
+const OLDEST = ['vitest@3.2', 'jest@29', 'mocha@10'];
+
+const ROWS = [
+  { name: 'vitest 3.2', packages: OLDEST, run: vitest, versions: VERSIONS },
+  { name: 'vitest 4', packages: NEWEST, run: vitest, versions: VERSIONS },
+  { name: 'vitest 5', packages: ['vitest@5'], run: vitest, versions: VERSIONS.slice(1) },
+  { name: 'Jest 29', packages: OLDEST, run: jest, versions: VERSIONS },
+  { name: 'Jest 30', packages: NEWEST, run: jest, versions: VERSIONS },
+  { name: 'Mocha 10', packages: OLDEST, run: mocha, versions: VERSIONS },
+  { name: 'Mocha 12', packages: NEWEST, run: mocha, versions: VERSIONS },
+  { name: 'node:test', packages: NEWEST, run: nodeTest, versions: VERSIONS },
+];
+
+/** @param packed the file of the package. */
+export function describeSetupEntry(packed: () => string): void {
+  const folders = new Map<readonly string[], string>();
+  const passes = async (runner: Runner, packages: readonly string[]): Promise<void> => {
+    const folder = folders.get(packages) ?? (await folderWith([...packages, ...APPLICATION_PACKAGES]));
+    if (!folders.has(packages)) await install(folder, [packed()]);
+    folders.set(packages, folder);
+    const { status, stdout, stderr } = runProject(runner, folder, folder);
+    expect(stdout + stderr).toMatch(runner.success);
+    expect(status).toBe(0);
+  };
+
+  describe('the setup entry', { ...needs(postgres()), timeout: LIMIT_MS }, () => {
+    let database: Database;
+    beforeAll(async () => {
+      database = await startPostgres();
+    }, LIMIT_MS);
+    afterAll(() => database.stop());
+
+    for (const { name, packages, run, versions } of ROWS)
+      describe.each(versions)(`with ${name} on Node.js %i`, (version) => {
+        const onNode = async (runner: Runner): Promise<void> => {
+          const program = join(await folderWith([`${NODE}@${version}`]), 'node_modules', NODE, 'bin/node');
+          await passes({ ...runner, program }, packages);
+        };
+        it('runs the shop', () => onNode(run(shop)));
+        it('runs the bookings', () => onNode(run(bookings(database.url))));
+        it('keeps its defaults', () => onNode(run(defaults)));
+      });
+
+    it.each(setupEntryInOtherModes)('runs $name', (runner) => passes(runner, NEWEST));
+  });
+}

@@ -1,0 +1,122 @@
+import dns from 'node:dns';
+import { once } from 'node:events';
+import net from 'node:net';
+import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { createClient } from 'redis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { RunningTest } from '../../src/hooks/runners/running-test.js';
+import { Installation } from '../../src/hooks/setup/installation.js';
+import type { SetupOptions } from '../../src/hooks/setup/options.js';
+import { currentDeployment } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
+import { server } from '../virtual-time/helpers.js';
+
+function closed<Client extends { disconnect(): void }>(redis: Client): Client {
+  onTestFinished(() => redis.disconnect());
+  return redis;
+}
+
+const ioredis = (url: string, options: RedisOptions = {}) =>
+  closed(new Redis(url, options).on('error', () => undefined));
+const portAt = async (url: string) => Number(/tcp_port:(\d+)/.exec(await ioredis(url).info('server'))?.[1]);
+const errorAt = async (port: number, host: string) => (await once(net.connect(port, host), 'error'))[0].code;
+
+for (const virtualTime of [true, false])
+  describe(`the setup entry with virtualTime: ${virtualTime}`, () => {
+    async function install(options: SetupOptions = {}): Promise<Installation> {
+      const installation = await Installation.start({ ...options, virtualTime });
+      onTestFinished(async () => {
+        vi.unstubAllEnvs();
+        await installation.close();
+      });
+      return installation;
+    }
+
+    it('leads any host at 6379 to the server, and refuses 26379 and unreachable addresses', async () => {
+      await install({ unreachable: ['wrong.test:6379'] });
+      for (const url of ['redis://localhost', 'redis://[::1]', 'redis://cache.test', 'rediss://cache.test'])
+        expect(await portAt(url)).toBe(currentDeployment('server').port);
+      expect(await errorAt(26_379, 'localhost')).toBe('ECONNREFUSED');
+      expect(await errorAt(6379, 'wrong.test')).toBe('ECONNREFUSED');
+    });
+
+    it.each([
+      [false, 'app'],
+      [true, ''],
+    ])('follows a rediss:// URL that is set later, with its login (tls: %s)', async (tls, user) => {
+      await install({ server: { tls } });
+      const url = `rediss://${user}:secret@cache.test:6380/2`;
+      vi.stubEnv('CACHE', url);
+      const redis = await createClient({ url }).connect();
+      onTestFinished(() => redis.destroy());
+      expect(await redis.clientInfo()).toMatchObject({ db: 2, user: user || 'default' });
+      await expect(redis.sendCommand(['AUTH', user || 'default', 'wrong'])).rejects.toThrow('WRONGPASS');
+    });
+
+    it("leaves the URL of the test's own server alone", async () => {
+      await install();
+      const own = await server();
+      vi.stubEnv('REDIS_URL', own.url);
+      expect(await portAt(own.url)).toBe(own.port);
+    });
+
+    it('gives independent servers and replicas their addresses', async () => {
+      const first = { replicas: 1, addresses: ['main.test:1'], replicaAddresses: ['read.test:1'] };
+      await install({ servers: [first, {}, {}], addresses: ['*:6001'] });
+      const [main, one, two] = [0, 1, 2].map((index) => currentDeployment('server', index));
+      const hosts = ['main.test:1', 'read.test:1', 'localhost:6001', 'other.test:6379'];
+      const ports = await Promise.all(hosts.map((host) => portAt(`redis://${host}`)));
+      expect(ports).toEqual([main?.primary.port, main?.replicas[0]?.port, one?.port, two?.port]);
+      expect(() => currentDeployment('server', 3)).toThrow('from 0 to 2');
+      expect(() => currentDeployment('cluster')).toThrow('has started no cluster');
+    });
+
+    it('serves a cluster by an unlisted name, over TLS and at the addresses that it announces', async () => {
+      const mapAddresses = ['a.test:6379', 'b.test:6379', 'c.test:7000'];
+      await install({ cluster: { replicas: 0, mapAddresses } });
+      // ioredis has saved the function before this test began.
+      const options = { dnsLookup: dns.lookup as never, redisOptions: { tls: {} } };
+      const redis = closed(new Cluster([{ host: 'seed.test', port: 6379 }], options));
+      expect(await Promise.all(['a', 'b', 'c'].map((key) => redis.incr(key)))).toEqual([1, 1, 1]);
+      expect(currentDeployment().counters.redirects.moved).toBe(0);
+    });
+
+    it('leads 26379 to the Sentinels, and 6379 to their primary', SLOW, async () => {
+      await install({ sentinel: {} });
+      const group = currentDeployment('sentinel');
+      const sentinels = [{ host: 'sentinel.test', port: 26_379 }];
+      await closed(new Redis({ name: group.name, sentinels })).set('key', 'value');
+      expect(await group.primary.command('GET', 'key')).toBe('value');
+      expect(await portAt('redis://localhost')).toBe(group.primary.port);
+    });
+
+    it('undoes the faults of overlapping tests after the last, and keeps those of a hook', async () => {
+      const installation = await install({ server: { replicas: 1 } });
+      const handle = currentDeployment('server');
+      await handle.primary.command('SET', 'key', 'value');
+      const ofHook = handle.inject({ error: 'BUSY' }, { command: 'EVAL' });
+      const [first, second] = [new RunningTest(), new RunningTest()];
+      for (const test of [first, second]) await installation.beginTest(test, true);
+      handle.inject({ error: 'LOADING' });
+      handle.replicas[0]?.pause();
+      await handle.primary.kill();
+      await first.end();
+      expect(handle.faults).toHaveLength(2);
+      await second.end();
+      expect(handle.faults).toEqual([ofHook]);
+      expect(handle.problem('ok')).toBeNull();
+      expect(await handle.primary.command('GET', 'key')).toBe('value');
+    });
+
+    it.each(['flush', 'reset'] as const)('runs %s before each test but the first', async (betweenTests) => {
+      const installation = await install({ betweenTests });
+      const { primary } = currentDeployment('server');
+      await primary.command('SET', 'key', 'value');
+      for (const expected of ['value', null]) {
+        const test = new RunningTest();
+        await installation.beginTest(test, true);
+        expect(await primary.command('GET', 'key')).toBe(expected);
+        await test.end();
+      }
+    });
+  });

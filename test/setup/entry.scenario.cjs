@@ -1,0 +1,58 @@
+// @ts-nocheck: it runs in a project that has the installed package.
+/** What the setup entry does by default, in every runner. */
+const assert = require('node:assert/strict');
+const { exec, fork, spawnSync } = require('node:child_process');
+const dns = require('node:dns/promises');
+const { once } = require('node:events');
+const { promisify } = require('node:util');
+const { Worker } = require('node:worker_threads');
+const { Redis } = require('ioredis');
+const { currentDeployment } = require('redis-test-cluster');
+
+const runner = 'it' in globalThis ? globalThis : require('node:test');
+const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const CHILD = `${__dirname}/child.cjs`;
+
+const redis = new Redis('redis://cache.shop.test').on('error', () => undefined);
+
+describe('the setup entry', () => {
+  beforeAll(() => redis.set('greeting', 'hello'));
+  afterAll(() => redis.quit());
+
+  it('lets a day pass for a client that was made at import', async () => {
+    await redis.set('session', 'open', 'EX', 86_400);
+    await sleep(86_399_000);
+    assert.equal(await redis.get('session'), 'open');
+    await sleep(2000);
+    assert.equal(await redis.get('session'), null);
+    assert.match((await dns.lookup('cache.shop.test')).address, /^127\./);
+  });
+
+  it('leaves a fault and a dead server behind', async () => {
+    currentDeployment().inject({ error: 'LOADING' });
+    await assert.rejects(redis.get('greeting'), /LOADING/);
+    await currentDeployment('server').primary.kill();
+  });
+
+  it('finds the server repaired, with its data', async () => {
+    assert.equal(await redis.get('greeting'), 'hello');
+  });
+
+  it('shares the data with a forked child and a worker thread', async () => {
+    const messages = [fork(CHILD), new Worker(CHILD)].map((child) => once(child, 'message'));
+    assert.equal((await Promise.all(messages)).map(([reply]) => reply).join(), 'hello,hello');
+  });
+
+  it('gives any child a URL that works', async () => {
+    const env = { ...process.env, CACHE: 'rediss://cache.shop.test:6379/2' };
+    const { stdout } = await promisify(exec)('echo $CACHE', { env });
+    assert.equal(stdout.trim(), `${currentDeployment('server').url}/2`);
+  });
+
+  it('refuses a synchronous child, for which the server cannot run', () => {
+    const { stdout, stderr } = spawnSync(process.execPath, [CHILD], { encoding: 'utf8' });
+    assert.equal(stdout, 'ECONNREFUSED');
+    assert.match(stderr, /localhost:6379 is refused: .* not with their Sync forms/);
+  });
+});

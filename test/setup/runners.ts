@@ -1,0 +1,235 @@
+/** Projects that use the setup entry of the installed package: two applications, and the entry's own behaviour. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { JEST, type Runner, VITEST } from '../package/runners.js';
+
+const ENTRY = 'redis-test-cluster/setup';
+export const APPLICATION_PACKAGES = ['ioredis@6', 'redis@6', 'bullmq@6', 'pg@8'];
+
+interface Project {
+  readonly name: string;
+  readonly files: Readonly<Record<string, string>>;
+  readonly tests: readonly string[];
+  readonly passes: number;
+  readonly env?: Readonly<Record<string, string>>;
+  /** In place of the entry. */
+  readonly setup?: string;
+}
+
+type Run = (project: Project, ...flags: string[]) => Runner;
+
+function runner(name: string, needs: string, project: Project, command: string[], passed: string): Runner {
+  return {
+    name: `${project.name} in ${name}`,
+    needs: [needs, 'ioredis'].filter(Boolean),
+    files: project.files,
+    command,
+    env: project.env ?? {},
+    success: new RegExp(`^(?![^]*(did not exit|RedisTestClusterWarning))[^]*${passed}`),
+  };
+}
+
+export const vitest: Run = (project, ...flags) => {
+  const test = {
+    globals: true,
+    include: project.tests,
+    setupFiles: [project.setup ?? ENTRY],
+    testTimeout: 30_000,
+  };
+  const files = { ...project.files, 'vitest.config.mjs': `export default ${JSON.stringify({ test })};` };
+  const name = ['vitest', ...flags].join(' ');
+  return runner(
+    name,
+    'vitest',
+    { ...project, files },
+    [...VITEST, ...flags],
+    `Tests +${project.passes} passed \\(`,
+  );
+};
+
+export const jest: Run = (project, ...flags) => {
+  const { tests, setup = `${ENTRY}/jest`, passes } = project;
+  const modules = tests.some((file) => file.endsWith('.mjs')) ? ['--experimental-vm-modules'] : [];
+  const config = {
+    setupFilesAfterEnv: [setup],
+    testMatch: tests.map((file) => `**/${file}`),
+    transform: {},
+    testTimeout: 30_000,
+  };
+  const command = [...modules, ...JEST, '--config', JSON.stringify(config), ...flags];
+  return runner(['Jest', ...flags].join(' '), 'jest', project, command, `Tests: +${passes} passed`);
+};
+
+export const mocha: Run = (project, ...flags) => {
+  const { tests, setup = ENTRY, passes } = project;
+  const command = [
+    'node_modules/mocha/bin/mocha.js',
+    '--require',
+    setup,
+    '--timeout',
+    '30000',
+    ...flags,
+    ...tests,
+  ];
+  return runner(['Mocha', ...flags].join(' '), 'mocha', project, command, ` ${passes} passing`);
+};
+
+export const nodeTest: Run = (project) => {
+  const { tests, setup = ENTRY, passes } = project;
+  const command = ['--import', setup, '--test', '--test-reporter=tap', ...tests];
+  return runner('node:test', '', project, command, `# pass ${passes}\\b`);
+};
+
+function filesOf(...paths: string[]): Record<string, string> {
+  return Object.fromEntries(
+    paths.map((path) => [basename(path), readFileSync(join(import.meta.dirname, path), 'utf8')]),
+  );
+}
+
+function application(name: string): Record<string, string> {
+  return filesOf(
+    ...readdirSync(join(import.meta.dirname, 'apps', name)).map((file) => `apps/${name}/${file}`),
+  );
+}
+
+export const shop: Project = {
+  name: 'the shop',
+  files: application('shop'),
+  tests: ['shop.suite.mjs'],
+  passes: 4,
+};
+
+export function bookings(databaseUrl: string): Project {
+  const env = { BOOKINGS_DATABASE: databaseUrl };
+  return {
+    name: 'the bookings',
+    files: application('bookings'),
+    tests: ['bookings.suite.cjs'],
+    passes: 3,
+    env,
+  };
+}
+
+export const defaults: Project = {
+  name: 'the defaults of the setup entry',
+  files: filesOf('entry.scenario.cjs', 'child.cjs'),
+  tests: ['entry.scenario.cjs'],
+  passes: 6,
+};
+
+const HEAD = `
+  const assert = require('node:assert/strict');
+  const { Redis, Cluster } = require('ioredis');
+  const { currentDeployment } = require('redis-test-cluster');
+  const { it } = 'it' in globalThis ? globalThis : require('node:test');`;
+
+const COUNTS = `${HEAD}
+  it('has a server of its own', async () => {
+    const redis = new Redis();
+    assert.equal(await redis.incr('files'), 1);
+    await new Promise((resolve) => setTimeout(resolve, 600_000));
+    await redis.quit();
+  });`;
+
+export const twoFiles: Project = {
+  name: 'two files under the setup entry',
+  files: { 'a.cjs': COUNTS, 'b.cjs': COUNTS },
+  tests: ['a.cjs', 'b.cjs'],
+  passes: 2,
+};
+
+/** @param code of the user's setup file, with `setUpTests` and `options`. */
+export function ownSetup(file: string, code: string): Project {
+  const test = `${HEAD}
+    it('reaches the cluster', async () => {
+      const redis = new Cluster([{ host: 'redis-0.shop.test', port: 6379 }]);
+      await redis.set('key', 'value');
+      assert.equal(currentDeployment('cluster').nodes.length, 4);
+      await redis.quit();
+    });`;
+  const load = file.endsWith('.cjs')
+    ? "const { setUpTests } = require('redis-test-cluster/hooks');"
+    : "import { setUpTests } from 'redis-test-cluster/hooks';";
+  const files = {
+    'a.cjs': test,
+    [file]: `${load} const options = { cluster: { masters: 4, replicas: 0 } }; ${code}`,
+  };
+  return { name: 'a setup file with options', files, tests: ['a.cjs'], passes: 1, setup: `./${file}` };
+}
+
+/** Runs a command that has to fail, so that its output can be checked. */
+function failing({ command, ...rest }: Runner, success: RegExp): Runner {
+  const check = `const { status } = require('node:child_process').spawnSync(process.execPath, process.argv.slice(2), { stdio: 'inherit' });
+    process.exit(status === 0 ? 1 : 0);`;
+  return {
+    ...rest,
+    files: { ...rest.files, 'fails.cjs': check },
+    command: ['fails.cjs', ...command],
+    success,
+  };
+}
+
+export function hangs(run: Run): Runner {
+  const code = `${HEAD}
+    const redis = new Redis();
+    it('hangs', ...('it' in globalThis ? [] : [{ timeout: 30_000 }]), () => redis.blpop('jobs', 0));
+    it('runs after it', () => redis.disconnect());`;
+  const files = { 'a.cjs': code, 'package.json': JSON.stringify({ redisTestCluster: { timeouts: 'both' } }) };
+  return failing(
+    run({ name: 'a test that hangs', files, tests: ['a.cjs'], passes: 1 }),
+    /^(?=.*still waiting after 30\d{3} ms of virtual time)(?=.*BLPOP).*(1 passed|1 passing|# pass 1)/is,
+  );
+}
+
+const script = (name: string, env: Record<string, string>, success: RegExp): Runner => ({
+  name,
+  needs: ['ioredis'],
+  files: {
+    'main.cjs': `const redis = new (require('ioredis'))(); redis.ping().then(console.log).then(() => redis.quit());`,
+  },
+  command: ['--import', ENTRY, 'main.cjs'],
+  env,
+  success,
+});
+
+/** For the runners of this repository. The matrix has the other releases and modes. */
+export const setupEntry: readonly Runner[] = [
+  ...[vitest, jest, mocha, nodeTest].map((run) => run(defaults)),
+  jest(twoFiles, '--runInBand'),
+  mocha(ownSetup('setup.mjs', 'export const { mochaHooks } = await setUpTests(options);')),
+  hangs(vitest),
+  failing(
+    script('the setup entry refuses an unknown runner', {}, /^/),
+    /^(?!.*PONG).*this test runner is not recognised/s,
+  ),
+  script(
+    'the setup entry redirects any program',
+    { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' },
+    /^PONG\n$/,
+  ),
+];
+
+export const setupEntryInOtherModes: readonly Runner[] = [
+  vitest(twoFiles, '--pool=threads'),
+  vitest(twoFiles, '--pool=vmThreads', '--maxWorkers=1'),
+  vitest(defaults, '--pool=threads'),
+  vitest(defaults, '--pool=vmForks'),
+  vitest(
+    {
+      ...defaults,
+      files: { ...defaults.files, 'again.cjs': defaults.files['entry.scenario.cjs'] ?? '' },
+      tests: [...defaults.tests, 'again.cjs'],
+      passes: 12,
+    },
+    '--no-isolate',
+    '--maxWorkers=1',
+  ),
+  jest(twoFiles, '--maxWorkers=2', '--no-cache'),
+  jest(twoFiles, '--resetModules'),
+  mocha(defaults, '--parallel', '--jobs', '2'),
+  nodeTest(twoFiles),
+  vitest(ownSetup('setup.mjs', 'await setUpTests(options);')),
+  nodeTest(ownSetup('setup.mjs', 'await setUpTests(options);')),
+  jest(ownSetup('setup.cjs', 'module.exports = () => setUpTests(options);')),
+  ...[jest, mocha, nodeTest].map(hangs),
+];
