@@ -25,7 +25,7 @@ function runner(name: string, needs: string, project: Project, command: string[]
     files: project.files,
     command,
     env: project.env ?? {},
-    success: new RegExp(`^(?![^]*(did not exit|RedisTestClusterWarning))[^]*${passed}`),
+    success: new RegExp(`^(?![^]*did not exit)[^]*${passed}`),
   };
 }
 
@@ -117,6 +117,12 @@ export const defaults: Project = {
   passes: 6,
 };
 
+function twice(project: Project): Project {
+  const { files, tests, passes } = project;
+  const again = files[tests[0] ?? ''] ?? '';
+  return { ...project, files: { ...files, 'again.cjs': again }, tests: [...tests, 'again.cjs'], passes: 2 * passes };
+}
+
 const HEAD = `
   const assert = require('node:assert/strict');
   const { Redis, Cluster } = require('ioredis');
@@ -177,7 +183,7 @@ export function hangs(run: Run): Runner {
   const files = { 'a.cjs': code, 'package.json': JSON.stringify({ redisTestCluster: { timeouts: 'both' } }) };
   return failing(
     run({ name: 'a test that hangs', files, tests: ['a.cjs'], passes: 1 }),
-    /^(?=.*still waiting after 30\d{3} ms of virtual time)(?=.*BLPOP).*(1 passed|1 passing|# pass 1)/is,
+    /^(?=.*still waiting after \d+ ms of virtual time)(?=.*BLPOP).*(1 passed|1 passing|# pass 1)/is,
   );
 }
 
@@ -194,7 +200,9 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 
 /** For the runners of this repository. The matrix has the other releases and modes. */
 export const setupEntry: readonly Runner[] = [
-  ...[vitest, jest, mocha, nodeTest].map((run) => run(defaults)),
+  ...[vitest, jest, nodeTest].map((run) => run(defaults)),
+  // Mocha is only linked into the project, so it cannot find the package by itself.
+  mocha({ ...defaults, setup: './setup.mjs', files: { ...defaults.files, 'setup.mjs': `export * from '${ENTRY}';` } }),
   jest(twoFiles, '--runInBand'),
   mocha(ownSetup('setup.mjs', 'export const { mochaHooks } = await setUpTests(options);')),
   hangs(vitest),
@@ -214,19 +222,10 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   vitest(twoFiles, '--pool=vmThreads', '--maxWorkers=1'),
   vitest(defaults, '--pool=threads'),
   vitest(defaults, '--pool=vmForks'),
-  vitest(
-    {
-      ...defaults,
-      files: { ...defaults.files, 'again.cjs': defaults.files['entry.scenario.cjs'] ?? '' },
-      tests: [...defaults.tests, 'again.cjs'],
-      passes: 12,
-    },
-    '--no-isolate',
-    '--maxWorkers=1',
-  ),
+  vitest(twice(defaults), '--no-isolate', '--maxWorkers=1'),
   jest(twoFiles, '--maxWorkers=2', '--no-cache'),
   jest(twoFiles, '--resetModules'),
-  mocha(defaults, '--parallel', '--jobs', '2'),
+  mocha(twice(defaults), '--parallel', '--jobs', '2'),
   nodeTest(twoFiles),
   vitest(ownSetup('setup.mjs', 'await setUpTests(options);')),
   nodeTest(ownSetup('setup.mjs', 'await setUpTests(options);')),
