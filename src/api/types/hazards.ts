@@ -10,7 +10,8 @@ export const HAZARD_KINDS = [
 ] as const;
 
 /**
- * - `cross-slot`: a command, transaction or script uses keys of several hash slots. A cluster refuses it.
+ * - `cross-slot`: a command, transaction or script uses keys of several hash slots. A cluster refuses it, or for
+ *   `JSON.MGET` and `CMS.MERGE` looks for all keys on the master of the first.
  * - `undeclared-key`: a script or a SORT pattern uses a key outside the slot of its declared keys.
  * - `database`: it needs a database that a cluster does not have.
  * - `single-node`: it sees or affects only the master that receives it.

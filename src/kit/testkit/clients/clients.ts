@@ -77,7 +77,7 @@ export class Clients {
   async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
     const call = 'whenCommand()';
     const { node, times = 1 } = options;
-    const isMeant = callPredicate(call, { ...options, command });
+    const isMeant = callPredicate(call, { ...options, command }, this.#kit.backend.modules);
     const calls: CommandCall[] = [];
     const watch: CallWatcher = (incoming) => {
       if (node !== undefined && incoming.call.node !== node) return;
@@ -195,7 +195,7 @@ export class Clients {
   }
 
   #commandRecorder(filter: CallFilter): CallWatcher {
-    const isMeant = callPredicate('record()', filter);
+    const isMeant = callPredicate('record()', filter, this.#kit.backend.modules);
     return (incoming) => {
       if (!isMeant(incoming)) return;
       const { node, command, client } = incoming.call;

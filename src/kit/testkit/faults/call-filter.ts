@@ -7,6 +7,7 @@ import { invalid, show } from '../../../base/arguments.js';
 import { answersAtOnce } from '../../../base/at-once.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { Session } from '../../../server/commands/session.js';
+import type { ModuleName } from '../../../server/modules/index.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { CallFilter, CommandCall } from '../types.js';
 import { writtenName } from './command-call.js';
@@ -31,6 +32,7 @@ export type CallPredicate = (incoming: IncomingCall) => boolean;
 export function callPredicate(
   caller: string,
   filter: CallFilter & HitOptions,
+  modules: readonly ModuleName[] = [],
   takesAnyCommand = false,
 ): CallPredicate {
   const { key, match } = filter;
@@ -38,7 +40,7 @@ export function callPredicate(
   const commands =
     filter.command === undefined
       ? null
-      : listOf(filter.command).map((name) => commandNameOf(caller, name, takesAnyCommand));
+      : listOf(filter.command).map((name) => commandNameOf(caller, name, modules, takesAnyCommand));
   const slots = slotsOf(caller, filter.slot);
   checkKeys(caller, commands, key, slots);
   const matches = match === undefined ? null : answersAtOnce(caller, 'match', match);

@@ -68,7 +68,7 @@ export class ClientFaults {
     spec: ClientFaultSpec,
     filter: CallFilter & HitOptions,
   ): ClientFault {
-    const isMeant = callPredicate(CALL, filter, 'handler' in spec);
+    const isMeant = callPredicate(CALL, filter, this.#kit.backend.modules, 'handler' in spec);
     const hit = new HitRule(filter, this.#kit.faults.random);
     const { words, actionOf, isSelective = false, held } = this.#effectOf(spec);
     const rule: Rule = (incoming) => {

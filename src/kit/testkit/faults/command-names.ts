@@ -3,8 +3,8 @@
 import { didYouMean, invalid, show } from '../../../base/arguments.js';
 import type { Command } from '../../../server/commands/command.js';
 import { COMMAND_GROUPS } from '../../../server/commands/groups.js';
-import { modulesOf } from '../../../server/modules/index.js';
-import { REDIS_VERSIONS } from '../../../server/releases/releases.js';
+import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
+import { DEFAULT_VERSION, REDIS_VERSIONS } from '../../../server/releases/releases.js';
 import { writtenName } from './command-call.js';
 
 /** Of all releases, by the names that the command table gives them: `get`, `cluster|slots`. */
@@ -12,11 +12,17 @@ let declared: ReadonlyMap<string, Command> | null = null;
 
 /**
  * @param given `GET`, `cluster slots` or `cluster|slots`.
+ * @param modules those that the nodes have loaded. A real server may have others.
  * @param takesAny names that no release has are fine too: the test itself answers them.
  * @returns as the command table has it: `cluster|slots`.
  * @throws RedisTestClusterError INVALID_ARGUMENT for a name that no client can have sent with success.
  */
-export function commandNameOf(call: string, given: string, takesAny = false): string {
+export function commandNameOf(
+  call: string,
+  given: string,
+  modules: readonly ModuleName[],
+  takesAny = false,
+): string {
   if (given.trim() === '')
     invalid(
       call,
@@ -24,13 +30,31 @@ export function commandNameOf(call: string, given: string, takesAny = false): st
     );
   const name = given.trim().toLowerCase().replace(/\s+/, '|');
   const known = commands();
+  if (takesAny || known.has(name)) return name;
   // Those of modules have a dot.
-  if (takesAny || known.has(name) || name.includes('.')) return name;
+  if (name.includes('.')) return checkedModuleCommand(call, given, name, modules);
   const container = known.get(name.split('|')[0] as string);
   if (container !== undefined && container.subcommands === undefined)
     invalid(call, `command takes only the name; use key or match to filter by arguments: ${show(given)}`);
   const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), [...known.keys()].map(writtenName));
   return invalid(call, `there is no command ${show(given)}${meant}`);
+}
+
+function checkedModuleCommand(
+  call: string,
+  given: string,
+  name: string,
+  modules: readonly ModuleName[],
+): string {
+  const prefix = name.slice(0, name.indexOf('.') + 1);
+  const family = modulesOf(DEFAULT_VERSION, modules)
+    .flatMap(({ commandNames }) => commandNames.split(' '))
+    .filter((one) => one.startsWith(prefix));
+  if (family.length === 0 || family.includes(name.split('|')[0] as string)) return name;
+  return invalid(
+    call,
+    `there is no command ${show(given)}${didYouMean(given.trim(), family.map(writtenName))}`,
+  );
 }
 
 /** True when no command of that name has keys. */

@@ -133,6 +133,15 @@ export class HazardDetector {
     const name = commandName(command, argv);
     const { version } = command;
     this.#singleNode.add(node, name, argv);
+    const used = witnesses(keysRoutedByFirst(name, argv));
+    if (used.length > 1)
+      this.#report(
+        'cross-slot',
+        name,
+        used,
+        (examples) =>
+          `A cluster sends it to the master of the first key, where the others are missing. ${hashTagRemedy(examples)}`,
+      );
     if (this.#needsDatabase(version, name, argv))
       this.#report('database', name, keys, () => databaseRemedy(version, name));
     const patterns = name === 'SORT' || name === 'SORT_RO' ? refusedSortPatterns(version, argv) : [];
@@ -170,6 +179,13 @@ export class HazardDetector {
 
 function keysOf(call: QueuedCommand): readonly ByteString[] {
   return routedKeysOf([call], 0, 1).keys;
+}
+
+/** All keys of the module commands that declare only their first, so that no cluster refuses them. */
+function keysRoutedByFirst(name: string, argv: readonly ByteString[]): readonly ByteString[] {
+  if (name === 'JSON.MGET') return argv.slice(1, -1);
+  if (name !== 'CMS.MERGE') return [];
+  return [...argv.slice(1, 2), ...argv.slice(3, 3 + (parseSafeInteger(argv[2] ?? '') ?? 0))];
 }
 
 /** The first key, and the first one in another slot if there is one. */

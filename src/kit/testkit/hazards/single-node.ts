@@ -2,6 +2,7 @@
 
 import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { slotOfPattern } from '../../../server/keyspace/pattern-slot.js';
+import { KnownShards } from '../../../server/modules/timeseries/known-shards.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
@@ -10,6 +11,8 @@ const READS = 'It sees the keys of one master only. Send it to every master and 
 const WRITES = 'It affects one master only. Send it to every master.';
 const EVENTS = 'A node publishes keyspace notifications for its own keys only. Subscribe on every master.';
 const SUBSCRIBERS = 'It sees the subscribers of one node only. Send it to every node and merge the replies.';
+const SERIES =
+  'It silently sees the series of one shard only. Send timeseries.REFRESHCLUSTER to every master, and again after each restart, failover or new shard.';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   KEYS: READS,
@@ -24,6 +27,10 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'FUNCTION DELETE': WRITES,
   'FUNCTION FLUSH': WRITES,
   'FUNCTION RESTORE': WRITES,
+  'TS.MGET': SERIES,
+  'TS.MRANGE': SERIES,
+  'TS.MREVRANGE': SERIES,
+  'TS.QUERYINDEX': SERIES,
   SUBSCRIBE: EVENTS,
   PSUBSCRIBE: EVENTS,
   'PUBSUB CHANNELS': SUBSCRIBERS,
@@ -53,6 +60,7 @@ export class SingleNodeCalls {
   add(node: TestNode, command: string, argv: readonly ByteString[]): void {
     const patterns = command in REMEDIES ? patternsOf(command, argv) : null;
     if (patterns === null) return;
+    if (REMEDIES[command] === SERIES && node.process.node.modules.part(KnownShards).areComplete) return;
     const master = node.master ?? node;
     const hasSlots = !/^PUBSUB (?!SHARD)/.test(command);
     if (hasSlots && patterns.length > 0 && patterns.every((pattern) => servesAllOf(master, pattern))) return;

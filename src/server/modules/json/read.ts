@@ -4,6 +4,7 @@ import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
 import { fail, JsonError, NO_ARRAY, NO_KEY, NO_OBJECT, NO_PATH, wrongPathType } from './errors.js';
 import type { JsonValue } from './json-value.js';
+import { MAX_DOCUMENT_BYTES, REPLY_TOO_LARGE } from './limits.js';
 import {
   type Argv,
   checkReplySize,
@@ -68,13 +69,22 @@ export function get(context: CommandContext, argv: Argv): Reply {
 
 export function mget(context: CommandContext, argv: Argv): Reply {
   const path = argv.at(-1)!;
-  return argv.slice(1, -1).map((key) =>
+  const lists = argv.slice(1, -1).map((key) =>
     orNull(() => {
       const document = documentForRead(context, key);
       if (document === null) return null;
-      return printJson(isLegacy(path) ? firstOf(matchedValues(document, path)) : valuesIn(document, path));
+      const values = matchedValues(document, path);
+      return isLegacy(path) ? [firstOf(values)] : values;
     }),
   );
+  checkReplySize(lists.flatMap((values) => values ?? []));
+  let length = 0;
+  return lists.map((values) => {
+    const text = values && printJson(isLegacy(path) ? firstOf(values) : values);
+    // Escapes can make the text longer than the values.
+    length += text?.length ?? 0;
+    return length > MAX_DOCUMENT_BYTES ? fail(REPLY_TOO_LARGE) : text;
+  });
 }
 
 function typeName(value: Json): string {

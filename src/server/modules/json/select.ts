@@ -36,7 +36,7 @@ function leastVisits(step: Step, matches: readonly Match[]): number {
 class Selection {
   readonly #root: Json;
   readonly #patterns = new Map<ByteString, (text: ByteString) => boolean>();
-  readonly #rootTerms = new Map<Term, Json | undefined>();
+  readonly #rootTerms = new Map<Term, readonly Json[]>();
   #visits = 0;
 
   constructor(root: Json) {
@@ -91,25 +91,32 @@ class Selection {
   }
 
   #holds(filter: Filter, current: Json): boolean {
-    if (filter.kind === 'exists') return this.#valueOf(filter.term, current) !== undefined;
+    if (filter.kind === 'exists') return this.#valuesOf(filter.term, current).length > 0;
     if (filter.kind !== 'compare')
       return filter.parts[filter.kind === 'and' ? 'every' : 'some']((part) => this.#holds(part, current));
-    const left = this.#valueOf(filter.left, current);
-    const right = this.#valueOf(filter.right, current);
-    if (left === undefined || right === undefined) return filter.operator === '!=';
-    if (filter.operator !== '=~') return compare(left, filter.operator, right);
-    return isString(left) && isString(right) && this.#pattern(right)(left);
+    const { operator } = filter;
+    const lefts = this.#valuesOf(filter.left, current);
+    const rights = this.#valuesOf(filter.right, current);
+    if (lefts.length === 0 || rights.length === 0) return operator === '!=';
+    // One pair of values is enough.
+    const hasManyPairs = lefts.length * rights.length > 1;
+    return lefts.some((left) =>
+      rights.some((right) => {
+        if (hasManyPairs) this.#visit();
+        if (operator !== '=~') return compare(left, operator, right);
+        return isString(left) && isString(right) && this.#pattern(right)(left);
+      }),
+    );
   }
 
-  /** Undefined unless the term has exactly one value. */
-  #valueOf(term: Term, current: Json): Json | undefined {
+  #valuesOf(term: Term, current: Json): readonly Json[] {
     this.#visit();
-    if ('literal' in term) return term.literal;
-    if (this.#rootTerms.has(term)) return this.#rootTerms.get(term);
-    const matches = this.from(term.from === '@' ? current : this.#root, term.steps);
-    const value = matches.length === 1 ? matches[0]!.value : undefined;
-    if (term.from === '$') this.#rootTerms.set(term, value);
-    return value;
+    if ('literal' in term) return [term.literal];
+    const known = this.#rootTerms.get(term);
+    if (known !== undefined) return known;
+    const values = this.from(term.from === '@' ? current : this.#root, term.steps).map(({ value }) => value);
+    if (term.from === '$') this.#rootTerms.set(term, values);
+    return values;
   }
 
   /** The matcher takes linear time. An invalid expression matches nothing. */
