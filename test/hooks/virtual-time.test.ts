@@ -2,6 +2,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect } from 'vitest';
 import { clusterTest, sentinelTest, serverTest } from '../../src/hooks/vitest.js';
+import { SLOW } from '../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
 
 const DAY = 86_400_000;
@@ -53,7 +54,7 @@ describe('the option virtualTime of the fixtures', () => {
 
   test.extend({ other: 1 }).each([1])('covers test.each() of an extended test', expectToSleep);
 
-  groupTest('lets ioredis and node-redis sit through a Sentinel failover', async ({ group }) => {
+  groupTest('lets ioredis and node-redis sit through a Sentinel failover', SLOW, async ({ group }) => {
     const { name, sentinels } = group;
     const ignore = (): void => undefined;
     const ioredis = new Redis({ name, sentinels }).on('error', ignore);

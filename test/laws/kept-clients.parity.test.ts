@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { needs, redisServer } from '../support/needs.js';
 import { openFile, seenAfter } from './kept-clients.js';
+import { seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 const real = redisServer();
 
@@ -21,6 +22,7 @@ it('scripts, caches and stalled connections work after reset() on an engine', ne
     'ioredis with a stalled command',
     'node-redis with half a reply',
     'node-redis with a held command',
+    'CLIENT PAUSE',
     'connections that are never answered',
   ]) {
     const seen = await seenAfter(file, steps, ending, steps);
@@ -42,4 +44,16 @@ it('a rewind on an engine takes back skipped time, and the backlog shrinks', nee
   const info = await primary.command('INFO', 'replication');
   expect(info).toContain('repl_backlog_size:1048576');
   expect(Number(/repl_backlog_histlen:(\d+)/.exec(info)[1])).toBeLessThan(100_000);
+});
+
+it('ends the calls of an abandoned test on an engine', needs(real), async () => {
+  await using file = await openFile({ topology: 'standalone', replicas: 1, engine: real.path });
+  const steps = [
+    ['ioredis INCR', 'a'],
+    ['node-redis INCR', 'a'],
+  ];
+  for (const call of ['advance', 'waitFor', 'when', 'node.command', 'node.restart', 'failover']) {
+    const { seen, ended } = await seenAfterAbandoning(file, { first: steps, call, turns: 10 }, steps);
+    expect([...seen.map(([, result]) => result), ended], call).toEqual([1, 2, 'CANCELLED']);
+  }
 });

@@ -1,25 +1,35 @@
 /** A test that follows another and a reset, with the same real clients, sees what it sees alone. */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { METHODS } from '../../src/api/methods/index.js';
+import { SLOW } from '../support/slow.js';
 import { ALL_ENDINGS, ENDINGS, openFile, runSteps, STEPS, seenAfter, seenAlone } from './kept-clients.js';
+import { CALLS, CLUSTER_CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 /** More than the default are drawn from a fresh seed. */
 const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
 /** Sentinel clients are slow to connect. kept-clients.slow.test.ts always covers them. */
 const TOPOLOGIES = ['standalone', 'cluster', ...(RUNS > 0 ? ['sentinel'] : [])];
 const SERVER = { topology: 'standalone', replicas: 1, version: '7.2' };
+const LONG = { ...SLOW, timeout: 120_000 + RUNS * 2000 };
 
-it('a random test sees the same after a random test and a reset as alone', {
-  timeout: 120_000 + RUNS * 2000,
-}, async () => {
-  const step = fc.tuple(fc.constantFrom(...Object.keys(STEPS)), fc.constantFrom('a', 'b'));
-  const steps = fc.array(step, { minLength: 1, maxLength: 14, size: 'max' });
+const version = fc.constantFrom('7.0', '7.2', '8.6', 'valkey-9.1');
+const stepsOf = (names) =>
+  fc.array(fc.tuple(fc.constantFrom(...names), fc.constantFrom('a', 'b')), {
+    minLength: 1,
+    maxLength: 14,
+    size: 'max',
+  });
+
+it('a random test sees the same after a random test and a reset as alone', LONG, async () => {
+  const steps = stepsOf(Object.keys(STEPS));
   const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
     fc.record({
       setup: fc.record({
         topology: fc.constant(topology),
         replicas: fc.constantFrom(0, 1),
-        version: fc.constantFrom('7.0', '7.2', '8.6', 'valkey-9.1'),
+        version,
       }),
       first: steps,
       ending: fc.constantFrom(...Object.keys(topology === 'cluster' ? ENDINGS : ALL_ENDINGS)),
@@ -36,7 +46,7 @@ it('a random test sees the same after a random test and a reset as alone', {
   );
 });
 
-it('every step sees the same as alone, however the test before it ended', { timeout: 120_000 }, async () => {
+it('every step sees the same as alone, however the test before it ended', LONG, async () => {
   const names = ['node-redis cached GET', 'ioredis script in a transaction', ...Object.keys(STEPS)];
   const steps = [...names, 'node-redis INCR', 'node-redis cached GET'].map((name) => [name, 'a']);
   const alone = await seenAlone(SERVER, steps);
@@ -46,4 +56,69 @@ it('every step sees the same as alone, however the test before it ended', { time
   await runSteps(file, steps);
   for (const ending of Object.keys(ALL_ENDINGS))
     expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+});
+
+it('a random test sees the same after one that was abandoned at a random await', LONG, async () => {
+  const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
+    fc.record({
+      setup: fc.record({ topology: fc.constant(topology), replicas: fc.constant(1), version }),
+      first: fc.record({
+        first: stepsOf(FIRST_STEPS),
+        call: fc.constantFrom(
+          ...Object.keys(topology === 'cluster' ? { ...CALLS, ...CLUSTER_CALLS } : CALLS),
+        ),
+        turns: fc.integer({ min: -20, max: 80 }),
+      }),
+      second: stepsOf(Object.keys(STEPS)),
+    }),
+  );
+  await fc.assert(
+    fc.asyncProperty(scenario, async ({ setup, first, second }) => {
+      const seen = await seenAlone(setup, second);
+      await using file = await openFile(setup);
+      expect(await seenAfterAbandoning(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
+    }),
+    RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { seed: 1, numRuns: 5 },
+  );
+});
+
+it('sees the same as alone, whichever method the abandoned test had pending', LONG, async () => {
+  const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
+  const names = [
+    'node-redis INCR',
+    'ioredis INCR',
+    'ioredis INCR',
+    'absolute deadline',
+    'push jobs',
+    'stream id',
+  ];
+  const steps = names.map((name) => [name, 'a']);
+  const seen = await seenAlone(setup, steps);
+  await using file = await openFile(setup);
+  for (const call of Object.keys({ ...CALLS, ...CLUSTER_CALLS }))
+    expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
+      seen,
+      ended: 'CANCELLED',
+    });
+});
+
+it('abandons every asynchronous method', () => {
+  const names = Object.entries(METHODS)
+    .filter(([, { form, only = 'process' }]) => form === undefined && only === 'process')
+    .map(([name]) => name);
+  expect(Object.keys({ ...CALLS, ...CLUSTER_CALLS }).sort()).toEqual(names.sort());
+});
+
+it('sees the same as alone after a test that timed out in waitFor()', async () => {
+  const steps = [
+    ['absolute deadline', 'a'],
+    ['node-redis cached GET', 'a'],
+    ['push jobs', 'a'],
+  ];
+  const seen = await seenAlone(SERVER, steps);
+  await using file = await openFile(SERVER);
+  expect(await seenAfterAbandoning(file, { first: steps, call: 'waitFor', turns: 5 }, steps)).toEqual({
+    seen,
+    ended: 'CANCELLED',
+  });
 });

@@ -36,7 +36,6 @@ export async function openFile({ topology, replicas, version, engine }) {
   const options = engine
     ? { replicas, engine }
     : { replicas, version, clock: 'manual', seed: 1, startTime: START_TIME };
-  const isCluster = topology === 'cluster';
   const kind = TOPOLOGIES[topology];
   const handle = await kind.start(options);
   const ioredis = () => kind.ioredis(handle).on('error', ignore);
@@ -76,8 +75,13 @@ export async function openFile({ topology, replicas, version, engine }) {
     async untilConnected() {
       await Promise.all([io.exists('a'), io.exists('b'), nr.del('none')]);
       await handle.when(() => handle.blockedClients.length === 2, { timeout: '20s' });
-      if (isCluster) return;
-      await handle.when(async () => (await io.pubsub('NUMSUB', 'news'))[1] === 2, { timeout: '20s' });
+      const subscribers = async () => {
+        const replies = await Promise.all(
+          handle.nodes.map((node) => node.command('PUBSUB', 'NUMSUB', 'news')),
+        );
+        return replies.reduce((sum, [, count]) => sum + count, 0);
+      };
+      await handle.when(async () => (await subscribers()) === 2, { timeout: '20s' });
     },
     async [Symbol.asyncDispose]() {
       isOpen = false;

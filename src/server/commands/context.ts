@@ -75,6 +75,8 @@ export interface KeyWait {
   readonly timeoutAtMs: number;
   /** What runs when a key is ready: the command as it came, or with what it referred to then (XREAD with the IDs that `$` stood for). */
   readonly argv: readonly ByteString[];
+  /** The command as it came, if `argv` depends on the data of that time. reset() runs it in place of `argv`. */
+  readonly sentArgv?: readonly ByteString[] | undefined;
   /** The command for one of its keys alone: before 7.2 a client is served from the key that was ready first, whatever the others hold. */
   narrowedTo(key: ByteString): readonly ByteString[];
   /** Unix ms: the command runs again then, though no key became ready; null = never. */

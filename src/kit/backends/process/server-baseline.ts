@@ -120,10 +120,11 @@ async function settingsOf({ control, monitoring }: ManagedServer): Promise<Setti
 async function clear(initial: InitialState): Promise<void> {
   const { server, files } = initial;
   const { control, node, disk } = server;
+  // Not in the pipeline below: the server would run the commands that it has held back only after all of it.
+  await control.run('CLIENT', 'UNPAUSE');
   const current = await settingsOf(server);
   const changed = [...initial.directives].filter(([name, value]) => current.directives.get(name) !== value);
   await control.runAll([
-    ['CLIENT', 'UNPAUSE'],
     ...changed.map((directive) => ['CONFIG', 'SET', ...directive]),
     ...commandsToRestoreUsers(initial.users, current.users),
     ...(node.isReplica

@@ -12,6 +12,7 @@ import { runOn } from '../nodes/operator.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
+import { FormerPorts } from './former-ports.js';
 import { markScriptsLost, repairConnections } from './kept-clients.js';
 
 type Parts = Core & {
@@ -24,6 +25,7 @@ type Parts = Core & {
 const CLOSE_TURNS = 3;
 
 export class Lifecycle {
+  readonly formerPorts: FormerPorts;
   readonly #kit: Parts;
   #stopping: Promise<void> | null = null;
   #resetting: Promise<void> | null = null;
@@ -34,6 +36,7 @@ export class Lifecycle {
 
   constructor(kit: Parts) {
     this.#kit = kit;
+    this.formerPorts = new FormerPorts(kit);
   }
 
   /** Records what reset() returns to. Called when the cluster is ready. */
@@ -71,6 +74,7 @@ export class Lifecycle {
     const unwinding = this.#kit.calls.unwinding();
     if (unwinding !== null) await unwinding;
     this.#kit.faults.disposeAll();
+    const forwardFormerPorts = this.formerPorts.beforeReset();
     if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
     for (const node of this.#kit.members) {
       node.resumeNow();
@@ -81,6 +85,7 @@ export class Lifecycle {
     // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
     if (this.#rewinds) this.#kit.time.rewind();
     await baseline.restore();
+    await forwardFormerPorts();
     markScriptsLost(this.#kit);
     // Clients have then seen the invalidation of their caches, or the close of their connections.
     await this.#kit.time.settle();
@@ -110,6 +115,7 @@ export class Lifecycle {
   async #stop(): Promise<void> {
     this.#kit.isStopped = true;
     this.#kit.time.endWaits();
+    this.formerPorts.close();
     await Promise.all([this.#kit.backend.close(), ...this.#endings.map((end) => end())]);
     for (let turn = 0; turn < CLOSE_TURNS; turn++) await nextLoopTurn();
   }

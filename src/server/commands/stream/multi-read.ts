@@ -45,6 +45,9 @@ const COUNT_AFTER_WAIT = 1000;
 /** Commands that run again after a wait, in 7.0: things are a little different there. */
 const servedCommands = new WeakSet<readonly ByteString[]>();
 
+/** The commands that clients sent, by the forms with IDs in place of `$` that wait for them. */
+const sentCommands = new WeakMap<readonly ByteString[], readonly ByteString[]>();
+
 function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   // What is replicated are the changes to the groups.
   context.preventPropagation();
@@ -183,11 +186,17 @@ function wait(
     const position = firstKey + keyCount + index;
     if (after !== null && asCString(argv[position]!) === '$') waiting[position] = formatStreamId(after);
   }
+  const hasPosition = reads.some(
+    ({ after }, index) => after !== MIN_STREAM_ID && asCString(argv[firstKey + keyCount + index]!) === '$',
+  );
+  const sentArgv = hasPosition ? argv : sentCommands.get(argv);
+  if (sentArgv !== undefined) sentCommands.set(waiting, sentArgv);
   const request = {
     type: 'stream' as const,
     keys,
     timeoutAtMs,
     argv: waiting,
+    sentArgv,
     narrowedTo(key: ByteString): readonly ByteString[] {
       const id = waiting[firstKey + keyCount + keys.lastIndexOf(key)]!;
       const narrowed = [...waiting.slice(0, firstKey - 1), 'STREAMS', key, id];

@@ -89,7 +89,7 @@ export class WaitingClients {
   blockAgain({ session: waiting, command, wait }: Waiter): void {
     const session = this.#node.sessions.get(waiting.id);
     this.#node.executor.isRetry = true;
-    session?.retry(() => this.#dispatcher.runUnchecked(session, command, wait.argv));
+    session?.retry(() => this.#dispatcher.runUnchecked(session, command, wait.sentArgv ?? wait.argv));
     this.#node.executor.isRetry = false;
   }
 

@@ -64,7 +64,6 @@ type Unaffected =
       | 'pubSub'
       | 'keyspaceEvents'
       | 'monitors'
-      | 'blockedOnKeys'
       | 'waiting'
       | 'unread'
       | 'limits'
@@ -86,6 +85,9 @@ const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node
   stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
   acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
   modules: ({ modules }) => !modules.hasState,
+  // A reader of a stream's end must look for it again.
+  blockedOnKeys: ({ blockedOnKeys }) =>
+    blockedOnKeys.waiters.every(({ wait }) => wait.sentArgv === undefined),
   slowLog: ({ slowLog }) => slowLog.length === 0,
   commandLogs: ({ commandLogs }) => Object.values(commandLogs).every(({ length }) => length === 0),
   latency: ({ config }) => config.values['latency-monitor-threshold'] === 0,

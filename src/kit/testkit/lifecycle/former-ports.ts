@@ -1,0 +1,110 @@
+/**
+ * The ports of nodes that reset() has removed. A cluster client that outlives the test still sends commands there, and node-redis
+ * refreshes its slot map only after MOVED, or when its commands have timed out. So such a port leads to a master for a while.
+ */
+import { createServer, type Server } from 'node:net';
+import { onListening } from '../../../server/io/listening.js';
+import { outsideVirtualTime, realNowMs } from '../../../server/io/natives.js';
+import type { Core } from '../core.js';
+import type { TestNode } from '../nodes/test-node.js';
+
+/** Real time for which a port without connections waits for clients to come back. */
+const GRACE_MS = 10_000;
+
+interface FormerPort {
+  readonly host: string;
+  readonly sinceMs: number;
+  server: Server | null;
+  connections: number;
+}
+
+export class FormerPorts {
+  readonly #kit: Core;
+  readonly #ports = new Map<number, FormerPort>();
+  /** Since the last reset, also those that have left again. */
+  readonly #added = new Set<TestNode>();
+  #listening: Promise<void> = Promise.resolve();
+  #creations = 0;
+
+  constructor(kit: Core) {
+    this.#kit = kit;
+  }
+
+  onAdded(node: TestNode): void {
+    this.#added.add(node);
+  }
+
+  /** The node that a port leads to; undefined for any other port. */
+  nodeAt(port: number): TestNode | undefined {
+    return this.#ports.has(port) ? this.#kit.nodes.masters[0] : undefined;
+  }
+
+  /** Call it before reset() removes nodes. @returns a function to call when the others have started. */
+  beforeReset(): () => Promise<void> {
+    const { members } = this.#kit;
+    for (const [port, former] of this.#ports) {
+      if (former.connections > 0 || realNowMs() - former.sinceMs < GRACE_MS) continue;
+      former.server?.close();
+      this.#ports.delete(port);
+    }
+    const hasClients = members.some(({ connectionCount }) => connectionCount > 0);
+    const known = [...new Set([...members, ...this.#added])]
+      .filter((node) => hasClients && node.ports.hasSockets && node.counters.connections.opened > 0)
+      .map(({ address }) => address);
+    this.#added.clear();
+    return async () => {
+      const left = known.filter(({ port }) => !members.some((node) => node.port === port));
+      for (const { host, port } of left)
+        if (!this.#ports.has(port))
+          this.#ports.set(port, { host, sinceMs: realNowMs(), server: null, connections: 0 });
+      if (left.length > 0) await this.#listen();
+    };
+  }
+
+  /** Frees the ports while new nodes choose theirs: with the option `port`, those are the same again. */
+  async whileClosed<Result>(createNodes: () => Promise<Result>): Promise<Result> {
+    if (this.#ports.size === 0) return await createNodes();
+    this.#creations++;
+    try {
+      await this.#listening;
+      this.close();
+      return await createNodes();
+    } finally {
+      if (--this.#creations === 0) await this.#listen();
+    }
+  }
+
+  /** The nodes own the open connections, and close them. */
+  close(): void {
+    for (const former of this.#ports.values()) {
+      former.server?.close();
+      former.server = null;
+    }
+  }
+
+  #listen(): Promise<void> {
+    this.#listening = this.#listening.then(() => this.#openAll());
+    return this.#listening;
+  }
+
+  async #openAll(): Promise<void> {
+    for (const [port, former] of this.#ports) {
+      if (former.server !== null) continue;
+      const server = createServer({ noDelay: true }, (socket) => {
+        former.connections++;
+        socket.once('close', () => former.connections--);
+        const node = this.nodeAt(port);
+        if (node === undefined) socket.destroy();
+        else node.ports.adopt(socket);
+      }).unref();
+      try {
+        await outsideVirtualTime(() => onListening(server, { host: former.host, port }));
+        former.server = server;
+      } catch {
+        // A new node or another program has taken it.
+        this.#ports.delete(port);
+      }
+    }
+    if (this.#kit.isStopped) this.close();
+  }
+}

@@ -1,0 +1,58 @@
+/** Clients that outlive a reset with something that the last test gave them: the end of a stream, or the address of a node. */
+import { Redis } from 'ioredis';
+import { createCluster } from 'redis';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type Cluster, startServer } from '../../src/index.js';
+import { freePorts, isListening, startStill } from './testkit.js';
+
+const ignore = (): void => undefined;
+
+describe('a reader that is blocked in XREAD with $', () => {
+  it.each(['7.0', '7.2'] as const)("gets the next test's first entry on %s", async (version) => {
+    await using server = await startServer({ version, clock: 'manual' });
+    const { primary } = server;
+    const reader = new Redis(server.url);
+    onTestFinished(() => reader.disconnect());
+    await primary.command('XADD', 'events', '9-0', 'test', 1);
+    const reading = reader.xread('BLOCK', 0, 'STREAMS', 'events', 'other', '$', '$');
+    await server.whenBlocked('events');
+    // It wakes, finds nothing new and blocks again.
+    await primary.command('XGROUP', 'CREATE', 'other', 'group', '$', 'MKSTREAM');
+    await server.reset({ rewind: true });
+    await primary.command('XADD', 'events', '1-0', 'test', 2);
+    expect(await reading).toEqual([['events', [['1-0', ['test', '2']]]]]);
+  });
+});
+
+describe('the port of a node that reset() has removed', () => {
+  async function clientOf({ rootNodes }: Cluster) {
+    const defaults = { socket: { reconnectStrategy: 1 } };
+    const redis = await createCluster({ rootNodes, defaults }).on('error', ignore).connect();
+    onTestFinished(() => redis.destroy());
+    return redis;
+  }
+
+  it('leads node-redis to the others, and is free for the next node with a fixed port', async () => {
+    const port = await freePorts(3);
+    const cluster = await startStill({ masters: 2, replicas: 0, port });
+    const redis = await clientOf(cluster);
+    for (const key of ['a', 'b']) {
+      const added = await cluster.addNode();
+      expect(added.port).toBe(port + 2);
+      await cluster.migrateSlot({ key, to: added });
+      await redis.incr(key);
+      await cluster.reset({ rewind: true });
+      expect(await redis.incr(key)).toBe(1);
+    }
+    await cluster.stop();
+    expect(await isListening(port + 2)).toBe(false);
+  });
+
+  it('is closed if no client knew the node', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 0 });
+    await clientOf(cluster);
+    const { port } = await cluster.addNode();
+    await cluster.reset();
+    expect(await isListening(port)).toBe(false);
+  });
+});
