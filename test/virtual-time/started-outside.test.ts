@@ -85,6 +85,21 @@ describe('inVirtualTime() with connections that were opened outside', () => {
       },
     ],
     [
+      'a pool that replaces its socket',
+      async () => {
+        const port = await listening(createServer((peer) => slowly(null, peer)));
+        const old = connect(port, '127.0.0.1');
+        await once(old, 'connect');
+        const reply = new Promise((resolve) => {
+          old.on('close', () => connect(port, '127.0.0.1').on('data', (data) => resolve(String(data))));
+        });
+        return () => {
+          old.destroy();
+          return reply;
+        };
+      },
+    ],
+    [
       'a request on an HTTP/2 session',
       async () => {
         const session = connectHttp2(`http://127.0.0.1:${await listening(createHttp2Server(slowly))}`);

@@ -1,9 +1,9 @@
 /** An HTTP server of this thread handles the requests of code inside virtual time inside, wherever it began to listen. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { EventEmitter } from 'node:events';
-import { Server, type Socket } from 'node:net';
+import { Server, Socket } from 'node:net';
 import { type ApplicationParts, current, inside } from './context.js';
-import { socketOfRequest } from './node-internals.js';
+import { socketOfRequest, wireStateOf } from './node-internals.js';
 import type { Patches } from './patches.js';
 
 /** The events of HTTP/1 and HTTP/2 servers whose first argument is a request. */
@@ -43,6 +43,13 @@ export function patchServers(patches: Patches): void {
     // The request, the response, the stream or the upgraded socket. Their events come from native code, in another context.
     for (const emitter of args.slice(1)) if (isEmitter(emitter)) emitInside(emitter, application, enter);
     return enter(() => real.apply(self, args));
+  });
+  // From Node.js 26 on, fetch() destroys a pooled socket that seems too old, and connects again when that has closed.
+  patches.wrap(Socket.prototype, 'destroy', (real, self, args) => {
+    const [socket, application] = [self as Socket, current()];
+    const isReal = application?.isAmbient === false && wireStateOf(socket) !== null;
+    if (isReal && !application.belongsToNodes(socket)) emitInside(socket, application);
+    return real.apply(socket, args);
   });
   patches.onUndo(() => {
     clients.clear();
