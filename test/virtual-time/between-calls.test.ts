@@ -64,7 +64,9 @@ describe('random values without the option seed', () => {
 
     const [nodesSeed, seed] = String(print.mock.calls).match(/\d+/g)?.map(Number) as [number, number];
     expect(nodesSeed).toBe(redis.seed);
-    expect(await (await server({ seed: nodesSeed })).inVirtualTime(() => randomUUID(), { seed })).toBe(ids[1]);
+    expect(await (await server({ seed: nodesSeed })).inVirtualTime(() => randomUUID(), { seed })).toBe(
+      ids[1],
+    );
   });
 });
 

@@ -32,18 +32,19 @@ describe('the other clocks inside inVirtualTime()', () => {
   it.runIf('Temporal' in globalThis)('include Temporal and UUIDs of version 7', async () => {
     await (await server(START)).inVirtualTime(() => {
       const { Now } = Reflect.get(globalThis, 'Temporal');
-      expect([Now.instant(), Now.plainDateISO('Asia/Tokyo'), Now.plainTimeISO('Asia/Tokyo')].map(String)).toEqual([
-        '2030-01-01T00:00:00Z',
-        '2030-01-01',
-        '09:00:00',
-      ]);
+      expect(
+        [Now.instant(), Now.plainDateISO('Asia/Tokyo'), Now.plainTimeISO('Asia/Tokyo')].map(String),
+      ).toEqual(['2030-01-01T00:00:00Z', '2030-01-01', '09:00:00']);
       expect(Reflect.get(crypto, 'randomUUIDv7')()).toMatch(/^01b8dac5-b400-7[\da-f]{3}-[89ab]/);
     });
   });
 
   it('include the Date header of HTTP/1 and HTTP/2, unless the handler sets it', async () => {
     await (await server(START)).inVirtualTime(async () => {
-      const respond = ({ url }: { url?: string | undefined }, response: { setHeader(name: string, value: string): unknown; end(): unknown }) => {
+      const respond = (
+        { url }: { url?: string | undefined },
+        response: { setHeader(name: string, value: string): unknown; end(): unknown },
+      ) => {
         if (url === '/own') response.setHeader('date', 'mine');
         response.end();
       };
