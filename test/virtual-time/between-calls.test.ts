@@ -62,7 +62,7 @@ describe('random values without the option seed', () => {
     await expect(failing).rejects.toThrow(/^mine$/);
     expect(ids[1]).not.toBe(ids[0]);
 
-    const [nodesSeed, seed] = String(print.mock.calls).match(/\d+/g)?.map(Number) as [number, number];
+    const [nodesSeed, seed] = (String(print.mock.calls).match(/\d+/g) ?? []).map(Number) as [number, number];
     expect(nodesSeed).toBe(redis.seed);
     expect(await (await server({ seed: nodesSeed })).inVirtualTime(() => randomUUID(), { seed })).toBe(
       ids[1],

@@ -50,7 +50,7 @@ describe('the other clocks inside inVirtualTime()', () => {
       };
       const url = `http://127.0.0.1:${await listening(createServer(respond))}`;
       const session = connect(`http://127.0.0.1:${await listening(createHttp2Server(respond))}`);
-      const dates = [];
+      const dates: unknown[] = [];
       for (const path of ['/', '/own']) {
         dates.push((await fetch(url + path)).headers.get('date'));
         dates.push((await once(session.request({ ':path': path }).resume(), 'response'))[0].date);
