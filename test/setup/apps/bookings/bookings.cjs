@@ -63,7 +63,7 @@ class Bookings {
   }
 
   async report() {
-    return (await promisify(execFile)(process.execPath, [join(__dirname, 'report.cjs')])).stdout;
+    return (await promisify(execFile)(process.execPath, [join(__dirname, 'report.cjs')], { env: process.env })).stdout;
   }
 }
 

@@ -1,7 +1,8 @@
 // @ts-nocheck: it runs in a project that has its dependencies.
+// biome-ignore-all lint/correctness/useImportExtensions: the extension tells each runner the kind of module.
 const assert = require('node:assert/strict');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Bookings } = require('./bookings.js');
+const { Bookings } = require('./bookings.cjs');
 
 const runner = 'it' in globalThis ? globalThis : require('node:test');
 const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;

@@ -1,6 +1,7 @@
 // @ts-nocheck: it runs in a project that has its dependencies.
+// biome-ignore-all lint/correctness/useImportExtensions: the extension tells each runner the kind of module.
 import { Queue, Worker } from 'bullmq';
-import { connection, redis } from './redis.js';
+import { connection, redis } from './redis.mjs';
 
 export const mails = new Queue('mails', { connection });
 

@@ -1,10 +1,11 @@
 // @ts-nocheck: it runs in a project that has its dependencies.
+// biome-ignore-all lint/correctness/useImportExtensions: the extension tells each runner the kind of module.
 import { randomUUID, scrypt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { promisify } from 'node:util';
-import { mails, stopJobs } from './jobs.js';
-import { redis } from './redis.js';
+import { mails, stopJobs } from './jobs.mjs';
+import { redis } from './redis.mjs';
 
 const hash = async (password) => (await promisify(scrypt)(password, 'salt', 16, { N: 1024 })).toString('hex');
 

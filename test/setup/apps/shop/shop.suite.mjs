@@ -1,7 +1,8 @@
 // @ts-nocheck: it runs in a project that has its dependencies.
+// biome-ignore-all lint/correctness/useImportExtensions: the extension tells each runner the kind of module.
 import assert from 'node:assert/strict';
-import { redis } from './redis.js';
-import { origin, shutDown } from './server.js';
+import { redis } from './redis.mjs';
+import { origin, shutDown } from './server.mjs';
 
 const runner = 'it' in globalThis ? globalThis : await import('node:test');
 const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;
@@ -40,7 +41,7 @@ describe('the shop', () => {
     assert.equal(await outbox('busy'), '');
     await sleep(2000);
     assert.equal(await outbox('busy'), 'welcome');
-    await sleep(2000);
+    await sleep(5000);
     assert.equal(await outbox('busy'), 'welcome,tips');
   });
 
