@@ -1,5 +1,7 @@
 /** A first test that the runner gives up on, with a call of the handle pending. */
+
 import { RunningTest } from '../../src/hooks/runners/running-test.js';
+import { sleep } from '../virtual-time/helpers.js';
 import { runSteps, STEPS } from './kept-clients.js';
 
 const LONG = { timeout: '1000d' };
@@ -15,7 +17,7 @@ export const CALLS = {
   inVirtualTime: (handle) =>
     handle.inVirtualTime(async () => {
       for (;;) {
-        await new Promise((resolve) => setTimeout(resolve, 1000));
+        await sleep(1000);
         await masterOf(handle).command('INCR', 'a');
       }
     }, LONG),

@@ -1,9 +1,12 @@
 /** Pending calls end with their test, or with reset({ cancel: true }). test/package runs the same in real runners. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
+
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RunningTest } from '../../src/hooks/runners/running-test.js';
-import { connectServer, shareCluster, startServer } from '../../src/index.js';
-import { failure, START_TIME, startStill } from './testkit.js';
+import { connectServer, type Server, shareCluster, startServer } from '../../src/index.js';
+import { sleep } from '../virtual-time/helpers.js';
+import { failure, openSocket, START_TIME, startStill } from './testkit.js';
 
 const LONG = { timeout: '1000d' };
 const CANCELLED = failure('CANCELLED');
@@ -158,6 +161,45 @@ describe('the end of a test', () => {
       /pending calls:\n {2}whenCommand\(\) at .*cancel\.test\.ts:\d+.*\nblocked commands:\n {2}blpop jobs .*\nfaults:\n/i,
     );
     await test.end();
+  });
+});
+
+describe('a connection to a peer outside', () => {
+  async function echoClient(): Promise<Socket> {
+    const echo = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1');
+    await once(echo, 'listening');
+    const socket = await openSocket((echo.address() as AddressInfo).port);
+    onTestFinished(() => void echo.close());
+    return socket;
+  }
+  const query = (socket: Socket) => () => {
+    socket.write('query');
+    return once(socket, 'data');
+  };
+  const pendingIn = (server: Server) => server.inVirtualTime(() => server.parts.calls.describe());
+
+  it.each(['a reset', 'the end of the test'])(
+    'no longer slows the clock after %s, until it is used again',
+    async (end) => {
+      await using server = await start();
+      const socket = await echoClient();
+      await server.reset();
+      const test = end === 'a reset' ? null : await testOn(server);
+      await server.inVirtualTime(query(socket));
+      expect(await pendingIn(server)).toContain('an open connection');
+      await (test?.end() ?? server.reset());
+      expect(await pendingIn(server)).toContain('real work: none');
+      await server.inVirtualTime(query(socket));
+      expect(await pendingIn(server)).toContain('an open connection');
+    },
+  );
+
+  it("still counts if the file's hook has used it", async () => {
+    await using server = await start();
+    await server.inVirtualTime(query(await echoClient()));
+    await (await testOn(server)).end();
+    await server.reset();
+    expect(await pendingIn(server)).toContain('an open connection');
   });
 });
 

@@ -1,8 +1,11 @@
 /** Clients that outlive a reset with something that the last test gave them: the end of a stream, or the address of a node. */
+
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, startServer } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
+import { retry } from '../virtual-time/helpers.js';
 import { freePorts, isListening, startStill } from './testkit.js';
 
 const ignore = (): void => undefined;
@@ -32,7 +35,7 @@ describe('the port of a node that reset() has removed', () => {
     return redis;
   }
 
-  it('leads node-redis to the others, and is free for the next node with a fixed port', async () => {
+  it('leads node-redis to the others, and is free for the next node with a fixed port', SLOW, async () => {
     const port = await freePorts(3);
     const cluster = await startStill({ masters: 2, replicas: 0, port });
     const redis = await clientOf(cluster);
@@ -46,6 +49,17 @@ describe('the port of a node that reset() has removed', () => {
     }
     await cluster.stop();
     expect(await isListening(port + 2)).toBe(false);
+  });
+
+  it('does the same in virtual time', SLOW, async () => {
+    const cluster = await startStill({ masters: 2, replicas: 0 });
+    await cluster.inVirtualTime(async () => {
+      const redis = await clientOf(cluster);
+      await cluster.changeAddress(cluster.nodeForKey('a'));
+      await retry(() => redis.incr('a'));
+      await cluster.reset({ rewind: true });
+      expect(await redis.incr('a')).toBe(1);
+    });
   });
 
   it('is closed if no client knew the node', async () => {

@@ -49,7 +49,7 @@ export class CallOwner implements Owner {
     if (!this.#hasFailed) this.#stopTracking?.();
     this.#stopTracking = null;
     for (const calls of this.#handles) {
-      calls.owners.delete(this);
+      if (calls.owners.delete(this) && calls.owners.size === 0) calls.endedTests++;
       calls.cancelOwnedBy(this, 'the test that started it has ended');
     }
     for (const calls of this.#handles) await calls.unwinding();

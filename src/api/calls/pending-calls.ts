@@ -12,6 +12,8 @@ type StartTimer = (delayMs: number, run: () => void) => { cancel(): void };
 export class PendingCalls {
   /** The running tests that use this handle. */
   readonly owners = new Set<Owner>();
+  /** How often the last of them has ended. */
+  endedTests = 0;
   /** Takes the place of `describeNodes` while the application is in virtual time. */
   describeVirtualTime: (() => string) | null = null;
   readonly #describeNodes: () => string;

@@ -526,7 +526,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * roles, slots and configuration, and clears data, users, scripts, functions, statistics, events and counters.
    *
    * Clients stay connected, unless the topology had changed or a node was stopped: then they are disconnected. The
-   * clock keeps its time, unless `rewind` is true.
+   * clock keeps its time, unless `rewind` is true, and pending calls continue, unless `cancel` is true.
    * @throws RedisTestClusterError STOPPED; PORT_IN_USE when the port of a stopped node has been taken.
    * @example
    * afterEach(() => cluster.reset({ rewind: true }));

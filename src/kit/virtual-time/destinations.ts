@@ -12,18 +12,24 @@ export function hasGlideClient({ members }: Kit): boolean {
   return false;
 }
 
-export function belongsToNodes({ members, topology }: Kit, socket: Socket): boolean {
+export function belongsToNodes({ members, topology, life }: Kit, socket: Socket): boolean {
   if (nodeSockets.has(socket)) return true;
   const { localPort = -1 } = socket;
   return (
     localPort === topology.endpoint?.port ||
+    life.formerPorts.nodeAt(localPort) !== undefined ||
     members.some(({ ports }) => localPort === ports.port || localPort === ports.busPort)
   );
 }
 
-export function destinationAt({ members, topology, network, pump }: Kit, port: number): Destination | null {
+export function destinationAt(
+  { members, topology, network, pump, life }: Kit,
+  port: number,
+): Destination | null {
   const find = () =>
-    port === topology.endpoint?.port ? topology.endpoint.primary : members.find((node) => node.port === port);
+    port === topology.endpoint?.port
+      ? topology.endpoint.primary
+      : (members.find((node) => node.port === port) ?? life.formerPorts.nodeAt(port));
   const host = find()?.host;
   if (host === undefined) return null;
   return {

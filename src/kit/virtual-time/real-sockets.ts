@@ -16,6 +16,8 @@ interface Tracked {
   key: string | null;
   /** The other end was inside too. */
   isPaired: boolean;
+  /** A hook of the file has used it, and not only tests. */
+  isOfFile: boolean;
 }
 
 export interface SocketWork {
@@ -45,9 +47,18 @@ export class RealSockets {
   rule: OutsidePeers = 'real-time';
   readonly #sockets = new Map<Socket, Tracked>();
   readonly #databases: Databases;
+  #testNumber: number | null = null;
 
   constructor(application: DatabaseUser) {
     this.#databases = new Databases(application);
+  }
+
+  /** Forgets the peers outside that only earlier tests have used. The next use brings one back. @param testNumber null: no test. */
+  enterTest(testNumber: number | null): void {
+    if (testNumber === this.#testNumber) return;
+    this.#testNumber = testNumber;
+    for (const [socket, { isOfFile, isAccepted, isPaired }] of this.#sockets)
+      if (!isOfFile && !isAccepted && !isPaired) this.#sockets.delete(socket);
   }
 
   /** Call it before the socket connects. */
@@ -62,9 +73,11 @@ export class RealSockets {
       readAtLastWrite: null,
       key: null,
       isPaired: false,
+      isOfFile: false,
     };
     // A server's listener may have used it before it is reported as accepted.
     tracked.isAccepted ||= isAccepted;
+    tracked.isOfFile ||= this.#testNumber === null;
     this.#sockets.set(socket, tracked);
     return tracked;
   }

@@ -140,6 +140,7 @@ export class Scope implements DriverHost {
     this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile: background !== undefined }, options);
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(kit);
+    if (application === undefined) this.application.sockets.enterTest(kit.life.testNumber);
     this.#nodes = new NodeClocks(this.#kits);
     const isManual = kit.pump.mode === 'manual';
     this.#returnClocks = this.#nodes.takeOver();

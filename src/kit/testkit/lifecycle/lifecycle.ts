@@ -31,6 +31,7 @@ export class Lifecycle {
   #resetting: Promise<void> | null = null;
   /** Some call that shares the running reset has asked for `rewind`. */
   #rewinds = false;
+  #resets = 0;
   #baseline: Baseline | null = null;
   readonly #endings: (() => Promise<void>)[] = [];
 
@@ -57,6 +58,16 @@ export class Lifecycle {
     this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#kit);
   }
 
+  /**
+   * A number that changes from one test to the next; null while the file's own hooks run. Without our hooks, each reset() is taken
+   * for the beginning of a test.
+   */
+  get testNumber(): number | null {
+    const { owners, endedTests } = this.#kit.calls;
+    const isInTest = owners.size > 0 || (endedTests === 0 && this.#resets > 0);
+    return isInTest ? endedTests + this.#resets : null;
+  }
+
   /** Calls that overlap share one reset. */
   reset({ rewind = false, cancel = false }: ResetOptions = {}): Promise<void> {
     if (cancel) this.#kit.calls.cancelAll(BY_RESET);
@@ -70,6 +81,7 @@ export class Lifecycle {
   async #reset(): Promise<void> {
     const baseline = this.#baseline;
     if (baseline === null) return;
+    this.#resets++;
     // Their last steps may still change the nodes.
     const unwinding = this.#kit.calls.unwinding();
     if (unwinding !== null) await unwinding;
