@@ -6,6 +6,7 @@ import { type Entries, list, nonEmpty, notesOf, oneOf, optional, text } from '..
 import { sentinelOptions, startOptions } from '../api/start-options.js';
 import { isLocal } from '../api/structure.js';
 import { ExplorationFailure } from '../kit/explore/exploration-failure.js';
+import { FAULT_NAMES } from '../kit/explore/faults.js';
 import { exploreOptions, planOf } from '../kit/explore/plan.js';
 import { FAULT_KINDS } from '../kit/explore/schedule.js';
 import type { ScenarioTools } from '../kit/explore/types.js';
@@ -35,12 +36,12 @@ function ownFlags(): Entries {
     ...options,
     ...sentinelOptions(),
     faults: optional(
-      nonEmpty(oneOf('all', ...FAULT_KINDS)),
-      `${notesOf(options.faults).about} Separate them with commas: ${FAULT_KINDS.join(', ')}, or all.`,
+      nonEmpty(oneOf('all', 'latest', ...FAULT_NAMES)),
+      `${notesOf(options.faults).about} Separate them with commas: ${FAULT_KINDS.join(', ')}, or all, or latest.`,
     ),
     accept: optional(
       list(text()),
-      `${notesOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key.`,
+      `${notesOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key. With cause@id, only that failure matches.`,
     ),
   };
 }
@@ -68,7 +69,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
   const { command, options } = parse(args);
   const { exploreSubject } = await import('../kit/explore/exploration.js');
   const interruption = new AbortController();
-  const plan = planOf({ timeout: '10m', ...options, signal: interruption.signal });
+  const plan = planOf({ timeout: '10m', ...options, signal: interruption.signal }, true);
   const endings = new Endings(true);
   endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {
@@ -114,7 +115,7 @@ function parse(args: readonly string[]): {
     command: exec,
     options: {
       ...options,
-      faults: [faults].flat().includes('all') ? 'all' : faults,
+      faults: ['latest', 'all'].find((set) => [faults].flat().includes(set)) ?? faults,
       accept: (accept as string[]).map(acceptedOf),
     },
   };
@@ -122,8 +123,14 @@ function parse(args: readonly string[]): {
 
 /** planOf() checks the result. */
 function acceptedOf(given: string): object {
-  const [cause, command, ...key] = given.split(':');
-  return { cause, ...(command && { command }), ...(key.length > 0 && { key: key.join(':') }) };
+  const [start = '', command, ...key] = given.split(':');
+  const [cause, failure] = start.split('@');
+  return {
+    cause,
+    ...(failure !== undefined && { failure }),
+    ...(command && { command }),
+    ...(key.length > 0 && { key: key.join(':') }),
+  };
 }
 
 async function runProgram(

@@ -33,7 +33,7 @@ describe('accept', () => {
       expect.stringContaining('redis.incr('),
     ]);
     expect(message).toMatch(
-      /Accept: \{ accept: \[\{ cause: 'ran-twice', command: 'EVAL', script: '\w{6}', key: 'hits:\*' \}\] \}/,
+      /Accept: \{ accept: \[\{ cause: 'ran-twice', command: 'EVAL', script: '\w{6}', key: 'hits:\*', failure: '\w{6}' \}\] \}/,
     );
     const rest = await failureOf(explore({ ...ON_SERVER, accept: script.accept }, twoCounters));
     expect(rest).toMatchObject({ findings: [{ title: plain.title }], accepted: [{ title: script.title }] });

@@ -45,7 +45,7 @@ describe('findings', () => {
          Sent at: test/explore/explore.test.ts:LINE
          Remedy: Make the write idempotent: give the operation an id, and check and record it in the same script as the write.
          Replay: { replay: 'lost-reply@INCR.j12f1t.1:1' }
-         Accept: { accept: [{ cause: 'ran-twice', command: 'INCR', key: 'n' }] }
+         Accept: { accept: [{ cause: 'ran-twice', command: 'INCR', key: 'n', failure: 'j5ok3n' }] }
 
       Covered 3 of 3 fault schedules for 1 command in 7 runs."
     `);

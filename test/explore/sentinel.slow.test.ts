@@ -84,8 +84,8 @@ describe('explore() on a Sentinel group', () => {
       assert.equal(await redis.get('order'), 'paid');
     });
     expect(coverage).toMatchObject({ complete: true, byFault: { 'node-down': 1, outage: 1, stall: 1 } });
-    expect(accepted.map(({ faults }) => faults[0]?.kind)).toEqual(['failover', 'lost-write']);
-    expect(printed).toEqual([expect.stringContaining('Accepted 2 findings')]);
+    expect(accepted).toMatchObject([{ faults: [{ kind: 'failover' }], schedules: 3 }]);
+    expect(printed).toEqual([expect.stringContaining('Accepted 1 finding')]);
   });
 
   it('finds a read from the old primary that misses a write to the new one', async () => {

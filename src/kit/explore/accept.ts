@@ -4,12 +4,15 @@ import { noted, oneOf, optional, text } from '../../api/schema.js';
 import { escaped } from '../../base/arguments.js';
 import { fromByteString } from '../../server/resp/byte-string.js';
 import { globMatches } from '../../server/structures/glob.js';
-import { diagnose } from './report/diagnose.js';
+import { diagnose } from './diagnosis/diagnose.js';
+import type { Difference } from './diagnosis/evidence.js';
+import { releasedCauseOf } from './diagnosis/released-causes.js';
+import { failureIdOf } from './failure-id.js';
+import { FAULT_NAMES, kindOf, kindsIn } from './faults.js';
 import { messageOf } from './report/error-text.js';
 import { familyOf } from './run/command-facts.js';
-import { FAULT_KINDS } from './schedule.js';
 import type { Secrets } from './secrets.js';
-import { type Exchange, keyPatternOf, type Run } from './trace.js';
+import { type Exchange, keyPatternOf, type Run, type RunFailure } from './trace.js';
 import { type AcceptedFinding, FINDING_CAUSES, type FindingPattern } from './types.js';
 
 const SCRIPT_DIGITS = 6;
@@ -21,54 +24,64 @@ export function acceptedFinding() {
   const pattern = v.pipe(
     v.strictObject({
       cause: optional(cause),
-      fault: optional(oneOf(...FAULT_KINDS)),
+      fault: optional(oneOf(...FAULT_NAMES)),
       command: optional(text()),
       script: optional(text()),
       key: optional(text()),
       error: optional(text()),
+      failure: optional(text()),
     }),
     v.check((given) => Object.values(given).some(Boolean)),
   );
   return v.union([
     cause,
-    noted(pattern, { expects: 'an object with a cause, fault, command, script, key or error' }),
+    noted(pattern, { expects: 'an object with a cause, fault, command, script, key, error or failure' }),
   ]);
 }
 
 /** @param run one that failed, with at least one fault. */
 export function isAccepted(accept: readonly AcceptedFinding[], run: Run): boolean {
   if (accept.length === 0) return false;
-  const { cause, subject } = diagnose(run);
+  const failure = run.failure as RunFailure;
+  const causes = diagnose(run).map(({ cause, subject }) => [cause, subject] as const);
+  // An entry without the id of a failure may have been copied from a release that named other causes.
+  const isReleased = run.triggered.every(({ fault }) => kindsIn('all').includes(fault.kind));
+  const forOldEntries = [...causes.slice(0, 1), ...(isReleased ? [releasedCauseOf(run)] : [])];
   return accept.some((given) => {
     const pattern: FindingPattern = typeof given === 'string' ? { cause: given } : given;
     const { fault, command, script = '', key, error = '' } = pattern;
     return (
-      (pattern.cause ?? cause) === cause &&
-      (fault === undefined || run.triggered.some((one) => one.fault.kind === fault)) &&
-      (command === undefined || familyOf(command.toUpperCase()) === familyOf(subject.name)) &&
-      subject.script.startsWith(script.toLowerCase()) &&
-      (key === undefined || subject.keys.some((one) => globMatches(key, fromByteString(one)))) &&
-      messageOf(run.failure?.error).includes(error)
+      (pattern.failure === undefined || pattern.failure === failureIdOf(failure)) &&
+      (fault === undefined || run.triggered.some((one) => one.fault.kind === kindOf(fault))) &&
+      messageOf(failure.error).includes(error) &&
+      (pattern.failure === undefined ? forOldEntries : causes).some(
+        ([cause, subject]) =>
+          (pattern.cause ?? cause) === cause &&
+          (command === undefined || familyOf(command.toUpperCase()) === familyOf(subject.name)) &&
+          subject.script.startsWith(script.toLowerCase()) &&
+          (key === undefined || subject.keys.some((one) => globMatches(key, fromByteString(one)))),
+      )
     );
   });
 }
 
-/** The narrowest pattern that matches this failure in every run. */
-export function patternOf(run: Run, secrets: Secrets): FindingPattern {
-  const { cause, subject } = diagnose(run);
+/** The narrowest pattern that matches this failure and this difference in every run. */
+export function patternOf(run: Run, { cause, subject }: Difference, secrets: Secrets): FindingPattern {
+  const failure = failureIdOf(run.failure as RunFailure);
   const isPrintable = (value: string): boolean =>
     value !== '' && secrets.redact(value) === value && escaped(value) === value;
   // Ports and ids differ between runs.
   const error = messageOf(run.failure?.error)
     .replace(/[\d\n].*/s, '')
     .slice(0, LONGEST_ERROR);
-  if (cause === 'unhandled-error' && isPrintable(error)) return { cause, error };
+  if (cause === 'unhandled-error' && isPrintable(error)) return { cause, error, failure };
   const key = keyGlobOf(subject);
   return {
     cause,
     command: familyOf(subject.name),
     ...(subject.script !== '' && { script: subject.script.slice(0, SCRIPT_DIGITS) }),
     ...(key !== '*' && key.length <= LONGEST_KEY && isPrintable(key) && { key }),
+    failure,
   };
 }
 
@@ -85,8 +98,8 @@ function keyGlobOf(subject: Exchange): string {
 /** As the user writes it in the options, or after `--accept`. */
 export function acceptText(patterns: readonly FindingPattern[], isFlag: boolean): string {
   if (isFlag) {
-    const entries = patterns.map(({ cause, command, key }) =>
-      [cause, command, key].filter(Boolean).join(':'),
+    const entries = patterns.map(({ cause, command, key, failure }) =>
+      [`${cause}@${failure}`, command, key].filter(Boolean).join(':'),
     );
     return `--accept '${[...new Set(entries)].join(',').replaceAll("'", '')}'`;
   }

@@ -24,25 +24,14 @@ import { type ClusterOptions, resolveClusterOptions } from '../start/cluster-opt
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFinding } from './accept.js';
-import {
-  type ExploreFaultKind,
-  FAULT_KINDS,
-  failoverStageOf,
-  fromReplay,
-  type Schedule,
-} from './schedule.js';
+import { FAULT_NAMES, kindsIn, selectedKinds } from './faults.js';
+import { failoverStageOf, fromReplay, type Schedule } from './schedule.js';
 import type { SearchLimits } from './search.js';
 import { Secrets } from './secrets.js';
 import { CLUSTER, type ExploredTopology, SENTINEL, STANDALONE } from './topologies.js';
 import type { AcceptedFinding, ExploreSettings } from './types.js';
 
 const CALL = 'explore()';
-const OPT_IN: readonly ExploreFaultKind[] = FAULT_KINDS.slice(
-  FAULT_KINDS.indexOf('lost-write'),
-  FAULT_KINDS.indexOf('sentinel-down'),
-);
-const NEED_REPLICAS: readonly ExploreFaultKind[] = ['failover', 'lost-write', 'stale-read', 'node-down'];
-const NEED_SHARDS: readonly ExploreFaultKind[] = ['migration', 'cluster-down'];
 
 export interface Plan extends SearchLimits {
   readonly topology: ExploredTopology;
@@ -69,8 +58,8 @@ export interface Plan extends SearchLimits {
 /** The command line derives its flags from these. */
 export const exploreOptions = () => ({
   faults: optional(
-    v.union([oneOf('all'), nonEmpty(oneOf(...FAULT_KINDS))]),
-    `The faults to try. Default: all except ${OPT_IN.join(', ')}.`,
+    v.union([oneOf('all', 'latest'), nonEmpty(oneOf(...FAULT_NAMES))]),
+    `The faults to try. Default: ${kindsIn('default').join(', ')}.`,
   ),
   accept: optional(list(acceptedFinding()), 'Findings that are listed but do not fail.'),
   requireComplete: optional(flag(), 'Fail unless every schedule was covered.'),
@@ -96,16 +85,8 @@ type Given = ExploreSettings &
     readonly sentinel?: boolean;
   };
 
-/** What decides which faults are possible. */
-interface Shape {
-  readonly masters: number;
-  readonly replicas: number;
-  /** The other Sentinels can still fail over when one is dead. */
-  readonly hasSpareSentinel: boolean;
-}
-
 /** @throws RedisTestClusterError INVALID_ARGUMENT, UNSUPPORTED; before anything is started. */
-export function planOf(options: unknown): Plan {
+export function planOf(options: unknown, isProgram = false): Plan {
   const own = {
     ...exploreOptions(),
     virtualTime: optional(flag()),
@@ -122,12 +103,12 @@ export function planOf(options: unknown): Plan {
   checkOptions(CALL, options, Object.keys({ ...own, ...shared, ...ofSentinel }));
   checkFields(CALL, { ...shared, ...ofSentinel, ...own }, options);
   const given = options as Given;
-  const { seed = 1, concurrency = 1, sentinels = 3, quorum = 1 } = given;
+  const { seed = 1, concurrency = 1 } = given;
   const topology = topologyOf(given, Object.keys(ofSentinel));
   const without = (names: object): ClusterOptions =>
     Object.fromEntries(Object.entries(given).filter(([name]) => !(name in names)));
   const forNodes = without({ ...own, ...ofSentinel });
-  const forStart = topology.hasSentinels ? without(own) : forNodes;
+  const forStart = topology.facts.hasSentinels ? without(own) : forNodes;
   const { fixedShape } = topology;
   const { engine, masters, replicas, config, report } = resolveClusterOptions(
     { ...forNodes, ...(fixedShape && { ...fixedShape, replicas: given.replicas ?? fixedShape.replicas }) },
@@ -150,17 +131,30 @@ export function planOf(options: unknown): Plan {
     );
   const replay = given.replay === undefined ? null : fromReplay(given.replay);
   const faults = replay?.faults.map(({ kind }) => kind) ?? given.faults;
-  if (!topology.hasSentinels && replay?.faults.some(failoverStageOf))
+  if (
+    !topology.facts.hasSentinels &&
+    replay?.faults.some((one) => failoverStageOf(one) ?? one.stage === 'sentinels')
+  )
     invalid(CALL, 'this replay string is from a Sentinel group. Pass sentinel: true.');
-  const hasSpareSentinel = topology.hasSentinels && sentinels >= 3 && quorum < sentinels;
+  const kinds = selectedKinds(faults, {
+    replicas: replicas > 0 ? null : 'replicas: 1 or more',
+    shards: masters > 1 ? null : 'a cluster with at least 2 masters',
+    elections: topology.holdsElections(masters) ? null : 'a cluster with at least 3 masters',
+    'spare Sentinel': topology.missingForSpareSentinel(given),
+    'virtual time': given.virtualTime === true ? null : 'virtualTime: true',
+    'own timers': isProgram
+      ? 'a scenario in this process'
+      : timers === undefined
+        ? null
+        : 'the fake timers to be off',
+  });
   return {
     topology,
     hasFixedPort: given.port !== undefined,
     accept: given.accept ?? [],
     requireComplete: given.requireComplete,
     seed: replay?.seed ?? seed,
-    kinds: kindsOf(faults, topology, { masters, replicas, hasSpareSentinel }),
-    hasSentinels: topology.hasSentinels,
+    kinds,
     addsMasters: faults !== undefined,
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
@@ -201,30 +195,6 @@ function topologyOf(given: Given, sentinelOptionNames: readonly string[]): Explo
   const stray = sentinelOptionNames.find((name) => given[name as keyof Given] !== undefined);
   if (stray !== undefined) invalid(CALL, `${stray} needs sentinel: true.`);
   return given.standalone === true ? STANDALONE : CLUSTER;
-}
-
-/** A fault that the user named must be possible. The others are left out if they are not. */
-function kindsOf(
-  faults: ExploreSettings['faults'],
-  topology: ExploredTopology,
-  { masters, replicas, hasSpareSentinel }: Shape,
-): ExploreFaultKind[] {
-  const missingFor = (kind: ExploreFaultKind): string | null => {
-    if (kind === 'sentinel-down' && !hasSpareSentinel)
-      return topology.hasSentinels
-        ? 'at least 3 Sentinels, and a quorum below their number'
-        : 'sentinel: true';
-    if (kind === 'node-down' && !topology.holdsElections(masters)) return 'a cluster with at least 3 masters';
-    if (replicas === 0 && NEED_REPLICAS.includes(kind)) return 'replicas: 1 or more';
-    return masters === 1 && NEED_SHARDS.includes(kind) ? 'a cluster with at least 2 masters' : null;
-  };
-  return FAULT_KINDS.filter((kind) => {
-    if (faults === undefined ? OPT_IN.includes(kind) : faults !== 'all' && !faults.includes(kind))
-      return false;
-    const missing = missingFor(kind);
-    if (missing !== null && Array.isArray(faults)) invalid(CALL, `the fault '${kind}' needs ${missing}.`);
-    return missing === null;
-  });
 }
 
 function positiveMs(name: string, value: Duration | undefined): number | null {

@@ -6,6 +6,10 @@ import { keyPatternOf } from './trace.js';
 /** These leave the client unsure whether its command ran, which breaks the most code. */
 const MAX_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
 
+/** Most races need few commands to overtake, or all of them. */
+const FEW_COMMANDS = 3;
+const LAST_RANK = 7;
+
 export interface Ranked extends Extension {
   /** Lower ranks run first. */
   readonly rank: number;
@@ -19,11 +23,15 @@ export interface Ranked extends Extension {
  * 1. each remaining kind of fault once;
  * 2. one fault for each kind of read;
  * 3. each fault for each kind of write, then (4) for each kind of read;
- * 5. repeated writes, then (6) repeated reads.
+ * 5. repeated writes, then (6) repeated reads;
+ * 7. orders in which many, but not all, of the other commands run first.
  */
 export function ranked(extensions: readonly Extension[], drawLot: () => number): Ranked[] {
   const seen = new Set<string>();
   const isFirst = (group: string): boolean => seen.size < seen.add(group).size;
+  const longest = new Map(extensions.map(({ fault, target }) => [`${fault.kind} ${target.endStep}`, fault]));
+  const isInBetween = ({ fault, target }: Extension): boolean =>
+    (fault.wait?.commands ?? 0) > FEW_COMMANDS && longest.get(`${fault.kind} ${target.endStep}`) !== fault;
   return extensions
     .map((extension) => {
       const { mayWrite, isPassive } = extension.target;
@@ -33,6 +41,7 @@ export function ranked(extensions: readonly Extension[], drawLot: () => number):
     })
     .sort((one, other) => one.read - other.read || one.order - other.order || one.lot - other.lot)
     .map(({ fault, target, lot, read, order }) => {
+      if (isInBetween({ fault, target })) return { fault, target, lot, rank: LAST_RANK };
       // The command, its script and the prefix of its key.
       const command = `command ${target.signatures[1]}`;
       const kind = `fault ${fault.kind} ${fault.stage}`;

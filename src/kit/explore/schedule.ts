@@ -4,6 +4,7 @@ import { invalid, show } from '../../base/arguments.js';
 /** Simplest first: a finding is reported with the first kind that causes it. */
 export const FAULT_KINDS = [
   'reorder',
+  'slow-task',
   'lost-request',
   'lost-reply',
   'script-flush',
@@ -12,6 +13,7 @@ export const FAULT_KINDS = [
   'migration',
   'crash',
   'lost-write',
+  'key-expiry',
   'stall',
   'cluster-down',
   'cut-reply',
@@ -20,10 +22,16 @@ export const FAULT_KINDS = [
   'node-down',
   'silent-connection',
   'sentinel-down',
+  'node-frozen',
+  'false-recovery',
+  'rolling-restart',
+  'app-crash',
+  'out-of-memory',
+  'empty-restart',
 ] as const;
 
 /**
- * What `explore()` can do at a command. Those from `lost-write` to `silent-connection` are not in the default set.
+ * What `explore()` can do at a command. The option `faults` says which sets have which.
  *
  * - `lost-request`: the connection closes before the command runs.
  * - `lost-reply`: the command runs, and the connection closes before its reply.
@@ -44,6 +52,14 @@ export const FAULT_KINDS = [
  * - `node-down`: the node dies before the command runs and stays down, and the cluster elects a replica.
  * - `silent-connection`: the connection stays open, but carries nothing from this command on.
  * - `sentinel-down`: the Sentinel that the client uses dies and stays down, and the connection closes before the command runs.
+ * - `node-frozen`: the node freezes with its sockets open, and a replica is elected.
+ * - `false-recovery`: an outage in which new connections are accepted and then closed, as behind a proxy.
+ * - `rolling-restart`: the nodes, or the Sentinels, go down one after the other until none is left, and return with their data.
+ * - `key-expiry`: a key with a TTL of any length is gone when the command uses it. No clock moves.
+ * - `slow-task`: one timer, or the code that awaits one reply, runs late, so that others overtake it. It needs `virtualTime`.
+ * - `app-crash`: from this command on nothing of the action reaches Redis, and `withFaults()` resolves with undefined.
+ * - `out-of-memory`: the write is refused with OOM.
+ * - `empty-restart`: the node restarts without data, scripts or consumer groups before the command runs.
  */
 export type ExploreFaultKind = (typeof FAULT_KINDS)[number];
 
@@ -65,11 +81,19 @@ export type MigrationStage = 'moved' | 'ask' | 'tryagain' | 'moved-new' | 'ask-n
 export const FAILOVER_STAGES = ['promoted', 'announced', 'demoted'] as const;
 export type FailoverStage = (typeof FAILOVER_STAGES)[number];
 
+/** A `rolling-restart` without a stage restarts the data nodes. */
+export type RestartStage = 'sentinels';
+
+/** A wait for this many commands lasts until its time is up. No wait outlasts more, even if other clients never stop sending. */
+export const ALL_COMMANDS = 500;
+
 export interface PlannedFault {
   readonly kind: ExploreFaultKind;
   readonly at: CommandId;
-  readonly stage?: MigrationStage | FailoverStage;
-  /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. */
+  readonly stage?: MigrationStage | FailoverStage | RestartStage;
+  /** For `key-expiry`: which of the command's keys with a TTL, counted from 1. */
+  readonly nthKey?: number;
+  /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. For `slow-task` any command counts. */
   readonly wait?: { readonly commands: number; readonly ms: number };
 }
 
@@ -100,8 +124,8 @@ export function idText({ name, signature, nth }: CommandId): string {
 
 function faultsText(faults: readonly PlannedFault[]): string {
   return faults
-    .map(({ kind, at, stage, wait }) => {
-      const detail = wait === undefined ? stage : `${wait.commands}x${wait.ms}`;
+    .map(({ kind, at, stage, nthKey, wait }) => {
+      const detail = wait === undefined ? (stage ?? nthKey) : `${wait.commands}x${wait.ms}`;
       return `${kind}${detail === undefined ? '' : `.${detail}`}@${idText(at)}`;
     })
     .join('+');
@@ -117,7 +141,7 @@ export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: S
 
 const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(?::([\w.]*))?(?::([\w.]+))?$/;
 const FAULT =
-  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted)|\.(\d{1,6})x(\d{1,6}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
+  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels)|\.(\d{1,6})x(\d{1,9})|\.([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function fromReplay(replay: string): Schedule {
@@ -126,12 +150,17 @@ export function fromReplay(replay: string): Schedule {
   const [, list = '', seed, serial, markers, orderText = '', knownText = ''] =
     REPLAY.exec(replay.trim()) ?? refuse();
   const faults = list.split('+').map((text): PlannedFault => {
-    const [, word, stage, commands, ms, name = '', signature = '', nth] = FAULT.exec(text) ?? refuse();
+    const [, word, stage, commands, ms, nthKey, name = '', signature = '', nth] =
+      FAULT.exec(text) ?? refuse();
     if (word !== 'failover' && FAILOVER_STAGES.some((one) => one === stage)) refuse();
+    if ((word === 'key-expiry') !== (nthKey !== undefined)) refuse();
+    if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
+      refuse();
     return {
       kind: FAULT_KINDS.find((kind) => kind === word) ?? refuse(),
       at: { name, signature, nth: Number(nth) },
-      ...(stage !== undefined && { stage: stage as MigrationStage | FailoverStage }),
+      ...(stage !== undefined && { stage: stage as MigrationStage | FailoverStage | RestartStage }),
+      ...(nthKey !== undefined && { nthKey: Number(nthKey) }),
       ...(commands !== undefined && { wait: { commands: Number(commands), ms: Number(ms) } }),
     };
   });

@@ -1,6 +1,6 @@
 /** Runs schedules breadth first, the most promising first, and counts what was covered. */
 import { Random } from '../../server/time/random.js';
-import { extensionsOf, type FaultChoice, targetsOf } from './generate.js';
+import { type Extensions, extensionsOf, type FaultChoice, shorterWaitsOf, targetsOf } from './generate.js';
 import { ranked } from './priority.js';
 import { type ExploreFaultKind, idText, type PlannedFault, type Schedule } from './schedule.js';
 import type { Run } from './trace.js';
@@ -21,6 +21,8 @@ export interface SearchHost {
 export class Tally {
   schedules = 0;
   equivalent = 0;
+  /** Schedules that stand for orders of more commands than can be tried. They count as not run. */
+  dropped = 0;
   /** The first reason why a fault could not be carried out. */
   obstacle: string | null = null;
   hasUnseenCommands = false;
@@ -46,6 +48,10 @@ export class Tally {
     for (const kind of new Set(faults.map((fault) => fault.kind)))
       this.#byFault[kind] = (this.#byFault[kind] ?? 0) + 1;
     return true;
+  }
+
+  get hasTriedRace(): boolean {
+    return Boolean(this.#byFault.reorder || this.#byFault['slow-task']);
   }
 
   get coverage(): ExploreCoverage {
@@ -98,53 +104,72 @@ export async function search(
   tally: Tally,
   host: SearchHost,
 ): Promise<void> {
-  const sample = new Sample(limits.maxRuns);
+  let sample = new Sample(limits.maxRuns);
   // Lots derive from the parent's, so the sample does not depend on which of the overlapping runs ends first.
-  const extend = (run: Run, seed: number, { extensions, equivalent } = extensionsOf(run, limits)): void => {
+  const add = (
+    to: Sample,
+    parent: Schedule,
+    seed: number,
+    { extensions, equivalent, dropped }: Extensions,
+  ): void => {
     const random = new Random(seed);
-    tally.schedules += extensions.length;
+    tally.schedules += extensions.length + dropped;
     tally.equivalent += equivalent;
+    tally.dropped += dropped;
     for (const { fault, rank, lot } of ranked(extensions, () => random.nextUint32()))
-      sample.add({ rank, lot, schedule: { ...run.schedule, faults: [...run.schedule.faults, fault] } });
+      to.add({ rank, lot, schedule: { ...parent, faults: [...parent.faults, fault] } });
   };
   const seen = new Set<string>();
-  const keyOf = ({ kind, at, stage, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage} ${wait?.commands}`;
+  const keyOf = ({ kind, at, stage, nthKey, wait }: PlannedFault): string =>
+    `${kind} ${idText(at)} ${stage ?? nthKey} ${wait?.commands}`;
   for (const [index, run] of baselines.entries()) {
-    const { extensions, equivalent } = extensionsOf(run, limits);
-    extend(run, run.schedule.seed + index, {
-      extensions: extensions.filter(({ fault }) => !seen.has(keyOf(fault))),
-      equivalent: index === 0 ? equivalent : 0,
-    });
+    const all = extensionsOf(run, limits);
+    const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));
+    add(
+      sample,
+      run.schedule,
+      run.schedule.seed + index,
+      index === 0 ? all : { extensions, equivalent: 0, dropped: 0 },
+    );
     for (const { fault } of extensions) seen.add(keyOf(fault));
   }
   for (let depth = 1; depth <= limits.depth; depth++) {
-    const queue = sample.take().values();
-    const work = async (): Promise<void> => {
-      for (const { lot, schedule } of queue) {
-        if (!host.mayContinue()) return;
-        const run = await host.run(schedule);
-        if (run.failure !== null) host.onFailure(run);
-        if (hadNoRival(schedule, run)) {
-          tally.schedules--;
-          tally.equivalent++;
-        } else if (tally.count(schedule, run) && run.failure === null && depth < limits.depth)
-          extend(run, lot);
+    const deeper = new Sample(limits.maxRuns);
+    const tryOne = async ({ lot, schedule }: Candidate): Promise<void> => {
+      const run = await host.run(schedule);
+      if (run.failure !== null) host.onFailure(run);
+      if (hadNoRival(schedule, run)) {
+        tally.schedules--;
+        tally.equivalent++;
+      } else if (tally.count(schedule, run)) {
+        add(sample, { ...schedule, faults: schedule.faults.slice(0, -1) }, lot + 1, shorterWaitsOf(run));
+        if (run.failure === null && depth < limits.depth)
+          add(deeper, run.schedule, lot, extensionsOf(run, limits));
       }
     };
-    // Every run must have cleaned up before an error leaves.
-    for (const worker of await Promise.allSettled(Array.from({ length: limits.concurrency }, work)))
-      if (worker.status === 'rejected') throw worker.reason;
+    for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {
+      const queue = batch.values();
+      const work = async (): Promise<void> => {
+        for (const candidate of queue) if (host.mayContinue()) await tryOne(candidate);
+      };
+      // Every run must have cleaned up before an error leaves.
+      for (const worker of await Promise.allSettled(Array.from({ length: limits.concurrency }, work)))
+        if (worker.status === 'rejected') throw worker.reason;
+    }
+    sample = deeper;
   }
 }
 
-/** A command was held back, but the others turned out to wait for it: that order is impossible. */
+/** A command or task was held back, but the others turned out to wait for it: that order is impossible. */
 function hadNoRival({ faults }: Schedule, run: Run): boolean {
   const last = faults.at(-1);
+  const hit = run.triggered.find(({ fault }) => fault === last);
+  if (run.obstacle !== null) return false;
+  if (last?.kind === 'slow-task') return run.failure === null && hit?.overtakers.length === 0;
   return (
     last?.kind === 'reorder' &&
+    hit === undefined &&
     run.triggered.length === faults.length - 1 &&
-    run.triggered.every(({ fault }) => fault !== last) &&
     targetsOf(run).some(({ id }) => idText(id) === idText(last.at))
   );
 }

@@ -1,4 +1,5 @@
 /** What explore() needs to know about each topology that it runs on. */
+import { TOPOLOGIES, type TopologyFacts } from '../../api/topologies.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import { startCluster } from '../start/start-cluster.js';
@@ -7,16 +8,21 @@ import { startServer } from '../start/start-server.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
+import { electionLimitMs } from '../topologies/sentinel/sentinel-failover.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { Server } from '../topologies/standalone/server.js';
+import { FAILOVER_STAGES, type FailoverStage, type RestartStage } from './schedule.js';
 
 export interface ExploredTopology {
   /** The name of the handle in the context of a scenario, and in messages. */
   readonly handleName: string;
-  /** A node serves only the keys of its own slots. */
-  readonly hasSlots: boolean;
-  /** Clients ask Sentinels for the primary, and every failover takes seconds. */
-  readonly hasSentinels: boolean;
+  readonly facts: TopologyFacts;
+  /** A `failover` is tried at each of these. None: it is over before the command runs. */
+  readonly failoverStages: readonly FailoverStage[];
+  /** What a `rolling-restart` can restart besides the data nodes. */
+  readonly restartStages: readonly RestartStage[];
+  /** promote() after a crash takes seconds, which have to be taken back. */
+  readonly promotesSlowly: boolean;
   /** It has one master, and this many replicas by default. Undefined: as for startCluster(). */
   readonly fixedShape?: { readonly masters: 1; readonly replicas: number };
   /** Whether the nodes replace a dead master on their own, provided that it has a replica. */
@@ -24,6 +30,11 @@ export interface ExploredTopology {
   /** The virtual time that the nodes may need to recover from a fault, beyond a margin. */
   recoveryMs(handle: Deployment): number;
   start(options: ClusterOptions): Promise<Deployment>;
+  sentinelsOf(handle: Deployment): readonly TestNode[];
+  /** What to pass so that the Sentinels can still fail over when one is dead; null if they can. */
+  missingForSpareSentinel(options: Pick<SentinelOptions, 'sentinels' | 'quorum'>): string | null;
+  /** For the story of a crash. */
+  promotionText(label: string): string;
   /** Replaces the master of the node's shard as soon as possible. `force`: that master is dead. */
   promote(
     handle: Deployment,
@@ -32,13 +43,19 @@ export interface ExploredTopology {
   ): Promise<{ readonly promoted: TestNode; readonly demoted: TestNode }>;
 }
 
-/** A split vote is repeated after twice the failover timeout. This allows for three of them. */
-const FAILOVER_TIMEOUTS = 7;
+const WITHOUT_SENTINELS = {
+  failoverStages: [],
+  restartStages: [],
+  promotesSlowly: false,
+  sentinelsOf: () => [],
+  missingForSpareSentinel: () => 'sentinel: true',
+  promotionText: (label) => `${label} takes over`,
+} satisfies Partial<ExploredTopology>;
 
 export const CLUSTER: ExploredTopology = {
   handleName: 'cluster',
-  hasSlots: true,
-  hasSentinels: false,
+  facts: TOPOLOGIES.cluster,
+  ...WITHOUT_SENTINELS,
   holdsElections: (masters) => masters >= 3,
   recoveryMs: ({ parts }) =>
     4 * (parts.nodes.masters[0]?.instance.node.config.values['cluster-node-timeout'] ?? 0),
@@ -50,8 +67,8 @@ export const CLUSTER: ExploredTopology = {
 
 export const STANDALONE: ExploredTopology = {
   handleName: 'server',
-  hasSlots: false,
-  hasSentinels: false,
+  facts: TOPOLOGIES.standalone,
+  ...WITHOUT_SENTINELS,
   fixedShape: { masters: 1, replicas: 0 },
   holdsElections: () => false,
   recoveryMs: () => 60_000,
@@ -61,13 +78,19 @@ export const STANDALONE: ExploredTopology = {
 
 export const SENTINEL: ExploredTopology = {
   handleName: 'group',
-  hasSlots: false,
-  hasSentinels: true,
+  facts: TOPOLOGIES.sentinel,
+  failoverStages: FAILOVER_STAGES,
+  restartStages: ['sentinels'],
+  promotesSlowly: true,
+  sentinelsOf: (handle) => (handle as SentinelGroup).parts.topology.sentinels,
+  missingForSpareSentinel: ({ sentinels = 3, quorum = 1 }) =>
+    sentinels >= 3 && quorum < sentinels ? null : 'at least 3 Sentinels, and a quorum below their number',
+  promotionText: (label) => `the Sentinels promote ${label}`,
   fixedShape: { masters: 1, replicas: 2 },
   holdsElections: () => true,
   recoveryMs: (handle) => {
     const { downAfterMs, failoverTimeoutMs } = (handle as SentinelGroup).parts.topology.shape;
-    return downAfterMs + FAILOVER_TIMEOUTS * failoverTimeoutMs;
+    return electionLimitMs(downAfterMs, failoverTimeoutMs);
   },
   start: (options) => startSentinel(options as SentinelOptions),
   // Only for a dead primary: run/sentinel-faults.ts has the manual failover.

@@ -22,12 +22,31 @@ export interface CommandFacts {
   /**
    * `queued`: between MULTI and EXEC. `pipelined-exec`: it arrived together with its MULTI.
    * `housekeeping`: client libraries send it on their own. `push`: no command, but a message or invalidation from the node.
+   * `timer`: no command, but a timer of the application that fires.
    */
-  readonly role: 'command' | 'queued' | 'pipelined-exec' | 'housekeeping' | 'push';
+  readonly role: 'command' | 'queued' | 'pipelined-exec' | 'housekeeping' | 'push' | 'timer';
 }
 
 /** Relative to withFaults(). */
 export type Phase = 'before' | 'during' | 'after';
+
+/** What a node executed for a command: the command itself, or one inside its script or transaction. */
+export interface Call {
+  readonly name: string;
+  readonly keys: readonly ByteString[];
+  readonly isWrite: boolean;
+  /** It is refused when the memory is full. */
+  readonly mayGrow: boolean;
+  readonly hasChanged: boolean;
+}
+
+/** A key that was there, until its TTL ended or its node lost its data. */
+export interface MissingKey {
+  readonly key: ByteString;
+  /** Shortened and without secrets. */
+  readonly text: string;
+  readonly reason: 'expired' | 'restart';
+}
 
 /** A command and its outcome. */
 export interface Exchange extends CommandFacts {
@@ -37,15 +56,20 @@ export interface Exchange extends CommandFacts {
   readonly node: string;
   readonly isOnReplica: boolean;
   readonly isOnSentinel: boolean;
+  /** Sentinels monitor the nodes. */
+  readonly isInGroup: boolean;
   /** Its node has been replaced as primary, but no Sentinel has reconfigured it yet. */
   isOnOldPrimary: boolean;
   /** The master of its shard has a running replica. */
   readonly hasReplica: boolean;
-  /** The client sent nothing now: this is a push, or a blocked command or subscription from before withFaults(). */
+  /** The client sent nothing now: this is a push, a timer, or a blocked command or subscription from before withFaults(). */
   readonly isPassive: boolean;
   /** The command whose reply it followed at once. */
   readonly follows: Exchange | null;
   readonly arrivedAtMs: number;
+  /** How many commands and timers had run when it was sent or set, and when it ended. Infinite: it never did. */
+  readonly startStep: number;
+  endStep: number;
   /** Further commands had arrived behind it. */
   readonly isPipelined: boolean;
   /** Null: no fault can target it. */
@@ -62,6 +86,25 @@ export interface Exchange extends CommandFacts {
   errorCode: string | null;
   wrote: boolean;
   lost: 'request' | 'reply' | null;
+  readonly calls: Call[];
+  /** How many of the keys that it used had a TTL. */
+  keysWithTtl: number;
+  /** The keys that it was the first to find gone. */
+  readonly missing: MissingKey[];
+}
+
+/** One connection of a client. Positions count the entries of the run that came before. */
+export interface ConnectionLife {
+  readonly number: number;
+  readonly isOnSentinel: boolean;
+  readonly isFromSetup: boolean;
+  readonly openedAt: number;
+  /** `node`: also by a fault. Null: it was open when the scenario ended. */
+  closed: { readonly at: number; readonly by: 'client' | 'node' } | null;
+  /** The blocking command or the subscription in which it waited when it closed. */
+  waitedIn: Exchange | null;
+  /** A fault made it carry no more data. `used`: the client went on sending. */
+  silence: 'idle' | 'used' | null;
 }
 
 /** What a fault did to the cluster. */
@@ -73,6 +116,8 @@ export interface Note {
 export interface TriggeredFault {
   readonly fault: PlannedFault;
   readonly exchange: Exchange;
+  /** For a `slow-task`: the commands that ran while it waited. */
+  readonly overtakers: Exchange[];
 }
 
 export interface RunFailure {
@@ -88,7 +133,16 @@ export interface Run {
   readonly schedule: Schedule;
   readonly entries: readonly (Exchange | Note)[];
   readonly triggered: readonly TriggeredFault[];
+  readonly connections: readonly ConnectionLife[];
+  /** The keys that expired and were then written again, and have no TTL in the end. */
+  readonly keysWithoutTtl: ReadonlySet<ByteString>;
+  /** The scenario went on for long enough after its faults for any client to reconnect. */
+  readonly hadTimeToReconnect: boolean;
   readonly failure: RunFailure | null;
+  /** Describes a function passed to defer() that did not end after the failure. */
+  readonly stuckCleanup: string | null;
+  /** The run without faults. Null in a replay. */
+  readonly baseline: Run | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
   /** Commands that look alike arrived together, so the same schedule can run their clients in another order. */
@@ -104,8 +158,17 @@ export function isExchange(entry: Exchange | Note): entry is Exchange {
   return !('note' in entry);
 }
 
+/** The command that a fault hit. A transaction is named by its EXEC, which has the text of all its commands. */
+export function subjectOf({ entries }: Run, exchange: Exchange): Exchange {
+  if (exchange.name !== 'MULTI') return exchange;
+  const later = entries.slice(entries.indexOf(exchange)).filter(isExchange);
+  return (
+    later.find(({ name, connection }) => name === 'EXEC' && connection === exchange.connection) ?? exchange
+  );
+}
+
 /** Its first key, with `#` for each word that has a digit. */
-export function keyPatternOf({ keys: [key = ''] }: CommandFacts): ByteString {
+export function keyPatternOf({ keys: [key = ''] }: Pick<CommandFacts, 'keys'>): ByteString {
   return key.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word));
 }
 

@@ -13,10 +13,18 @@ import type { ExploreFaultKind } from './schedule.js';
 /** What `explore()` tries, and for how long. */
 export interface ExploreSettings {
   /**
-   * The faults to try. Default: `lost-request`, `lost-reply`, `crash`, `failover`, `migration`, `stale-read`, `script-flush`,
-   * `reorder` and `sentinel-down`.
+   * The faults to try, as a list or a set. A set leaves out those that are not possible, such as a `failover` without replicas.
+   *
+   * - Default: `lost-request`, `lost-reply`, `crash`, `failover`, `migration`, `stale-read`, `script-flush`, `reorder` and
+   *   `sentinel-down`. Idempotent code with retries survives them.
+   * - `'all'` adds `lost-write`, `stall`, `cluster-down`, `cut-reply`, `late-reply`, `outage`, `node-down` and `silent-connection`.
+   *   It never changes.
+   * - `'latest'` adds `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. It
+   *   may grow with each release.
+   *
+   * `app-crash`, `out-of-memory` and `empty-restart` are in no set. `migrate`, as in `simulate()`, means `migration`.
    */
-  readonly faults?: readonly ExploreFaultKind[] | 'all';
+  readonly faults?: readonly (ExploreFaultKind | 'migrate')[] | 'all' | 'latest';
   /** Known findings, as in a library that you cannot change. They are listed in the result and do not fail the exploration. */
   readonly accept?: readonly AcceptedFinding[];
   /**
@@ -48,7 +56,7 @@ export interface ExploreSettings {
   readonly concurrency?: number;
   /** The virtual time that a `stall` takes. Default: one minute, or until every TTL of up to 10 minutes has expired. */
   readonly stallFor?: Duration;
-  /** How long an `outage` lasts. Default `'2s'`, or `'20s'` with `virtualTime` or fake timers. */
+  /** How long an `outage`, a `false-recovery` or a `rolling-restart` lasts. Default `'2s'`, or `'20s'` with `virtualTime` or fake timers. */
   readonly outageFor?: Duration;
   /** How long a `late-reply` takes. Set it above the client's timeout. Default `'2s'`, or `'12s'` with `virtualTime` or fake timers. */
   readonly delayFor?: Duration;
@@ -88,9 +96,9 @@ export interface ExploreSentinelOptions extends ExploreSettings, Omit<SentinelOp
 
 /** What every scenario receives. */
 export interface ScenarioTools {
-  /** Runs `action` and returns its result. Faults happen only in here, and the cluster has healed when it settles. */
+  /** Runs `action` and returns its result. Faults happen only in here. When it settles, the nodes have healed and have the date of the application. */
   readonly withFaults: <T>(action: () => T) => Promise<Awaited<T>>;
-  /** Registers cleanup for the end of the run, also if it fails or hangs. The last one registered runs first. */
+  /** Registers cleanup for the end of the run, also if it fails or hangs. The last one registered runs first. If one does not end, the summary names it and its timers are dropped. */
   readonly defer: (cleanup: () => unknown) => void;
 }
 
@@ -120,13 +128,13 @@ export interface ExploreCoverage {
   readonly covered: number;
   /** Schedules that ran, but in which a fault did not trigger, usually because its command was not sent. */
   readonly notTriggered: number;
-  /** Schedules left out because of `maxRuns` or `timeout`, or after 50 findings. */
+  /** Schedules left out because of `maxRuns` or `timeout`, after 50 findings, or because more than 64 commands of a connection could overtake one. */
   readonly notRun: number;
-  /** Further schedules that were skipped because they are equivalent to another one. */
+  /** Further schedules that were skipped as duplicates: the lost request of a read, polling after its third equal round, an impossible order. */
   readonly equivalent: number;
   /** For each selected fault, the covered schedules that contain it. */
   readonly byFault: Readonly<Partial<Record<ExploreFaultKind, number>>>;
-  /** There was at least one schedule, all were covered, and no client hid commands with CLIENT REPLY. */
+  /** There was at least one schedule, all were covered, no possible order was left out, and no client hid commands with CLIENT REPLY. */
   readonly complete: boolean;
 }
 
@@ -180,9 +188,11 @@ export const FINDING_CAUSES = [
   'no-reconnect',
   'silent-connection',
   'slow-recovery',
+  'partial-update',
+  'lost-data',
 ] as const;
 
-/** The kind of problem, as far as the commands and replies show it. */
+/** The kind of problem, if the commands and replies prove it. Otherwise it is `'unknown'`. */
 export type FindingCause = (typeof FINDING_CAUSES)[number];
 
 /** Matches the findings that have all given fields. `command`, `script` and `key` refer to the command in the title. */
@@ -190,7 +200,7 @@ export interface FindingPattern {
   /** The kind of problem. */
   readonly cause?: FindingCause;
   /** One of the faults of the run. */
-  readonly fault?: ExploreFaultKind;
+  readonly fault?: ExploreFaultKind | 'migrate';
   /** In any case. EVAL and EVALSHA match each other, and a transaction is EXEC. */
   readonly command?: string;
   /** The SHA1 of the script, or its beginning. */
@@ -199,12 +209,17 @@ export interface FindingPattern {
   readonly key?: string;
   /** A part of the error message. */
   readonly error?: string;
+  /**
+   * The id of the failure, from the finding's `accept`. It keeps the entry from matching another assertion or another error, and
+   * changes when you edit the line of the assertion. Numbers in the message and the position in the file do not count.
+   */
+  readonly failure?: string;
 }
 
 /** A known finding: a whole cause, or a pattern. */
 export type AcceptedFinding = FindingCause | FindingPattern;
 
-/** One way to break the scenario, with the smallest schedule that does it. */
+/** One way to break one assertion of the scenario, with the smallest schedule that does it. */
 export interface Finding {
   /** The kind of problem. */
   readonly cause: FindingCause;
@@ -218,7 +233,7 @@ export interface Finding {
   readonly source: string | null;
   /** The relevant commands, replies and faults, one per line. */
   readonly story: readonly string[];
-  /** The usual fix for this cause. */
+  /** The usual fix for this cause. Empty if the run does not show what would help. */
   readonly remedy: string;
   /** Pass it as the option `replay` to run just this schedule. */
   readonly replay: string;

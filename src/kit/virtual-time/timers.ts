@@ -44,6 +44,10 @@ export class Timers {
   longestMs = 0;
   /** Called for the timers of the test runner, which stay real. */
   onRunnerTimer: ((resource: object, kind: RunnerTimer) => void) | undefined;
+  /** Called for each timer that is due. @returns true to hold it back until `fire` is called. */
+  delayer:
+    | ((timer: { resource: object; delayMs: number; site: string }, fire: () => void) => boolean)
+    | null = null;
   readonly #clock: ApplicationClock;
   readonly #inside: (run: () => void) => void;
   readonly #entries = new Map<object, Entry>();
@@ -121,7 +125,17 @@ export class Timers {
       const fire = (): void => {
         if (entry.queued === queued) this.#fire(entry);
       };
-      entry.context.runInAsyncScope(() => this.#inside(() => nextTurn(fire)));
+      const soon = (run: () => void): void =>
+        entry.context.runInAsyncScope(() => this.#inside(() => nextTurn(run)));
+      const { delayer } = this;
+      if (delayer === null) soon(fire);
+      else
+        soon(() => {
+          const { resource, timeout, sites } = entry;
+          if (entry.queued !== queued || timeout.isCleared) fire();
+          else if (!delayer({ resource, delayMs: timeout.delayMs, site: stackOf(sites) }, () => soon(fire)))
+            fire();
+        });
     }
     return count > 0;
   }

@@ -43,8 +43,12 @@ function Finding({ title, faults, steps, error, source, remedy, replay, accept }
             <pre>{source}</pre>
           </>
         )}
-        <h3>Remedy</h3>
-        <p>{remedy}</p>
+        {remedy !== '' && (
+          <>
+            <h3>Remedy</h3>
+            <p>{remedy}</p>
+          </>
+        )}
         <h3>Replay</h3>
         <pre>{replay}</pre>
         <h3>Accept</h3>

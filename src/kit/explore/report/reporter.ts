@@ -7,16 +7,15 @@ import { fromByteString } from '../../../server/resp/byte-string.js';
 import { writePageFile } from '../../report/page-file.js';
 import { reportFolderOf } from '../../report/reported.js';
 import { acceptText } from '../accept.js';
+import { diagnose } from '../diagnosis/diagnose.js';
 import { ExplorationFailure } from '../exploration-failure.js';
 import { targetsOf } from '../generate.js';
 import type { Plan } from '../plan.js';
 import { FAULT_KINDS, toReplay } from '../schedule.js';
 import { type Group, minimalSchedule } from '../shrink.js';
-import type { Exchange, Run, RunFailure } from '../trace.js';
+import { type Exchange, type Run, type RunFailure, subjectOf } from '../trace.js';
 import type { ExploreResult, Finding } from '../types.js';
-import { diagnose, subjectOf } from './diagnose.js';
 import { errorLines } from './error-text.js';
-import { remedyFor } from './remedies.js';
 import { type Step, stepsOf, storyLines } from './story.js';
 import { type Status, summaryOf } from './summary.js';
 
@@ -167,12 +166,15 @@ export class Reporter {
   }
 
   #findingOf({ run, count, patterns }: Group): Finding {
-    const diagnosis = diagnose(run);
-    const { cause, title, subject } = diagnosis;
-    const namesConnections =
+    const [found] = diagnose(run);
+    const { cause, title, subject, remedy } = found;
+    const steps = stepsOf(run, found, STORY_STEPS);
+    const isAboutOrder =
       cause === 'lost-watch' ||
       cause === 'race' ||
       run.schedule.faults.some(({ wait }) => wait !== undefined);
+    const namesConnections =
+      isAboutOrder && steps.some((step) => 'connection' in step && step.connection > 1);
     return {
       cause,
       title,
@@ -186,8 +188,8 @@ export class Reporter {
       }),
       error: run.failure?.error,
       source: this.#sourceOf(subject),
-      story: storyLines(stepsOf(run, subject, STORY_STEPS), namesConnections),
-      remedy: remedyFor(diagnosis, run, this.#plan.hasSentinels),
+      story: storyLines(steps, namesConnections),
+      remedy,
       replay: toReplay(minimalSchedule(run)),
       accept: patterns,
       schedules: count,
@@ -215,7 +217,7 @@ export class Reporter {
       title,
       faults: `${faults.map(({ kind }) => kind).join(' + ')}${others.length === 0 ? '' : `; also ${others.join(', ')}`}`,
       story,
-      steps: stepsOf(run, diagnose(run).subject, DIAGRAM_STEPS),
+      steps: stepsOf(run, diagnose(run)[0], DIAGRAM_STEPS),
       error: errorLines(run.failure as RunFailure, this.#plan.secrets),
       source: source === null ? null : escaped(source),
       remedy,
@@ -247,7 +249,7 @@ function sectionText(section: Section, index: number): string {
     ...story.map((line) => (line.startsWith('! ') ? line : `  ${line}`)),
     ...error.map((line, number) => (number === 0 ? line : `  ${line}`)),
     ...(source === null ? [] : [`Sent at: ${source}`]),
-    `Remedy: ${remedy}`,
+    ...(remedy === '' ? [] : [`Remedy: ${remedy}`]),
   ];
   return [
     `${index + 1}. ${title} (${faults})`,

@@ -1,7 +1,17 @@
 /** Picks the steps of a run that explain its failure. The message prints them, and the HTML report draws them. */
+
+import type { Difference } from '../diagnosis/evidence.js';
+import { historyOf } from '../diagnosis/history.js';
 import type { ExploreFaultKind } from '../schedule.js';
-import { type Exchange, isExchange, type Note, type Phase, type Run, sharesKey } from '../trace.js';
-import { subjectOf } from './diagnose.js';
+import {
+  type Exchange,
+  isExchange,
+  type Note,
+  type Phase,
+  type Run,
+  sharesKey,
+  subjectOf,
+} from '../trace.js';
 
 export interface CommandStep
   extends Pick<Exchange, 'text' | 'node' | 'reply' | 'lost' | 'isOnReplica' | 'isOnOldPrimary' | 'isLate'> {
@@ -25,13 +35,17 @@ export type Step = CommandStep | Note | { readonly omitted: number };
 const PRIMARY_NEWS = /^SENTINEL GET-\w+-ADDR-BY-NAME|^message on \+switch-master/;
 
 /** @param most the number of steps, unless the faults alone need more. */
-export function stepsOf(run: Run, subject: Exchange | null, most: number): Step[] {
+export function stepsOf(run: Run, found: Difference | null, most: number): Step[] {
   const faults = new Map(run.triggered.map(({ fault, exchange }) => [subjectOf(run, exchange), fault.kind]));
-  const focus = [...faults.keys(), ...(subject === null ? [] : [subject])];
+  const focus = [...faults.keys(), ...(found === null ? [] : [found.subject])];
   const entries = withoutNoise(run, focus);
-  const shown = mostRelevant(entries, focus, most);
+  const shown = mostRelevant(
+    entries,
+    focus.filter(({ role }) => role !== 'timer'),
+    most,
+  );
   const connections = new Map<number, number>();
-  const unanswered = new Map<string, Exchange>();
+  const { earlier } = historyOf(run);
   const steps: Step[] = [];
   let omitted = 0;
   for (const entry of entries) {
@@ -41,13 +55,10 @@ export function stepsOf(run: Run, subject: Exchange | null, most: number): Step[
       steps.push(entry);
       continue;
     }
-    const { text, node, reply, lost, phase, fingerprint, isOnReplica, isLate, errorCode } = entry;
-    const earlier = unanswered.get(fingerprint);
-    const isResent =
-      earlier?.phase === phase && (earlier.lost === null || earlier.connection !== entry.connection);
-    if (lost !== null || errorCode !== null || isLate) unanswered.set(fingerprint, entry);
-    else unanswered.delete(fingerprint);
+    const { text, node, reply, lost, phase, isOnReplica, isLate, errorCode } = entry;
     if (!shown.has(entry)) continue;
+    for (const { text: key, reason } of entry === found?.subject ? entry.missing : [])
+      if (reason === 'expired') steps.push({ note: `${key} has expired`, node });
     const connection = connections.get(entry.connection) ?? connections.size + 1;
     connections.set(entry.connection, connection);
     steps.push({
@@ -59,7 +70,7 @@ export function stepsOf(run: Run, subject: Exchange | null, most: number): Step[
       isOnReplica,
       isOnOldPrimary: entry.isOnOldPrimary,
       connection,
-      isResent: isResent && entry.role !== 'push',
+      isResent: earlier.has(entry),
       isLate,
       isPush: entry.role === 'push',
       isWaiting: entry.isPassive && entry.role !== 'push',
@@ -68,14 +79,17 @@ export function stepsOf(run: Run, subject: Exchange | null, most: number): Step[
       fault: faults.get(entry) ?? null,
     });
   }
-  return steps;
+  return found?.detail === undefined ? steps : [...steps, { note: found.detail, node: found.subject.node }];
 }
 
 /** A transaction is shown as its EXEC. Redirects of a client that merely tried a random node are left out. */
 function withoutNoise({ entries }: Run, focus: readonly Exchange[]): (Exchange | Note)[] {
   const misrouted = new Set<number>();
   return entries.filter((entry) => {
-    if (!isExchange(entry) || focus.includes(entry)) return true;
+    if (!isExchange(entry)) return true;
+    // A delayed timer has its notes.
+    if (entry.role === 'timer') return false;
+    if (focus.includes(entry)) return true;
     const { name, role, errorCode, id, connection } = entry;
     if (errorCode === 'MOVED' && role === 'queued') misrouted.add(connection);
     if (entry.isPassive && entry.reply === null && entry.lost === null) return false;
@@ -129,7 +143,8 @@ export function storyLines(steps: readonly Step[], namesConnections: boolean): s
 function outcomeOf(step: CommandStep): string {
   const { lost, reply, fault, isOnReplica, isError, isPartial } = step;
   const answer = step.isPush ? 'it' : 'the reply';
-  if (fault === 'silent-connection')
+  if (fault === 'app-crash') return '-> never sent';
+  if (fault === 'silent-connection' || fault === 'node-frozen')
     return `-> ${reply === null ? 'no reply' : `${reply}, but ${answer} is lost`}`;
   if (lost === 'request' && step.isWaiting) return '-> the connection closes';
   if (step.isLate) return `-> ${reply}, but ${answer} is delayed`;

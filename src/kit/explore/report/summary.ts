@@ -2,6 +2,12 @@
 import { counted } from '../../../base/words.js';
 import type { ExploreCoverage } from '../types.js';
 
+const NO_RACE = {
+  'nothing overlaps': 'No race was tried: no two tasks were under way at the same time.',
+  'needs slow-task':
+    "No race was tried: reorder needs concurrent commands on two connections. For tasks that share one, use faults: 'latest' with virtualTime: true.",
+};
+
 export interface Status {
   readonly runs: number;
   readonly commands: number;
@@ -10,6 +16,12 @@ export interface Status {
   readonly obstacle: string | null;
   /** The limit that ended the search. */
   readonly stoppedBy: string | null;
+  /** How many commands had more rivals than can be tried. */
+  readonly dropped: number;
+  /** Why no race was tried. Null: one was, or none was asked for or conceivable. */
+  readonly untriedRace: keyof typeof NO_RACE | null;
+  /** Describes a function passed to defer() that did not end. */
+  readonly stuckCleanup: string | null;
   readonly hasUnseenCommands: boolean;
   /** The virtual time of each run that only ran out of real time. */
   readonly slowRunsMs: readonly number[];
@@ -20,7 +32,18 @@ export function secondsText(ms: number): string {
 }
 
 export function summaryOf(
-  { runs, commands, coverage, obstacle, stoppedBy, hasUnseenCommands, slowRunsMs }: Status,
+  {
+    runs,
+    commands,
+    coverage,
+    obstacle,
+    stoppedBy,
+    dropped,
+    untriedRace,
+    stuckCleanup,
+    hasUnseenCommands,
+    slowRunsMs,
+  }: Status,
   seed: number,
   unconfirmed: readonly string[],
   accepted: readonly string[],
@@ -29,7 +52,12 @@ export function summaryOf(
   return [
     `Covered ${covered} of ${counted(schedules, 'fault schedule')} for ${counted(commands, 'command')} in ${counted(runs, 'run')}.`,
     schedules === 0 && 'None of the selected faults applies to these commands.',
-    notRun > 0 && `Stopped by ${stoppedBy} with ${notRun} left; the sample was chosen by seed ${seed}.`,
+    notRun > dropped &&
+      `Stopped by ${stoppedBy ?? 'maxRuns'} with ${notRun - dropped} left; the sample was chosen by seed ${seed}.`,
+    dropped > 0 &&
+      `For ${counted(dropped, 'task')}, so many commands could run first that some orders were left out.`,
+    untriedRace !== null && NO_RACE[untriedRace],
+    stuckCleanup,
     notTriggered > 0 &&
       `In ${notTriggered}, a fault never triggered${obstacle === null ? '' : ` (${obstacle})`}.`,
     hasUnseenCommands && 'No fault could hit the commands that a client sent after CLIENT REPLY.',

@@ -110,6 +110,23 @@ export function pushFacts(frame: ReplyFrame, secrets: Secrets): CommandFacts | n
   };
 }
 
+/** @param site the stack of its creation. */
+export function timerFacts(delayMs: number, site: string): CommandFacts {
+  const signatures = signaturesOf('TIMER', String(delayMs));
+  return {
+    name: 'TIMER',
+    text: `a timer of ${delayMs} ms`,
+    script: '',
+    fingerprint: hashOf([String(delayMs), site]),
+    signatures,
+    keys: [],
+    slot: null,
+    mayWrite: false,
+    usesScriptCache: false,
+    role: 'timer',
+  };
+}
+
 export function familyOf(name: string): string {
   return name.replace('EVALSHA', 'EVAL');
 }
@@ -127,8 +144,8 @@ function signaturesOf(family: string, script: string, key: ByteString = ''): str
   return [[family, script, prefix, masked], [family, script, prefix], [family]].map((parts) => hashOf(parts));
 }
 
-/** FNV-1a. Stored replay strings depend on it. */
-function hashOf(parts: readonly ByteString[]): string {
+/** FNV-1a. Stored replay strings and `accept` entries depend on it. */
+export function hashOf(parts: readonly ByteString[]): string {
   let hash = 0x811c9dc5;
   // One step past the end separates the parts.
   for (const part of parts)

@@ -40,6 +40,10 @@ export class Dispatcher {
   readonly held = new Set<InterceptedConnection>();
   /** Nodes at which a fault has closed a connection. */
   readonly interrupted = new Set<TestNode>();
+  /** New connections to these carry no data. */
+  readonly frozen = new Set<TestNode>();
+  /** New connections are accepted and then closed. */
+  closesNewConnections = false;
   readonly #handle: Deployment;
   readonly #recorder: Recorder;
   readonly #hooks: DispatchHooks;
@@ -76,7 +80,12 @@ export class Dispatcher {
     const owner: ConnectionOwner = {
       pump: handle.parts.pump,
       secrets,
-      arrival: () => ({ epoch: this.#epoch, follows: this.#lastRun, atMs: clock.nowMs() }),
+      arrival: () => ({
+        epoch: this.#epoch,
+        follows: this.#lastRun,
+        atMs: clock.nowMs(),
+        step: recorder.step,
+      }),
       onPush: hooks.onPush,
       onActivity: (connection) => {
         this.#active.add(connection);
@@ -88,6 +97,9 @@ export class Dispatcher {
       const connection = new InterceptedConnection(owner, ++count, node, transport, connect);
       connection.isReconnecting = this.interrupted.delete(node);
       this.connections.add(connection);
+      recorder.onOpened(connection);
+      if (this.frozen.has(node)) connection.silence();
+      if (this.closesNewConnections) this.disconnect(connection);
       this.#activity++;
       if (this.#waiters.size > 0) this.wake();
       return connection;
@@ -110,6 +122,12 @@ export class Dispatcher {
       });
       this.wake();
     });
+  }
+
+  /** Closes a connection as a fault. Its queued commands never run. */
+  disconnect(connection: InterceptedConnection): void {
+    this.interrupted.add(connection.node);
+    connection.end('end');
   }
 
   /** Ends a hold. The connection's command runs next. */
@@ -240,7 +258,7 @@ export class Dispatcher {
       this.hasUnseenCommands ||= connection.hidesCommands;
       if (connection.isOver) {
         this.connections.delete(connection);
-        for (const request of connection.close()) this.#recorder.lose(connection, request);
+        this.#recorder.onClosed(connection, connection.close(), this.#clock.nowMs());
       }
       if (connection.head === undefined) this.#active.delete(connection);
     }

@@ -1,26 +1,32 @@
 /** Carries out the faults of one schedule, each when its command arrives. */
 import type { ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { FAULTS } from '../faults.js';
 import {
+  ALL_COMMANDS,
+  type FailoverStage,
   failoverStageOf,
   idText,
   type MigrationStage,
   needsNewMaster,
   type PlannedFault,
+  type RestartStage,
 } from '../schedule.js';
-import { type CommandFacts, conflicts, type Exchange, sharesKey, type TriggeredFault } from '../trace.js';
+import { type CommandFacts, type Exchange, sharesKey, type TriggeredFault } from '../trace.js';
+import { type ActiveFault, ActiveFaults } from './active-faults.js';
+import { AppCrash } from './app-crash.js';
 import type { Dispatcher } from './dispatcher.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
-import { type Lasting, LastingFaults } from './lasting-faults.js';
-import { delayReply, type FaultTools, silence, startOutage, takeDown } from './long-faults.js';
+import type { LatePromises } from './late-promises.js';
+import { fillMemory, freeze, restartEmpty, restartInTurn } from './node-faults.js';
 import type { Recorder } from './recorder.js';
 import { killSentinel, startManualFailover } from './sentinel-faults.js';
 import type { Stage } from './stage.js';
+import { delayReply, type FaultTools, silence, startOutage, takeDown } from './timed-faults.js';
+import { holdCommand, holdTask } from './waits.js';
 
 /** A migration ends even if the client does not follow ASK. */
 const MAX_ASKS = 3;
-/** A held command is released even if other clients never stop sending. */
-const MAX_PASSING = 500;
 
 interface Hit extends TriggeredFault {
   readonly connection: InterceptedConnection;
@@ -28,6 +34,13 @@ interface Hit extends TriggeredFault {
 
 export class Injector {
   readonly triggered: TriggeredFault[] = [];
+  readonly appCrash: AppCrash;
+  /** Why a fault did not go as far as planned. */
+  gap: string | null = null;
+  /** A `reorder` has held a command back, and no rival has come. */
+  hasUnmetHold = false;
+  /** Set if a `slow-task` is planned at a reply. */
+  latePromises: LatePromises | null = null;
   /** Called before the client gets the reply to a target. */
   onReply: ((connection: InterceptedConnection, exchange: Exchange) => void) | undefined;
   readonly #planned: Map<string, PlannedFault>;
@@ -35,23 +48,25 @@ export class Injector {
   readonly #stage: Stage;
   readonly #recorder: Recorder;
   readonly #dispatcher: Dispatcher;
-  readonly #lasting: LastingFaults;
+  readonly #active: ActiveFaults;
   readonly #atReply = new Map<Exchange, () => void>();
   /** Whether the clients that a fault has disconnected are back. */
   readonly #reconnections: (() => boolean)[] = [];
 
-  constructor(faults: readonly PlannedFault[], tools: Omit<FaultTools, 'lasting'>) {
+  constructor(faults: readonly PlannedFault[], tools: Omit<FaultTools, 'active'>) {
     this.#planned = new Map(faults.map((fault) => [idText(fault.at), fault]));
     this.#stage = tools.stage;
     this.#recorder = tools.recorder;
     this.#dispatcher = tools.dispatcher;
-    this.#lasting = new LastingFaults(tools.dispatcher);
-    this.#tools = { ...tools, lasting: this.#lasting };
+    this.#active = new ActiveFaults(tools.dispatcher);
+    this.#tools = { ...tools, active: this.#active };
+    this.appCrash = new AppCrash(this.#tools);
   }
 
   /** Faults may happen from now on, also to connections that already wait. @returns undefined if there is nothing to wait for. */
   open(): Promise<unknown> | undefined {
     const jobs: (() => unknown)[] = [];
+    this.#recorder.keys.start();
     // Now, so that no command has to wait while it joins.
     if ([...this.#planned.values()].some(needsNewMaster)) jobs.push(() => this.#stage.newMaster());
     for (const connection of this.#dispatcher.connections) {
@@ -64,10 +79,10 @@ export class Injector {
 
   /** A command with a fault comes here twice: to start the fault, and to run. */
   onTarget(connection: InterceptedConnection, request: Request): void {
-    if (request.exchange === undefined) {
+    if (request.exchange === undefined && !this.appCrash.isRefusing) {
       const exchange = this.#recorder.identify(connection, request);
       const hit = this.#hitOf(connection, exchange);
-      this.#lasting.endWhere((lasting) => lasting.endsBefore?.(exchange));
+      this.#active.endWhere((fault) => fault.endsBefore?.(exchange));
       if (hit !== null) {
         void this.#dispatcher.exclusively(() => this.#start(hit));
         return;
@@ -86,28 +101,39 @@ export class Injector {
     if (connection.isMuted) exchange.lost = 'reply';
   }
 
+  /** @returns whether a fault has taken the timer, and will call `fire` later. */
+  onTimer(exchange: Exchange, fire: () => void): boolean {
+    const fault = exchange.id === null ? undefined : this.#planned.get(idText(exchange.id));
+    if (fault?.kind !== 'slow-task') return false;
+    this.#holdTask({ fault, exchange, overtakers: [] }, fire);
+    return true;
+  }
+
   send(connection: InterceptedConnection): void {
+    if (this.appCrash.isRefusing && connection.head?.facts.role !== 'housekeeping') {
+      this.appCrash.refuse(connection);
+      return;
+    }
     this.#recorder.send(connection, (exchange) => {
       this.#atReply.get(exchange)?.();
       if (exchange.id !== null) this.onReply?.(connection, exchange);
-      if (exchange.role !== 'housekeeping')
-        this.#lasting.endWhere((lasting) => lasting.endsAfter?.(exchange));
+      if (exchange.role !== 'housekeeping') this.#active.endWhere((fault) => fault.endsAfter?.(exchange));
     });
   }
 
   onIdle(): void {
-    this.#lasting.endWhere((lasting) => lasting.endsWhenIdle?.());
+    this.#active.endWhere((fault) => fault.endsWhenIdle?.());
   }
 
   /** A fault with a duration runs its course, even if the action has given up. */
   untilOver(): Promise<void> {
-    return this.#dispatcher.until(() => !this.#lasting.isAwaited);
+    return this.#dispatcher.until(() => !this.#active.isAwaited);
   }
 
   /** Call it in a job of the dispatcher. */
   async heal(): Promise<void> {
     this.#atReply.clear();
-    await this.#lasting.endNow('all');
+    await this.#active.endNow('all');
   }
 
   /** Assertions must not find a client in its backoff, or a subscriber that has not subscribed again yet. */
@@ -121,19 +147,32 @@ export class Injector {
   #hitOf(connection: InterceptedConnection, exchange: Exchange | null): Hit | null {
     if (exchange?.id == null) return null;
     const fault = this.#planned.get(idText(exchange.id));
-    return fault === undefined ? null : { fault, exchange, connection };
+    return fault === undefined ? null : { fault, exchange, connection, overtakers: [] };
   }
 
-  #expectReconnection({ fault: { kind }, exchange }: Hit): void {
+  #expectReconnection({ fault, exchange }: Hit): void {
     const { connections } = this.#dispatcher;
+    const { kind } = fault;
     const toData = (): InterceptedConnection[] =>
-      [...connections].filter(({ node }) => !this.#stage.isSentinel(node));
+      [...connections].filter(({ node, silenced }) => !this.#stage.isSentinel(node) && silenced === null);
     const subscribers = (): number => toData().filter(({ subscription }) => subscription !== null).length;
-    const before = subscribers();
-    const closesAll = kind === 'outage' || (kind === 'failover' && this.#stage.hasSentinels);
-    if (before > 0 && (exchange.isPassive || closesAll || kind === 'node-down'))
-      this.#reconnections.push(() => subscribers() >= before);
-    if (closesAll) this.#reconnections.push(() => toData().length > 0);
+    const workers = (): number => toData().filter(({ blocked }) => blocked !== null).length;
+    const [open, subscribed, blocked] = [toData().length, subscribers(), workers()];
+    const closesNode = kind === 'node-down' || kind === 'node-frozen';
+    const closesAll =
+      (FAULTS[kind].isOutage && !closesNode) ||
+      kind === 'empty-restart' ||
+      this.#failoverStageOf(fault) !== undefined;
+    if (subscribed > 0 && (exchange.isPassive || closesAll || closesNode))
+      this.#reconnections.push(() => subscribers() >= subscribed);
+    if (!closesAll) return;
+    this.#reconnections.push(() => toData().length > 0);
+    if (blocked > 0) this.#reconnections.push(() => workers() >= blocked || toData().length >= open);
+  }
+
+  #failoverStageOf(fault: PlannedFault): FailoverStage | undefined {
+    if (fault.kind !== 'failover') return undefined;
+    return failoverStageOf(fault) ?? this.#stage.topology.failoverStages[0];
   }
 
   #start(hit: Hit): Promise<void> | void {
@@ -144,9 +183,9 @@ export class Injector {
       case 'lost-request':
         this.#trigger(hit);
         if (exchange.isPassive) exchange.lost = 'request';
-        return this.#disconnect(connection);
+        return this.#dispatcher.disconnect(connection);
       case 'cut-reply':
-        return this.#loseReply(hit, () => this.#disconnect(connection));
+        return this.#loseReply(hit, () => this.#dispatcher.disconnect(connection));
       case 'late-reply':
         this.#atReply.set(exchange, () => {
           this.#trigger(hit);
@@ -157,11 +196,35 @@ export class Injector {
         this.#trigger(hit);
         return silence(this.#tools, connection);
       case 'outage':
-        return this.#takeAway(hit, () => startOutage(this.#tools, connection));
+        return this.#takeAway(hit, () => startOutage(this.#tools, connection, 'refused'));
+      case 'false-recovery':
+        return this.#takeAway(hit, () => startOutage(this.#tools, connection, 'closed'));
+      case 'rolling-restart':
+        return this.#takeAway(hit, () =>
+          restartInTurn(this.#tools, connection, fault.stage as RestartStage | undefined),
+        );
+      case 'node-frozen':
+        return this.#active
+          .endNow('on-nodes')
+          .then(() => freeze(this.#tools, connection))
+          .then(() => this.#trigger(hit));
+      case 'empty-restart':
+        return this.#takeAway(hit, () => this.#change(node, () => restartEmpty(this.#tools, node)));
+      case 'out-of-memory':
+        return this.#disrupt(hit, () => fillMemory(this.#tools, node, exchange));
+      case 'key-expiry':
+        return this.#expireKey(hit);
+      case 'slow-task':
+        return this.#delayContinuation(hit);
+      case 'app-crash':
+        this.#trigger(hit);
+        return this.appCrash
+          .start(connection)
+          .then(() => this.#recorder.lose(connection, connection.head as Request));
       case 'node-down':
         return this.#takeAway(hit, () => takeDown(this.#tools, connection));
       case 'lost-reply':
-        return this.#loseReply(hit, () => this.#disconnect(connection));
+        return this.#loseReply(hit, () => this.#dispatcher.disconnect(connection));
       case 'crash':
         return this.#loseReply(hit, () => this.#crash(node, 'before it replies'));
       case 'lost-write':
@@ -169,13 +232,15 @@ export class Injector {
       case 'stale-read':
         return this.#lag(hit);
       case 'reorder':
-        return this.#hold(hit, () => this.#trigger(hit));
+        return this.#reorder(hit);
       case 'sentinel-down':
         if (exchange.isPassive) exchange.lost = 'request';
         return killSentinel(this.#tools, connection).then(() => this.#trigger(hit));
-      case 'failover':
-        if (this.#stage.hasSentinels) return this.#failOverManually(hit);
+      case 'failover': {
+        const reached = this.#failoverStageOf(fault);
+        if (reached !== undefined) return this.#failOverManually(hit, reached);
         return this.#disrupt(hit, () => this.#stage.failover(node));
+      }
       case 'script-flush':
         return this.#disrupt(hit, () => this.#stage.flushScripts(node));
       case 'migration':
@@ -185,14 +250,14 @@ export class Injector {
       case 'stall':
         return this.#disrupt(hit, async () => {
           const note = await this.#stage.stall(exchange.name);
-          this.#hold(hit);
+          holdCommand(this.#tools, connection, hit);
           return note;
         });
     }
   }
 
-  #trigger({ fault, exchange }: Hit): void {
-    this.triggered.push({ fault, exchange });
+  #trigger({ fault, exchange, overtakers }: TriggeredFault): void {
+    this.triggered.push({ fault, exchange, overtakers });
   }
 
   async #disrupt(hit: Hit, change: () => Promise<string>): Promise<void> {
@@ -201,28 +266,23 @@ export class Injector {
   }
 
   async #takeAway(hit: Hit, start: () => unknown): Promise<void> {
-    await this.#lasting.endNow('on-nodes');
+    await this.#active.endNow('on-nodes');
     await start();
     if (hit.exchange.isPassive) hit.exchange.lost = 'request';
     this.#trigger(hit);
   }
 
-  async #failOverManually(hit: Hit): Promise<void> {
-    await this.#lasting.endNow('on-nodes');
-    await startManualFailover(this.#tools, failoverStageOf(hit.fault) ?? 'promoted');
+  async #failOverManually(hit: Hit, reached: FailoverStage): Promise<void> {
+    await this.#active.endNow('on-nodes');
+    await startManualFailover(this.#tools, reached);
     this.#trigger(hit);
   }
 
   /** @param change returns what it did. */
   async #change(node: TestNode, change: () => Promise<string>): Promise<void> {
-    await this.#lasting.endNow('on-nodes');
+    await this.#active.endNow('on-nodes');
     const expired = this.#stage.watchExpiry();
     this.#recorder.note(node, `${await change()}${expired()}`);
-  }
-
-  #disconnect(connection: InterceptedConnection): void {
-    this.#dispatcher.interrupted.add(connection.node);
-    connection.end('end');
   }
 
   #crash(node: TestNode, when: string, afterPromotion?: () => void): Promise<void> {
@@ -245,12 +305,12 @@ export class Injector {
 
   async #loseWrite(hit: Hit): Promise<void> {
     const { connection, exchange } = hit;
-    await this.#lasting.endNow('on-nodes');
+    await this.#active.endNow('on-nodes');
     const resume = this.#stage.pauseReplication(connection.node);
-    const paused: Lasting = { affectsNodes: true, endsAfter: (other) => other === exchange, end: resume };
-    this.#lasting.add(paused);
+    const paused: ActiveFault = { affectsNodes: true, endsAfter: (other) => other === exchange, end: resume };
+    this.#active.add(paused);
     this.#atReply.set(exchange, () => {
-      if (!exchange.wrote || !this.#lasting.forget(paused)) return;
+      if (!exchange.wrote || !this.#active.forget(paused)) return;
       this.#trigger(hit);
       void this.#dispatcher.exclusively(() =>
         this.#crash(connection.node, 'before that write is replicated', resume),
@@ -266,7 +326,7 @@ export class Injector {
     const resume = this.#stage.pauseReplication(node);
     this.#trigger(hit);
     this.#recorder.note(node, `the replicas of ${write.node} fall behind`);
-    this.#lasting.add({
+    this.#active.add({
       affectsNodes: true,
       endsBefore: ({ name, connection }) => name.startsWith('WAIT') && connection === write.connection,
       endsAfter: (read) =>
@@ -278,24 +338,50 @@ export class Injector {
     });
   }
 
-  #hold({ fault: { wait }, exchange, connection }: Hit, onOvertaken?: () => void): void {
-    if (wait === undefined) return;
-    let overtaken = 0;
-    let passed = 0;
-    const timer = this.#dispatcher.startTimer(wait.ms);
-    this.#dispatcher.held.add(connection);
-    this.#lasting.add({
-      affectsNodes: false,
-      endsAfter: (other) => {
-        if (conflicts(exchange, other) && ++overtaken === 1) onOvertaken?.();
-        return overtaken >= wait.commands || ++passed >= MAX_PASSING;
+  #reorder(hit: Hit): void {
+    this.hasUnmetHold = true;
+    holdCommand(this.#tools, hit.connection, hit, {
+      onOvertaken: () => {
+        this.hasUnmetHold = false;
+        this.#trigger(hit);
       },
-      endsWhenIdle: () => timer.isDue,
-      end: () => {
-        timer.cancel();
-        this.#dispatcher.release(connection);
+      onCutShort: () => {
+        this.gap ??= `more than ${ALL_COMMANDS} commands passed one that was held back`;
       },
     });
+  }
+
+  /** The reply is delivered on its own, so that the promise that it settles can be told from those of other replies. */
+  #delayContinuation(hit: Hit): void {
+    const { connection, exchange } = hit;
+    const { settle } = this.#tools.clock;
+    this.#atReply.set(exchange, () => {
+      connection.flush();
+      const release = connection.holdOutput();
+      void this.#dispatcher.exclusively(async () => {
+        await settle?.();
+        const resume = await this.latePromises?.hold(async () => {
+          release();
+          await settle?.();
+        });
+        if (resume == null) this.gap ??= 'slow-task cannot delay the callback of a client without promises';
+        else this.#holdTask(hit, resume);
+      });
+    });
+  }
+
+  #holdTask(hit: TriggeredFault, resume: () => void): void {
+    this.#trigger(hit);
+    holdTask(this.#tools, hit, resume);
+  }
+
+  #expireKey(hit: Hit): void {
+    const { fault, exchange } = hit;
+    this.#recorder.keys.plannedExpiry = {
+      exchange,
+      nthKey: fault.nthKey ?? 1,
+      onExpired: () => this.#trigger(hit),
+    };
   }
 
   async #migrate({ fault, exchange, connection }: Hit): Promise<string> {
@@ -303,7 +389,7 @@ export class Injector {
     if (finish === null) return note;
     let asks = 0;
     let isOver = false;
-    this.#lasting.add({
+    this.#active.add({
       affectsNodes: true,
       endsAfter: ({ slot, errorCode, name, role, isPipelined }) => {
         if (slot !== exchange.slot) return false;
@@ -319,7 +405,7 @@ export class Injector {
 
   async #partition({ connection }: Hit): Promise<string> {
     const { note, finish } = await this.#stage.partition(connection.node);
-    this.#lasting.add({
+    this.#active.add({
       affectsNodes: true,
       endsAfter: ({ isPipelined }) => !isPipelined,
       endsWhenIdle: () => true,

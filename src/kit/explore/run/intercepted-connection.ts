@@ -6,7 +6,7 @@ import { RequestDecoder } from '../../../server/resp/request-decoder.js';
 import type { ClientInput, ClientTransport } from '../../../server/virtual-network/client-link.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Secrets } from '../secrets.js';
-import type { CommandFacts, Exchange } from '../trace.js';
+import type { CommandFacts, ConnectionLife, Exchange } from '../trace.js';
 import { factsOf, pushFacts, transactionFacts } from './command-facts.js';
 
 /** After these, replies no longer correspond to commands. */
@@ -20,6 +20,8 @@ export interface Arrival {
   readonly epoch: number;
   readonly follows: Exchange | null;
   readonly atMs: number;
+  /** How many commands and timers had ended. */
+  readonly step: number;
 }
 
 export interface Request extends Arrival {
@@ -54,6 +56,9 @@ export class InterceptedConnection implements ClientInput {
   subscription: Request | null = null;
   /** It sent CLIENT REPLY, after which its commands pass unseen. */
   hidesCommands = false;
+  /** The side that closed it first. */
+  closedBy: 'client' | 'node' | null = null;
+  silenced: ConnectionLife['silence'] = null;
   readonly #owner: ConnectionOwner;
   readonly #client: ClientTransport;
   readonly #link: ClientInput;
@@ -70,7 +75,9 @@ export class InterceptedConnection implements ClientInput {
   #output = '';
   #outputHolds = 0;
   #cutsNextFrame = false;
-  #isSilent = false;
+  /** The node has seen WATCH or MULTI. */
+  #hasTransacted = false;
+  #repliesToDrop = 0;
   /** `ending`: input cannot be split into commands, and passes unchanged once the queue is empty. */
   #mode: 'intercepted' | 'ending' | 'transparent' = 'intercepted';
   #ending: 'end' | 'destroy' | 'reset' | null = null;
@@ -110,6 +117,11 @@ export class InterceptedConnection implements ClientInput {
     return this.#link.library;
   }
 
+  /** As the node knows the client. */
+  get address(): string {
+    return this.#client.remoteAddress;
+  }
+
   /** The command that can run next. */
   get head(): Request | undefined {
     return this.#inFlight === null && this.#ending === null ? this.#first : undefined;
@@ -128,7 +140,10 @@ export class InterceptedConnection implements ClientInput {
   }
 
   receive(chunk: Uint8Array): void {
-    if (this.#isSilent) return;
+    if (this.silenced !== null) {
+      this.silenced = 'used';
+      return;
+    }
     this.#unread.push(chunk);
     if (this.#mode === 'intercepted') this.#requests.push(chunk);
     while (this.#mode === 'intercepted') {
@@ -145,12 +160,14 @@ export class InterceptedConnection implements ClientInput {
   }
 
   onHalfClose(): boolean {
+    this.closedBy ??= 'client';
     this.#hasClientEnded = true;
     this.#owner.onActivity(this);
     return true;
   }
 
   onClosed(): void {
+    this.closedBy ??= 'client';
     this.#hasClientEnded = true;
     this.#hasClientLeft = true;
     this.#owner.onActivity(this);
@@ -163,8 +180,25 @@ export class InterceptedConnection implements ClientInput {
     this.#first = next;
     this.isReconnecting = false;
     if (facts.name === 'READONLY') this.readsFromReplica = true;
+    if (facts.name === 'QUIT') this.closedBy ??= 'client';
+    this.#hasTransacted ||= facts.name === 'WATCH' || facts.name === 'MULTI';
     this.#inFlight = { request, onReply };
     this.#forward(bytes);
+  }
+
+  /** Replies to the head in place of the node, which never sees it. */
+  answer(reply: string): void {
+    this.#first = this.#first?.next;
+    this.#output += reply;
+    if (this.#first === undefined) this.flush();
+    this.#owner.onActivity(this);
+  }
+
+  /** Ends its MULTI and WATCH on the node, unseen by the client. */
+  dropTransaction(): void {
+    if (!this.#hasTransacted || this.#inFlight !== null) return;
+    this.#repliesToDrop += 2;
+    this.#forward([Buffer.from('DISCARD\r\nUNWATCH\r\n')]);
   }
 
   /** The replies to a pipeline leave together. */
@@ -195,7 +229,7 @@ export class InterceptedConnection implements ClientInput {
   silence(): void {
     this.flush();
     this.isMuted = true;
-    this.#isSilent = true;
+    this.silenced = this.#first === undefined ? 'idle' : 'used';
     this.#first = undefined;
   }
 
@@ -208,6 +242,7 @@ export class InterceptedConnection implements ClientInput {
   /** Nothing more runs. The client finds out at close(). */
   end(how: 'end' | 'destroy' | 'reset'): void {
     this.#ending ??= how;
+    this.closedBy ??= 'node';
     this.#owner.onActivity(this);
   }
 
@@ -280,6 +315,10 @@ export class InterceptedConnection implements ClientInput {
   #onFrame(frame: ReplyFrame): void {
     const waiting = this.#inFlight;
     const isPush = frame[0]?.[0] === '>';
+    if (!isPush && this.#repliesToDrop > 0) {
+      this.#repliesToDrop--;
+      return;
+    }
     const push = waiting === null || isPush ? pushFacts(frame, this.#owner.secrets) : null;
     const isSubscribing = waiting?.request.facts.name.endsWith('SUBSCRIBE') === true;
     if (push !== null) this.#owner.onPush(this, push, frame);

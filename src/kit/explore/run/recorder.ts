@@ -2,31 +2,78 @@
 import { type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Secrets } from '../secrets.js';
-import { type CommandFacts, type Exchange, isExchange, type Note, type Phase } from '../trace.js';
-import { familyOf, replyText, waitingFacts } from './command-facts.js';
+import {
+  type CommandFacts,
+  type ConnectionLife,
+  type Exchange,
+  isExchange,
+  type Note,
+  type Phase,
+} from '../trace.js';
+import { familyOf, replyText, timerFacts, waitingFacts } from './command-facts.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
+import { KeyWatch } from './key-watch.js';
 import type { Stage } from './stage.js';
 
 /** Bounds the memory of a run that sends commands in an endless loop. */
 export const MAX_ENTRIES = 100_000;
 /** Setup and assertions only give context to a story. */
 const MAX_OUTSIDE = 200;
+const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
 
 export class Recorder {
   readonly entries: (Exchange | Note)[] = [];
+  readonly keys: KeyWatch;
   phase: Phase = 'before';
+  /** How many commands and timers have ended. */
+  step = 0;
+  /** When a node or a fault last closed a connection, or an outage ended, on the clients' clock. */
+  disruptedAtMs = 0;
   /** The last one that got a SENTINEL command. */
   lastAskedSentinel: TestNode | null = null;
   readonly #stage: Stage;
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
+  readonly #lives = new Map<InterceptedConnection, ConnectionLife>();
   readonly #counts = new Map<string, number>();
   readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
 
   constructor(stage: Stage, secrets: Secrets, known: readonly string[] | null) {
     this.#stage = stage;
     this.#secrets = secrets;
+    this.keys = new KeyWatch(stage, secrets);
     this.#known = known === null ? null : new Set(known);
+  }
+
+  /** As they are now. */
+  get connections(): ConnectionLife[] {
+    return [...this.#lives].map(([{ silenced }, life]) => ({ ...life, silence: silenced }));
+  }
+
+  onOpened(connection: InterceptedConnection): void {
+    if (this.#lives.size >= MAX_ENTRIES) return;
+    this.#lives.set(connection, {
+      number: connection.number,
+      isOnSentinel: this.#stage.isSentinel(connection.node),
+      isFromSetup: this.phase === 'before',
+      openedAt: this.entries.length,
+      closed: null,
+      waitedIn: null,
+      silence: null,
+    });
+  }
+
+  /** @param lost its commands that never ran. */
+  onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
+    const { closedBy, blocked, subscription } = connection;
+    const at = this.entries.length;
+    for (const request of lost) this.lose(connection, request);
+    const life = this.#lives.get(connection);
+    if (life?.closed !== null) return;
+    if (closedBy === 'node') this.disruptedAtMs = nowMs;
+    life.closed = { at, by: closedBy ?? 'node' };
+    const waiting = [blocked, lost[0]].find((request) => BLOCKS.test(request?.facts.name ?? ''));
+    life.waitedIn = (waiting ?? subscription)?.exchange ?? null;
   }
 
   #signatureOf({ signatures }: CommandFacts): string {
@@ -53,10 +100,14 @@ export class Recorder {
   adopt(connection: InterceptedConnection): Exchange | null {
     const blocked = connection.blocked?.exchange;
     const subscription = connection.subscription?.exchange;
-    const exchange = blocked ?? (subscription && { ...subscription, id: null, reply: null });
+    const exchange =
+      blocked ??
+      (subscription && { ...subscription, id: null, reply: null, endStep: Number.POSITIVE_INFINITY });
     if (exchange === undefined || exchange.id !== null || exchange.role !== 'command') return null;
     const index = this.entries.indexOf(exchange);
     if (index >= 0) this.entries.splice(index, 1);
+    for (const life of index < 0 ? [] : this.#lives.values())
+      if (life.openedAt > index) Object.assign(life, { openedAt: life.openedAt - 1 });
     Object.assign(exchange, waitingFacts(exchange), {
       phase: 'during',
       isPassive: true,
@@ -70,10 +121,30 @@ export class Recorder {
   /** @returns null outside of withFaults(). */
   push(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): Exchange | null {
     if (this.phase !== 'during' || this.#room.during <= 0) return null;
-    const request = { facts, bytes: [], isAsking: false, epoch: 0, follows: null, atMs: 0 };
-    const exchange = this.#exchangeOf(connection, request);
-    exchange.reply = replyText(frame, this.#secrets);
-    exchange.isAnsweredInside = true;
+    const request = { facts, bytes: [], isAsking: false, epoch: 0, follows: null, atMs: 0, step: this.step };
+    return this.#addEnded(this.#exchangeOf(connection, request), replyText(frame, this.#secrets));
+  }
+
+  /** A timer of the application is due. @param step when it was set. @returns null outside of withFaults(). */
+  timer(delayMs: number, site: string, atMs: number, step: number): Exchange | null {
+    if (this.phase !== 'during' || this.#room.during <= 0) return null;
+    const request = {
+      facts: timerFacts(delayMs, site),
+      bytes: [],
+      isAsking: false,
+      epoch: 0,
+      follows: null,
+      atMs,
+      step,
+    };
+    return this.#addEnded(
+      this.#exchangeOf({ number: 0, node: this.#stage.handle.nodes[0] as TestNode }, request),
+      '',
+    );
+  }
+
+  #addEnded(exchange: Exchange, reply: string): Exchange {
+    Object.assign(exchange, { reply, isAnsweredInside: true, endStep: ++this.step });
     this.#add(exchange);
     return this.#identify(exchange);
   }
@@ -98,7 +169,9 @@ export class Recorder {
     exchange.isOnOldPrimary = this.#stage.isOldPrimary(connection.node);
     if (exchange.name.startsWith('SENTINEL')) this.lastAskedSentinel = connection.node;
     const changes = this.#stage.changesOn(connection.node);
+    this.keys.follow(connection, exchange);
     connection.send((frame) => {
+      exchange.endStep = ++this.step;
       exchange.reply =
         isRecorded || exchange.isPassive
           ? this.#stage.withLabels(replyText(frame, this.#secrets), connection.node)
@@ -121,6 +194,10 @@ export class Recorder {
     this.entries.push({ note, node: this.#stage.labelOf(node) });
   }
 
+  noteAt({ node }: Exchange, note: string): void {
+    this.entries.push({ note, node });
+  }
+
   /** What was recorded so far turned out to be setup. */
   restart(): void {
     this.phase = 'before';
@@ -136,18 +213,21 @@ export class Recorder {
     return true;
   }
 
-  #exchangeOf({ number, node }: InterceptedConnection, request: Request): Exchange {
+  #exchangeOf({ number, node }: Pick<InterceptedConnection, 'number' | 'node'>, request: Request): Exchange {
     request.exchange ??= {
       phase: this.phase,
       connection: number,
       node: this.#stage.labelOf(node),
       isOnReplica: node.role === 'replica',
       isOnSentinel: this.#stage.isSentinel(node),
+      isInGroup: this.#stage.sentinels.length > 0,
       isOnOldPrimary: false,
       hasReplica: this.#stage.hasReplica(node.master ?? node),
-      isPassive: request.facts.role === 'push',
+      isPassive: request.facts.role === 'push' || request.facts.role === 'timer',
       follows: this.#room.during > 0 ? request.follows : null,
       arrivedAtMs: request.atMs,
+      startStep: request.step,
+      endStep: Number.POSITIVE_INFINITY,
       isPipelined: request.next !== undefined,
       id: null,
       reply: null,
@@ -157,6 +237,9 @@ export class Recorder {
       errorCode: null,
       wrote: false,
       lost: null,
+      calls: [],
+      keysWithTtl: 0,
+      missing: [],
       ...request.facts,
     };
     return request.exchange;

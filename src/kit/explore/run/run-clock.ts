@@ -5,15 +5,17 @@ import {
   startClientTimer,
   startCurrentTimer,
 } from '../../../server/io/natives.js';
-import type { Kit } from '../../testkit/kit.js';
 import { inside } from '../../virtual-time/context.js';
 import type { Scope } from '../../virtual-time/scope.js';
 import type { Plan } from '../plan.js';
+import type { Stage } from './stage.js';
 
 /** Real time is expensive. These cover several reconnects, and timeouts of about a second. */
 const IN_REAL_TIME = { outageMs: 2000, delayMs: 2000, reconnectMs: 3000 };
 /** These exceed the usual timeouts, and the 20 retries of ioredis 5. */
 const IN_SHARED_TIME = { outageMs: 20_000, delayMs: 12_000, reconnectMs: 10_000 };
+/** A smaller difference between two real clocks is rounding, or a busy machine. */
+const MIN_DRIFT_MS = 50;
 
 export interface RunClock {
   /** The nodes and the clients have one clock, which does not wait for real time. */
@@ -26,12 +28,15 @@ export interface RunClock {
   readonly settle: (() => Promise<void>) | null;
   /** Runs a change of the nodes, whose duration the clients do not see. */
   freeze(change: () => unknown): unknown;
+  /** Gives the nodes and the clients the same date again, after changes whose duration the clients did not see. */
+  catchUp(): void;
   nowMs(): number;
   after(delayMs: number, run: () => void): RealTimer;
 }
 
 /** @param scope null: the run is not in virtual time. */
-export function clockOf(plan: Plan, kit: Kit, scope: Scope | null): RunClock {
+export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock {
+  const kit = stage.handle.parts;
   // A run that is repeated in virtual time keeps the durations that it had in real time.
   const defaults = plan.virtualTime || plan.timers !== null ? IN_SHARED_TIME : IN_REAL_TIME;
   const durations = {
@@ -40,19 +45,33 @@ export function clockOf(plan: Plan, kit: Kit, scope: Scope | null): RunClock {
     delayMs: plan.delayForMs ?? defaults.delayMs,
     reconnectMs: defaults.reconnectMs,
   };
-  if (scope === null)
+  if (scope === null) {
+    const aheadMs = (): number => stage.handle.now() - currentNowMs();
+    let driftMs = 0;
     return {
       ...durations,
       settle: null,
-      freeze: (change) => change(),
+      freeze: async (change) => {
+        const beforeMs = aheadMs();
+        await change();
+        driftMs += aheadMs() - beforeMs;
+      },
+      // The real date cannot move, so the nodes go back to it. A manual clock never had it.
+      catchUp: () => {
+        const hasDate = kit.pump.mode !== 'manual' || plan.timers !== null;
+        // It runs inside freeze(), which subtracts this from the drift.
+        if (hasDate && driftMs >= MIN_DRIFT_MS) stage.setDateBack(driftMs);
+      },
       nowMs: currentNowMs,
       after: startCurrentTimer,
     };
+  }
   const { application } = scope;
   return {
     ...durations,
     settle: () => kit.time.settle(),
     freeze: (change) => scope.freeze(change),
+    catchUp: () => application.clock.catchUp(),
     nowMs: () => application.clock.monotonicMs,
     after: (delayMs, run) => inside(application, () => startClientTimer(delayMs, run)),
   };

@@ -1,25 +1,28 @@
 /** Runs a scenario once, on a new cluster, under one schedule. */
-import { invalid, show } from '../../../base/arguments.js';
-import { RedisTestClusterError } from '../../../base/error.js';
+import { escaped, invalid, show } from '../../../base/arguments.js';
 import type { TimersInStep } from '../../../server/io/fake-timers.js';
-import { type RealTimer, realNowMs, startRealTimer } from '../../../server/io/natives.js';
+import { isOwnTimer, realNowMs, startRealTimer } from '../../../server/io/natives.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { Application } from '../../virtual-time/application.js';
 import { inside } from '../../virtual-time/context.js';
 import { Scope } from '../../virtual-time/scope.js';
 import type { Plan } from '../plan.js';
-import type { ExploreFaultKind, Schedule } from '../schedule.js';
+import { secondsText } from '../report/summary.js';
+import type { Schedule } from '../schedule.js';
+import { entryIn, placeOf } from '../stack-frames.js';
 import type { Run, RunFailure } from '../trace.js';
 import type { ScenarioTools } from '../types.js';
+import { CodeOwner } from './code-owner.js';
 import { START_MARKER, STOP_MARKER } from './command-facts.js';
 import { Dispatcher } from './dispatcher.js';
+import { durationOf, startHangTimers } from './hang-timers.js';
 import { Injector } from './injector.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
+import { LatePromises } from './late-promises.js';
 import { Recorder } from './recorder.js';
 import { clockOf, type RunClock } from './run-clock.js';
 import { SourceLines } from './source-lines.js';
 import { Stage } from './stage.js';
-import { currentOwner, owningErrors } from './stray-errors.js';
 
 /** The code under test. */
 export interface Subject {
@@ -42,11 +45,8 @@ export interface RunOptions {
 /** Fake time per real millisecond at most, so that real I/O can still beat a faked timeout. */
 const FAKE_STEP_MS = 50;
 /** The cleanup of a failed run often waits for the very thing that is stuck. */
-const CLEANUP_AFTER_FAILURE_MS = 1000;
-/** A scenario that waits this much virtual time is taken to hang forever. */
-export const ENDLESS_MS = 300_000;
+const CLEANUP_AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
 const REAL_TIMEOUT_MS = 60_000;
-const LONGEST_TIMER_MS = 2 ** 31 - 2;
 
 /** With a fixed port, a client or worker that an earlier run started takes part in the latest one. */
 const latestRuns = new WeakMap<Plan, ScenarioRun>();
@@ -80,7 +80,11 @@ class ScenarioRun {
   readonly #recorder: Recorder;
   readonly #dispatcher: Dispatcher;
   readonly #injector: Injector;
-  readonly #cleanups: (() => unknown)[] = [];
+  readonly #owner = new CodeOwner(
+    (stray) => this.#onStray(stray),
+    () => this.#recorder.step,
+  );
+  readonly #cleanups: { readonly run: () => unknown; readonly site: { stack?: string } }[] = [];
   readonly #actionErrors = new Set<unknown>();
   #state: 'running' | 'cleaning' | 'over' = 'running';
   #failure: RunFailure | null = null;
@@ -99,9 +103,9 @@ class ScenarioRun {
     this.#handle = handle;
     this.#hasMarkers = schedule.hasMarkers;
     const { secrets, timers } = plan;
-    const clock = clockOf(plan, handle.parts, scope);
-    this.#clock = clock;
     const stage = new Stage(handle, plan);
+    const clock = clockOf(plan, stage, scope);
+    this.#clock = clock;
     this.#recorder = new Recorder(stage, secrets, schedule.known);
     this.#dispatcher = new Dispatcher(handle, schedule, this.#recorder, secrets, clock, {
       onTarget: (connection, request) => this.#injector.onTarget(connection, request),
@@ -126,10 +130,12 @@ class ScenarioRun {
     if (this.#plan.hasFixedPort) await this.#takeOverClients();
     this.#realTimeoutMs = realTimeoutMs ?? Math.max(REAL_TIMEOUT_MS, this.#plan.runTimeoutMs ?? 0);
     const sourceLines = locatesCommands === true ? this.#locateCommands() : null;
+    const stopSlowTasks = this.#allowSlowTasks();
     try {
       return await (this.#scope === null ? this.#run(timeoutMs) : this.#runInside(this.#scope, timeoutMs));
     } finally {
       sourceLines?.stop();
+      stopSlowTasks();
     }
   }
 
@@ -153,8 +159,30 @@ class ScenarioRun {
     await this.#dispatcher.settle();
   }
 
+  /** With a fixed port, clients from outside the scenario take part. */
+  get #isOwnCode(): boolean {
+    return this.#plan.hasFixedPort || this.#owner.isCurrent;
+  }
+
+  /** @returns a function that ends it. */
+  #allowSlowTasks(): () => void {
+    const timers = this.#scope?.application.timers;
+    if (timers === undefined || !this.#plan.kinds.includes('slow-task')) return () => undefined;
+    if (this.#schedule.faults.some(({ kind, at }) => kind === 'slow-task' && at.name !== 'TIMER'))
+      this.#injector.latePromises = new LatePromises(() => this.#isOwnCode);
+    timers.delayer = ({ resource, delayMs, site }, fire) => {
+      if (isOwnTimer(resource) || this.#recorder.phase !== 'during') return false;
+      const exchange = this.#recorder.timer(delayMs, site, this.#clock.nowMs(), this.#owner.stepOf(resource));
+      return exchange !== null && this.#injector.onTimer(exchange, fire);
+    };
+    return () => {
+      timers.delayer = null;
+      this.#injector.latePromises?.stop();
+    };
+  }
+
   #locateCommands(): SourceLines {
-    const sourceLines = new SourceLines(() => this.#plan.hasFixedPort || currentOwner() === this.#onStray);
+    const sourceLines = new SourceLines(() => this.#isOwnCode);
     this.#injector.onReply = (connection, exchange) => {
       if (this.#recorder.phase !== 'during') return;
       const release = connection.holdOutput();
@@ -163,18 +191,6 @@ class ScenarioRun {
       });
     };
     return sourceLines;
-  }
-
-  /** The time that the faults of the schedule take themselves, which does not count towards a hang. */
-  get #faultsMs(): number {
-    const { outageMs, delayMs, reconnectMs } = this.#clock;
-    const durations: Partial<Record<ExploreFaultKind, number>> = {
-      outage: outageMs + reconnectMs,
-      'node-down': outageMs + reconnectMs,
-      'late-reply': delayMs,
-      failover: this.#plan.hasSentinels ? outageMs + reconnectMs : 0,
-    };
-    return this.#schedule.faults.reduce((sum, { kind }) => sum + (durations[kind] ?? 0), 0);
   }
 
   async #run(timeoutMs: number): Promise<Run> {
@@ -190,18 +206,15 @@ class ScenarioRun {
       defer: (cleanup) => this.#defer(cleanup),
     };
     if (signal?.aborted !== true)
-      await this.#attempt('scenario', timeoutMs, () => this.#subject.run(this.#handle, tools));
+      await this.#attempt('scenario', timeoutMs, this.#owner, () => this.#subject.run(this.#handle, tools));
     const isWindowOpen = this.#windows > 0 && this.#failure === null && this.#obstacle === null;
     await this.#closeWindow();
     const entries = [...this.#recorder.entries];
 
-    this.#state = 'cleaning';
-    for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop())
-      await this.#attempt(
-        'cleanup',
-        (this.#failure ?? this.#obstacle) === null ? timeoutMs : CLEANUP_AFTER_FAILURE_MS,
-        cleanup,
-      );
+    const { connections, keys, disruptedAtMs } = this.#recorder;
+    const hadTimeToReconnect = this.#clock.nowMs() - disruptedAtMs >= this.#clock.reconnectMs;
+    const keysWithoutTtl = new Set(keys.keysWithoutTtl);
+    const stuckCleanup = await this.#cleanUp(timeoutMs);
     await this.#dispatcher.settle();
     this.#state = 'over';
     await driving;
@@ -211,7 +224,10 @@ class ScenarioRun {
     if (isWindowOpen && this.#schedule.faults.length === 0)
       invalid('explore()', 'the scenario returned before withFaults() had settled. Await it.');
 
-    const { triggered } = this.#injector;
+    const { triggered, hasUnmetHold, gap } = this.#injector;
+    // The delay alone broke it, as by a timeout of the client. That shows nothing about the order.
+    if (hasUnmetHold && this.#failure !== null)
+      this.#obstacle ??= 'the scenario failed while a command waited for another one that did not come';
     return {
       schedule: {
         ...this.#schedule,
@@ -221,60 +237,86 @@ class ScenarioRun {
       },
       entries,
       triggered,
+      connections,
+      keysWithoutTtl,
+      hadTimeToReconnect,
       failure: this.#obstacle === null ? this.#failure : null,
-      obstacle: this.#obstacle,
+      stuckCleanup,
+      baseline: null,
+      obstacle: this.#obstacle ?? (this.#failure === null ? gap : null),
       isAmbiguous: this.#dispatcher.isAmbiguous,
       hasUnseenCommands: this.#dispatcher.hasUnseenCommands,
       durationMs: nowMs() - startedAtMs,
     };
   }
 
-  /** Waits until the user's code ends, fails or times out. */
-  async #attempt(source: 'scenario' | 'cleanup', timeoutMs: number, code: () => unknown): Promise<void> {
-    const timers = this.#startHangTimers(source, timeoutMs);
-    await new Promise<void>((resolve) => {
-      this.#interrupt = resolve;
-      owningErrors(this.#onStray, async () => await code()).then(
-        () => resolve(),
-        (error: unknown) => {
-          this.#failure ??= { source: this.#actionErrors.has(error) ? 'action' : source, error };
-          resolve();
-        },
-      );
-    });
-    for (const timer of timers) timer.cancel();
+  /** @returns a sentence about the first cleanup that did not end. */
+  async #cleanUp(timeoutMs: number): Promise<string | null> {
+    this.#state = 'cleaning';
+    // A crashed application cleans nothing up, and its cleanup may wait for one of the timers that were dropped.
+    const { hasHappened: hasCrashed } = this.#injector.appCrash;
+    const failure = this.#failure;
+    let stuck: string | null = null;
+    for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop()) {
+      const isBroken = (this.#failure ?? this.#obstacle) !== null || hasCrashed;
+      const limitMs = isBroken
+        ? CLEANUP_AFTER_FAILURE_MS[this.#scope === null ? 'real' : 'virtual']
+        : timeoutMs;
+      const owner = this.#owner.newPart();
+      if (await this.#attempt('cleanup', limitMs, owner, cleanup.run)) continue;
+      if (this.#scope === null) owner.stopLater();
+      else owner.stop();
+      const site = entryIn(cleanup.site.stack);
+      stuck ??= `The cleanup passed to defer()${site === undefined ? '' : ` at ${escaped(placeOf(site))}`} did not finish within ${secondsText(limitMs)}, so its timers were dropped.`;
+    }
+    if (hasCrashed) this.#failure = failure;
+    // Code that never ends would go on in real time, and keep the process alive. Clients on a fixed port are needed again.
+    if (failure?.source === 'hang' && !this.#plan.hasFixedPort) this.#owner.stopLater();
+    return hasCrashed ? null : stuck;
   }
 
-  #startHangTimers(source: 'scenario' | 'cleanup', timeoutMs: number): RealTimer[] {
-    const what = source === 'scenario' ? 'The scenario' : 'A function passed to defer()';
-    const hang = (limit: string, details: Pick<RunFailure, 'needsMs'> = {}): void => {
-      const error = new RedisTestClusterError('TIMEOUT', `${what} did not finish within ${limit}`);
-      this.#fail({ source: 'hang', error, ...details });
+  /** Waits until the user's code ends, fails or times out. @returns false if it has timed out. */
+  async #attempt(
+    source: 'scenario' | 'cleanup',
+    timeoutMs: number,
+    owner: CodeOwner,
+    code: () => unknown,
+  ): Promise<boolean> {
+    let isInTime = true;
+    const limits = {
+      what: source === 'scenario' ? 'The scenario' : 'A function passed to defer()',
+      timeoutMs,
+      extraMs:
+        source === 'scenario' ? durationOf(this.#schedule.faults, this.#clock, this.#plan.topology) : 0,
+      realTimeoutMs: this.#realTimeoutMs,
     };
-    const delayMs = Math.min(timeoutMs + (source === 'scenario' ? this.#faultsMs : 0), LONGEST_TIMER_MS);
-    const scope = this.#scope;
-    if (scope === null) return [startRealTimer(delayMs, () => hang(`${timeoutMs} ms (runTimeout).`))];
-    const realMs = Math.min(this.#realTimeoutMs, LONGEST_TIMER_MS);
-    return [
-      startRealTimer(realMs, () => hang(`${realMs} ms of real time.\n${scope.describePending()}`)),
-      // In a microtask, so that this timer is not listed as pending.
-      this.#clock.after(delayMs, () =>
-        queueMicrotask(() =>
-          hang(
-            `${timeoutMs} ms of virtual time (runTimeout).\n${scope.describePending()}`,
-            timeoutMs >= ENDLESS_MS ? { needsMs: Number.POSITIVE_INFINITY } : {},
-          ),
-        ),
-      ),
-    ];
+    const timers = startHangTimers(limits, this.#clock, this.#scope, (failure) => {
+      isInTime = false;
+      this.#fail(failure);
+    });
+    await new Promise<void>((resolve) => {
+      this.#interrupt = resolve;
+      owner
+        .run(async () => await code())
+        .then(
+          () => resolve(),
+          (error: unknown) => {
+            this.#failure ??= { source: this.#actionErrors.has(error) ? 'action' : source, error };
+            resolve();
+          },
+        );
+    });
+    for (const timer of timers) timer.cancel();
+    return isInTime;
   }
 
   /** Closing a client rejects whatever it had in flight, which is no fault of the scenario. */
-  readonly #onStray = (stray: RunFailure): void => {
+  #onStray(stray: RunFailure): void {
     const latest = latestRuns.get(this.#plan) ?? this;
+    if (this.#injector.appCrash.isRefusing) return;
     if (this.#state === 'running') this.#fail(stray);
     else if (latest !== this && latest.#injector.triggered.length > 0) latest.#onStray(stray);
-  };
+  }
 
   #fail(failure: RunFailure): void {
     this.#failure ??= failure;
@@ -288,7 +330,7 @@ class ScenarioRun {
       Promise.resolve()
         .then(cleanup)
         .catch(() => undefined);
-    else this.#cleanups.push(cleanup);
+    else this.#cleanups.push({ run: cleanup, site: new Error('defer()') });
   }
 
   async #withFaults<T>(action: () => T): Promise<Awaited<T>> {
@@ -300,7 +342,8 @@ class ScenarioRun {
       await this.#dispatcher.settle();
       const opening = this.#state === 'running' ? this.#open() : undefined;
       if (opening !== undefined) await opening;
-      return await action();
+      if (!this.#schedule.faults.some(({ kind }) => kind === 'app-crash')) return await action();
+      return await this.#injector.appCrash.run(this.#owner.newPart(), action);
     } catch (error) {
       this.#actionErrors.add(error);
       throw error;
@@ -323,7 +366,13 @@ class ScenarioRun {
 
   async #closeWindow(): Promise<void> {
     await this.#dispatcher.exclusively(() => this.#heal());
+    await this.#catchUp();
     await this.#dispatcher.settle();
+  }
+
+  /** In a job of its own, because the time of a job counts when it has ended. */
+  async #catchUp(): Promise<void> {
+    if (this.#schedule.faults.length > 0) await this.#dispatcher.exclusively(() => this.#clock.catchUp());
   }
 
   async #heal(): Promise<void> {
@@ -336,7 +385,11 @@ class ScenarioRun {
     // The program continues when the nodes have healed, which can close this very connection.
     const release = isProgram && text === STOP_MARKER ? connection.holdOutput() : null;
     this.#injector.send(connection);
-    if (release !== null) void this.#dispatcher.exclusively(() => this.#heal().finally(release));
+    if (release !== null)
+      void this.#dispatcher
+        .exclusively(() => this.#heal())
+        .then(() => this.#catchUp())
+        .then(release);
     if (!isProgram || text !== START_MARKER) return;
     if (!this.#hasMarkers) this.#recorder.restart();
     this.#hasMarkers = true;
@@ -352,9 +405,9 @@ class ScenarioRun {
       await this.#dispatcher.exclusively(async () => {
         if (this.#handle.parts.pump.mode !== 'follow') await this.#handle.advance(stepMs);
         // Fake timers run their callbacks in the context of whoever advances them.
-        await owningErrors(this.#onStray, () => timers.advance(stepMs)).catch((error: unknown) =>
-          this.#onStray({ source: 'uncaughtException', error }),
-        );
+        await this.#owner
+          .run(() => timers.advance(stepMs))
+          .catch((error: unknown) => this.#onStray({ source: 'uncaughtException', error }));
       });
     }
   }

@@ -3,7 +3,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelGroup } from '../../topologies/sentinel/sentinel-group.js';
 import type { FailoverStage } from '../schedule.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import { type FaultTools, lastUntilHealthy } from './long-faults.js';
+import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
 
 /**
  * Sends SENTINEL FAILOVER and fast-forwards to the stage. From there the Sentinels go on by themselves, and the old primary
@@ -46,13 +46,13 @@ export async function startManualFailover(tools: FaultTools, reached: FailoverSt
  * has to ask again. One that died earlier comes back, or no quorum would be left. The port stays bound, as in a crash.
  */
 export async function killSentinel(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
-  const { stage, recorder, dispatcher, lasting } = tools;
+  const { stage, recorder, dispatcher, active } = tools;
   const { sentinels, parts } = stage.handle as SentinelGroup;
   const isOwn = stage.isSentinel(connection.node);
   const running = sentinels.filter(({ isRunning }) => isRunning);
   const wanted = isOwn ? connection.node : recorder.lastAskedSentinel;
   const victim = running.find((node) => node === wanted) ?? (running[0] as TestNode);
-  await lasting.endNow('on-nodes');
+  await active.endNow('on-nodes');
   for (const dead of sentinels.filter(({ isRunning }) => !isRunning)) {
     parts.pump.input(() => dead.instance.start());
     await stage.withoutAging(() => stage.waitFor('ok'));
@@ -63,6 +63,5 @@ export async function killSentinel(tools: FaultTools, connection: InterceptedCon
     victim,
     `${stage.labelOf(victim)} dies and stays down${isOwn ? '' : ', and the client has to reconnect'}`,
   );
-  dispatcher.interrupted.add(connection.node);
-  connection.end('end');
+  dispatcher.disconnect(connection);
 }

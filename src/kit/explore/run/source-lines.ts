@@ -2,27 +2,17 @@
  * Finds the line that sent a command, for any client that returns promises. Replies are delivered one at a time; the promises
  * that a reply settles were created by the call that sent its command, so the stack of their creation has the line.
  */
-import { dirname, isAbsolute, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promiseHooks } from 'node:v8';
 import { nextLoopTurn } from '../../../server/io/natives.js';
+import { callersIn, placeOf } from '../stack-frames.js';
 
 const STACK_FRAMES = 50;
 /** A reply reaches a client in this process within this many turns of the event loop. */
 const DELIVERY_TURNS = 3;
-const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
-const PACKAGE = /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 
 interface Site {
   readonly number: number;
   stack?: string;
-}
-
-interface Frame {
-  readonly file: string;
-  readonly line: string;
-  /** Null: the user's own code. */
-  readonly library: string | null;
 }
 
 export class SourceLines {
@@ -71,30 +61,10 @@ export class SourceLines {
     const frame =
       frames.find(({ library }) => library === null) ??
       frames.find(({ library }) => library !== frames[0]?.library);
-    if (frame === undefined) return null;
-    const file = relative(process.cwd(), frame.file);
-    return `${file.startsWith('..') ? frame.file : file}:${frame.line}`;
+    return frame === undefined ? null : placeOf(frame);
   }
 
   stop(): void {
     this.#stop();
   }
-}
-
-/** The frames above the first one of this package, where the scenario or its action was called. */
-function callersIn(stack: unknown): Frame[] {
-  const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');
-  const frames = framesOf(stack);
-  const own = frames.findIndex(({ file }) => dirname(file) === ownFolder);
-  return own < 0 ? frames : frames.slice(0, own);
-}
-
-function framesOf(stack: unknown): Frame[] {
-  return String(stack)
-    .split('\n')
-    .flatMap((text) => {
-      const [, place = '', line = ''] = FRAME.exec(text) ?? [];
-      const file = place.startsWith('file:///') ? fileURLToPath(place) : place;
-      return isAbsolute(file) ? { file, line, library: PACKAGE.exec(file)?.[1] ?? null } : [];
-    });
 }

@@ -1,13 +1,15 @@
 /** What faults do to the nodes of a deployment. Each change returns a sentence for the story. */
 import { broadcastPong } from '../../../server/cluster/bus/broadcast.js';
+import type { Database } from '../../../server/keyspace/database.js';
+import { HashValue } from '../../../server/keyspace/values/hash-value.js';
 import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { HealthCondition } from '../../testkit/topology.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
-import type { SentinelGroup } from '../../topologies/sentinel/sentinel-group.js';
 import type { Plan } from '../plan.js';
 import type { MigrationStage } from '../schedule.js';
+import type { ExploredTopology } from '../topologies.js';
 import type { CommandFacts } from '../trace.js';
 import { wordText } from './command-facts.js';
 
@@ -35,8 +37,17 @@ export class Stage {
     return this.handle.problem('ok') === null;
   }
 
-  get hasSentinels(): boolean {
-    return this.#plan.hasSentinels;
+  get sentinels(): readonly TestNode[] {
+    return this.topology.sentinelsOf(this.handle);
+  }
+
+  get topology(): ExploredTopology {
+    return this.#plan.topology;
+  }
+
+  /** Unlike now() of the handle, it can be read while a node runs a command. */
+  get nodesNowMs(): number {
+    return this.handle.parts.pump.clock.nowMs();
   }
 
   hasReplica(master: TestNode): boolean {
@@ -44,7 +55,7 @@ export class Stage {
   }
 
   isSentinel(node: TestNode): boolean {
-    return this.#sentinels.includes(node);
+    return this.sentinels.includes(node);
   }
 
   isOldPrimary(node: TestNode): boolean {
@@ -52,7 +63,7 @@ export class Stage {
   }
 
   labelOf(node: TestNode): string {
-    const index = this.#sentinels.indexOf(node);
+    const index = this.sentinels.indexOf(node);
     return index < 0 ? `node ${this.handle.nodes.indexOf(node) + 1}` : `Sentinel ${index + 1}`;
   }
 
@@ -69,7 +80,7 @@ export class Stage {
   }
 
   serves(node: TestNode, slot: number | null, asReplica: boolean): boolean {
-    if (slot === null || !this.#plan.topology.hasSlots) return true;
+    if (slot === null || !this.topology.facts.hasClusterMode) return true;
     const { slots } = (asReplica ? node.master : null) ?? node;
     return slots.some(([first, last]) => first <= slot && slot <= last);
   }
@@ -82,7 +93,7 @@ export class Stage {
   /** @returns a function that names the keys that have expired since, as the end of a sentence. */
   watchExpiry(): () => string {
     const startMs = this.handle.now();
-    const expiries = this.#expiries();
+    const expiries = this.expiries();
     return () => {
       const nowMs = this.handle.now();
       const expired = expiries.filter(({ atMs }) => atMs > startMs && atMs <= nowMs);
@@ -94,7 +105,7 @@ export class Stage {
   }
 
   async failover(node: TestNode): Promise<string> {
-    const { promoted, demoted } = await this.#plan.topology.promote(this.handle, node, 'graceful');
+    const { promoted, demoted } = await this.topology.promote(this.handle, node, 'graceful');
     // Its next heartbeats come now instead of within seconds, during which short TTLs would expire.
     const { process } = demoted;
     const state = process.node.cluster?.state;
@@ -111,7 +122,7 @@ export class Stage {
    */
   crash(node: TestNode, when: string, afterPromotion?: () => void): Promise<string> {
     const crash = (): Promise<string> => this.#crash(node, when, afterPromotion);
-    return this.#plan.hasSentinels ? this.withoutAging(crash) : crash();
+    return this.topology.promotesSlowly ? this.withoutAging(crash) : crash();
   }
 
   async #crash(node: TestNode, when: string, afterPromotion?: () => void): Promise<string> {
@@ -122,9 +133,8 @@ export class Stage {
     if (!hasReplica) node.instance.saveData();
     pump.input(() => node.instance.kill());
     if (hasReplica) {
-      const { promoted } = await this.#plan.topology.promote(this.handle, node, 'force');
-      const label = this.labelOf(promoted);
-      outcome = this.#plan.hasSentinels ? `the Sentinels promote ${label}` : `${label} takes over`;
+      const { promoted } = await this.topology.promote(this.handle, node, 'force');
+      outcome = this.topology.promotionText(this.labelOf(promoted));
     }
     afterPromotion?.();
     if (!node.isRunning) pump.input(() => node.instance.start());
@@ -132,26 +142,24 @@ export class Stage {
     return `${this.labelOf(node)} crashes ${when}; ${outcome}`;
   }
 
-  /** `finish` waits for the election, and returns null if the node was a replica. */
-  async takeDown(node: TestNode): Promise<{ readonly note: string; finish(): Promise<string | null> }> {
+  /** Call it when the node fails. @returns a function that waits for the election, and returns null if the node was a replica. */
+  watchElection(node: TestNode): () => Promise<string | null> {
     const candidates = node.role === 'master' ? node.replicas : [];
-    await this.handle.advance(0);
-    await node.kill();
-    const diedAtMs = this.handle.now();
-    return {
-      note: `${this.labelOf(node)} dies and stays down`,
-      finish: async () => {
-        await this.waitFor('ok');
-        const elected = candidates.find(({ role }) => role === 'master');
-        const seconds = Math.round((this.handle.now() - diedAtMs) / 1000);
-        return elected === undefined ? null : `${this.labelOf(elected)} is elected after ${seconds} s`;
-      },
+    const failedAtMs = this.handle.now();
+    const expired = this.watchExpiry();
+    return async () => {
+      await this.waitFor('ok');
+      const elected = candidates.find(({ role }) => role === 'master');
+      const seconds = Math.round((this.handle.now() - failedAtMs) / 1000);
+      return elected === undefined
+        ? null
+        : `${this.labelOf(elected)} is elected after ${seconds} s${expired()}`;
     };
   }
 
   /** Closes the client ports of all nodes. @returns a function that opens them again. */
   refuseClients(): () => Promise<unknown> {
-    const all = [...this.handle.nodes, ...this.#sentinels].map(({ ports }) => ports);
+    const all = [...this.handle.nodes, ...this.sentinels].map(({ ports }) => ports);
     for (const ports of all) ports.refuseClients();
     return () => Promise.all(all.map((ports) => ports.admitClients()));
   }
@@ -197,7 +205,7 @@ export class Stage {
     const nowMs = this.handle.now();
     const ms =
       stallForMs ??
-      this.#expiries()
+      this.expiries()
         .map(({ atMs }) => atMs - nowMs)
         .filter((ttl) => ttl <= LONGEST_LEASE_MS)
         .reduce((longest, ttl) => Math.max(longest, 1000 * (Math.ceil(ttl / 1000) + 1)), SHORTEST_STALL_MS);
@@ -259,23 +267,44 @@ export class Stage {
 
   async waitFor(condition: HealthCondition | (() => boolean)): Promise<void> {
     await this.handle.waitFor(condition, {
-      timeout: PATIENCE_MS + this.#plan.topology.recoveryMs(this.handle),
+      timeout: PATIENCE_MS + this.topology.recoveryMs(this.handle),
     });
   }
 
-  get #sentinels(): readonly TestNode[] {
-    return this.#plan.hasSentinels ? (this.handle as SentinelGroup).parts.topology.sentinels : [];
+  /** Sets the date of the nodes back. What is left of each TTL stays the same. */
+  setDateBack(byMs: number): void {
+    const { pump } = this.handle.parts;
+    pump.input(() => {
+      for (const { process } of this.handle.nodes.filter(({ isRunning }) => isRunning))
+        for (const database of process.node.keyspace.databases) moveDeadlines(database, -byMs);
+      pump.shift(-byMs);
+    });
   }
 
-  #expiries(): { readonly key: ByteString; readonly atMs: number }[] {
+  /** The keys of the masters that have a TTL. */
+  expiries(): { readonly database: Database; readonly key: ByteString; readonly atMs: number }[] {
     return this.handle.parts.nodes.masters
       .flatMap(({ process }) => process.node.keyspace.databases)
       .filter(({ expiringCount }) => expiringCount > 0)
       .flatMap((database) =>
         [...database.keys()].flatMap((key) => {
           const atMs = database.expiresAtMs(key);
-          return atMs === null ? [] : [{ key, atMs }];
+          return atMs === null ? [] : [{ database, key, atMs }];
         }),
       );
+  }
+}
+
+function moveDeadlines(database: Database, byMs: number): void {
+  if (database.expiringCount === 0 && database.expiringHashCount === 0) return;
+  for (const [key, value] of [...database.entries()]) {
+    const atMs = database.expiresAtMs(key);
+    if (atMs !== null) database.setExpiry(key, atMs + byMs);
+    if (!(value instanceof HashValue) || value.expiringCount === 0) continue;
+    for (const field of value.fieldList()) {
+      const fieldAtMs = value.expiryOf(field);
+      if (fieldAtMs !== null) value.loadExpiry(field, Number(fieldAtMs) + byMs);
+    }
+    database.replaceValue(key, value);
   }
 }

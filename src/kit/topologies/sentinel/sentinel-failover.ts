@@ -34,6 +34,11 @@ interface Plan {
   readonly limitMs: number;
 }
 
+/** How long the Sentinels may take to replace a primary that has failed. */
+export function electionLimitMs(downAfterMs: number, failoverTimeoutMs: number): number {
+  return downAfterMs + TIMEOUTS_TO_WAIT * failoverTimeoutMs;
+}
+
 export async function failOver(
   kit: GroupKit,
   options: SentinelFailoverOptions,
@@ -102,7 +107,7 @@ function planOf(
   if (mode === 'graceful' && (demoted.state !== 'running' || oldMaster === 'partitioned'))
     invalid(CALL, "a graceful failover needs a running primary that can be reached. Use mode: 'force'.");
   const downAfterMs = Math.max(...views.map((view) => view.downAfterMs));
-  const limitMs = TILT_MS + downAfterMs + TIMEOUTS_TO_WAIT * shape.failoverTimeoutMs;
+  const limitMs = TILT_MS + electionLimitMs(downAfterMs, shape.failoverTimeoutMs);
   return { demoted, candidates, watching, limitMs };
 }
 

@@ -1,9 +1,9 @@
 /** Faults that take time on the client's clock, so that its timeouts fire and its retries run out. */
 import { secondsText } from '../report/summary.js';
 import type { Exchange } from '../trace.js';
+import type { ActiveFaults } from './active-faults.js';
 import type { Dispatcher } from './dispatcher.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import type { LastingFaults } from './lasting-faults.js';
 import type { Recorder } from './recorder.js';
 import type { RunClock } from './run-clock.js';
 import type { Stage } from './stage.js';
@@ -15,31 +15,39 @@ export interface FaultTools {
   readonly stage: Stage;
   readonly recorder: Recorder;
   readonly dispatcher: Dispatcher;
-  readonly lasting: LastingFaults;
+  readonly active: ActiveFaults;
   readonly clock: RunClock;
 }
 
-/** Every client connection closes, and no node accepts a new one. The nodes keep running and keep their data. */
-export function startOutage(tools: FaultTools, { node }: InterceptedConnection): void {
-  const { stage, recorder, dispatcher, lasting, clock } = tools;
-  const admitClients = stage.refuseClients();
+/**
+ * Every client connection closes, and no node serves a new one. The nodes keep running and keep their data.
+ * @param how `closed`: a proxy in front of the nodes still accepts connections.
+ */
+export function startOutage(
+  tools: FaultTools,
+  { node }: InterceptedConnection,
+  how: 'refused' | 'closed',
+): void {
+  const { stage, recorder, dispatcher, active, clock } = tools;
+  const admitClients = how === 'refused' ? stage.refuseClients() : null;
   const expired = stage.watchExpiry();
-  for (const connection of dispatcher.connections) {
-    dispatcher.interrupted.add(connection.node);
-    connection.end('end');
-  }
+  dispatcher.closesNewConnections = how === 'closed';
+  for (const connection of dispatcher.connections) dispatcher.disconnect(connection);
+  const fate = how === 'refused' ? 'refused' : 'accepted and closed again';
   recorder.note(
     node,
-    `outage: connections close, and new ones are refused for ${secondsText(clock.outageMs)}`,
+    `outage: connections close, and new ones are ${fate} for ${secondsText(clock.outageMs)}`,
   );
   const timer = dispatcher.startTimer(clock.outageMs);
-  lasting.add({
+  active.add({
     affectsNodes: true,
     isAwaited: true,
     endsWhenIdle: () => timer.isDue,
     end: async () => {
       timer.cancel();
-      await admitClients();
+      dispatcher.closesNewConnections = false;
+      recorder.disruptedAtMs = clock.nowMs();
+      await admitClients?.();
       recorder.note(node, `the outage ends${expired()}`);
     },
   });
@@ -47,13 +55,13 @@ export function startOutage(tools: FaultTools, { node }: InterceptedConnection):
 
 /** Call it before the reply is passed on. Later commands of the connection still run, and their replies wait too. */
 export function delayReply(tools: FaultTools, connection: InterceptedConnection, exchange: Exchange): void {
-  const { stage, recorder, dispatcher, lasting, clock } = tools;
+  const { stage, recorder, dispatcher, active, clock } = tools;
   const release = connection.holdOutput();
   const expired = stage.watchExpiry();
   const timer = dispatcher.startTimer(clock.delayMs);
   const isOver = (): boolean => timer.isDue || !dispatcher.connections.has(connection);
   exchange.isLate = true;
-  lasting.add({
+  active.add({
     affectsNodes: false,
     isAwaited: true,
     endsAfter: isOver,
@@ -72,23 +80,24 @@ export function delayReply(tools: FaultTools, connection: InterceptedConnection,
 }
 
 /** A half-open connection: nothing passes in either direction until withFaults() settles. New connections work. */
-export function silence({ recorder, lasting }: FaultTools, connection: InterceptedConnection): void {
+export function silence({ recorder, active }: FaultTools, connection: InterceptedConnection): void {
   const { head, node } = connection;
   recorder.note(node, 'a connection stays open, but no longer carries data');
   if (head !== undefined) recorder.lose(connection, head);
   connection.silence();
-  lasting.add({ affectsNodes: false, end: () => connection.end('end') });
+  active.add({ affectsNodes: false, end: () => connection.end('end') });
 }
 
 /** The node stays down for the rest of the run. */
 export async function takeDown(tools: FaultTools, { node }: InterceptedConnection): Promise<void> {
   const { stage, recorder } = tools;
-  const expired = stage.watchExpiry();
-  const { note, finish } = await stage.takeDown(node);
-  recorder.note(node, note);
+  await stage.handle.advance(0);
+  const untilReplaced = stage.watchElection(node);
+  await node.kill();
+  recorder.note(node, `${stage.labelOf(node)} dies and stays down`);
   lastUntilHealthy(tools, { isAwaited: true }, async () => {
-    const outcome = await finish();
-    if (outcome !== null) recorder.note(node, `${outcome}${expired()}`);
+    const outcome = await untilReplaced();
+    if (outcome !== null) recorder.note(node, outcome);
   });
 }
 
@@ -97,7 +106,7 @@ export async function takeDown(tools: FaultTools, { node }: InterceptedConnectio
  * an outage, and then `fastForward` does the rest.
  */
 export function lastUntilHealthy(
-  { stage, dispatcher, lasting, clock }: FaultTools,
+  { stage, recorder, dispatcher, active, clock }: FaultTools,
   { isAwaited }: { readonly isAwaited: boolean },
   fastForward: () => Promise<void>,
 ): void {
@@ -108,13 +117,14 @@ export function lastUntilHealthy(
     if (timer.isDue && clock.isShared) timer = dispatcher.startTimer(intervalMs);
     return timer.isDue;
   };
-  lasting.add({
+  active.add({
     affectsNodes: true,
     isAwaited,
     endsAfter: isOver,
     endsWhenIdle: isOver,
     end: () => {
       timer.cancel();
+      recorder.disruptedAtMs = clock.nowMs();
       return fastForward();
     },
   });

@@ -2,7 +2,7 @@
 import type { Exchange } from '../trace.js';
 import type { Dispatcher } from './dispatcher.js';
 
-export interface Lasting {
+export interface ActiveFault {
   /** It must end before the topology changes again. */
   readonly affectsNodes: boolean;
   /** withFaults() does not settle before it has ended on its own. */
@@ -13,9 +13,9 @@ export interface Lasting {
   end(): unknown;
 }
 
-export class LastingFaults {
+export class ActiveFaults {
   readonly #dispatcher: Dispatcher;
-  readonly #faults = new Set<Lasting>();
+  readonly #faults = new Set<ActiveFault>();
 
   constructor(dispatcher: Dispatcher) {
     this.#dispatcher = dispatcher;
@@ -25,27 +25,27 @@ export class LastingFaults {
     return [...this.#faults].some(({ isAwaited }) => isAwaited === true);
   }
 
-  add(lasting: Lasting): void {
-    this.#faults.add(lasting);
+  add(fault: ActiveFault): void {
+    this.#faults.add(fault);
   }
 
   /** Removes it without calling end(). @returns whether it was active. */
-  forget(lasting: Lasting): boolean {
-    return this.#faults.delete(lasting);
+  forget(fault: ActiveFault): boolean {
+    return this.#faults.delete(fault);
   }
 
   /** They end before the next command runs. */
-  endWhere(isOver: (lasting: Lasting) => boolean | undefined): void {
-    for (const lasting of this.#faults)
-      if (isOver(lasting) === true) void this.#dispatcher.exclusively(() => this.#end(lasting));
+  endWhere(isOver: (fault: ActiveFault) => boolean | undefined): void {
+    for (const fault of this.#faults)
+      if (isOver(fault) === true) void this.#dispatcher.exclusively(() => this.#end(fault));
   }
 
   /** Call it in a job of the dispatcher. */
   async endNow(which: 'all' | 'on-nodes'): Promise<void> {
-    for (const lasting of this.#faults) if (which === 'all' || lasting.affectsNodes) await this.#end(lasting);
+    for (const fault of this.#faults) if (which === 'all' || fault.affectsNodes) await this.#end(fault);
   }
 
-  async #end(lasting: Lasting): Promise<void> {
-    if (this.#faults.delete(lasting)) await lasting.end();
+  async #end(fault: ActiveFault): Promise<void> {
+    if (this.#faults.delete(fault)) await fault.end();
   }
 }

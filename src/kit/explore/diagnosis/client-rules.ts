@@ -1,0 +1,219 @@
+/** Failures that point at a client: an error that came from it, a connection that it kept, or one that it never opened again. */
+import { isAssertion } from '../failure-id.js';
+import { FAULTS } from '../faults.js';
+import { secondsText } from '../report/summary.js';
+import { needsNewMaster } from '../schedule.js';
+import { type ConnectionLife, type Exchange, isExchange, type Run } from '../trace.js';
+import { type Difference, difference, type Evidence, faultText } from './evidence.js';
+import { hasRun, isRefused } from './history.js';
+import { REMEDIES } from './remedies.js';
+
+const TIMED_OUT = /time[ds]?[ -]?out/i;
+const CONNECTION_ERROR = /connection|socket|ECONN|EPIPE|abort|closed|offline/i;
+const GAVE_UP = /sentinel|retries|redirections|slots cache|all the root nodes|all startup nodes/i;
+/** The client will not connect again. */
+const ENDED = /(?:connection|client) is closed/i;
+
+/** The failure itself says what went wrong. Each rule returns what it can prove, the most specific first. */
+export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
+  unhandled,
+  slowRecovery,
+  quotedReply,
+  parserError,
+  (evidence) => [...keptSilentConnection(evidence), ...timedOut(evidence)],
+  neverReconnected,
+  errorReachedCaller,
+];
+
+function isClientError({ failure, message }: Evidence, pattern: RegExp): boolean {
+  const { name } = Object(failure.error) as Partial<Error>;
+  return failure.source !== 'hang' && !isAssertion(failure.error) && pattern.test(`${name} ${message}`);
+}
+
+function unhandled({ failure, last }: Evidence): Difference[] {
+  if (failure.source !== 'unhandledRejection' && failure.source !== 'uncaughtException') return [];
+  const what = failure.source === 'unhandledRejection' ? 'An unhandled rejection' : 'An uncaught exception';
+  return [
+    difference(
+      'unhandled-error',
+      last.exchange,
+      `${what} would have ended the process`,
+      REMEDIES.catchErrors,
+      '',
+    ),
+  ];
+}
+
+function slowRecovery({ failure: { needsMs }, last, hit }: Evidence): Difference[] {
+  if (needsMs === undefined || !Number.isFinite(needsMs)) return [];
+  const title = `The scenario recovers from ${faultText(last)} at ${hit.text}, but takes ${secondsText(needsMs)}`;
+  return [difference('slow-recovery', hit, title, REMEDIES.slowRecovery, '')];
+}
+
+function quotedReply({ run, history, message }: Evidence): Difference[] {
+  const refused = history.sent.findLast(
+    (one) => isRefused(one) && new RegExp(`\\b${one.errorCode}\\b`).test(message),
+  );
+  return refused === undefined ? [] : [errorReply(run, refused)];
+}
+
+export function errorReply(run: Run, subject: Exchange): Difference {
+  // A transaction is aborted for the reason that one of its commands got.
+  const isFull =
+    subject.errorCode === 'EXECABORT' &&
+    run.entries.some((one) => isExchange(one) && one.errorCode === 'OOM');
+  const code = isFull ? 'OOM' : (subject.errorCode as string);
+  const isToNewMaster =
+    /^(?:MOVED|ASK)$/.test(code) && run.triggered.some(({ fault }) => needsNewMaster(fault));
+  const title = `${subject.text} failed with ${code}${isToNewMaster ? ' to a master that had just joined' : ''}`;
+  if (code === 'NOSCRIPT') return difference('missing-script', subject, title, REMEDIES.sendScript, code);
+  if (code === 'NOGROUP') return difference('lost-data', subject, title, REMEDIES.createGroup, code);
+  const isInGroup = run.triggered.some(({ exchange }) => exchange.isInGroup);
+  const remedies: Partial<Record<string, string>> = {
+    READONLY: isInGroup ? REMEDIES.askSentinels : REMEDIES.formerMaster(code),
+    UNBLOCKED: REMEDIES.formerMaster(code),
+    NOREPLICAS: REMEDIES.minReplicas,
+    EXECABORT: REMEDIES.retryTransaction,
+    OOM: REMEDIES.outOfMemory,
+    LOADING: REMEDIES.retryLater,
+    MASTERDOWN: REMEDIES.retryLater,
+    CLUSTERDOWN: REMEDIES.retryLater,
+  };
+  const remedy = isToNewMaster ? REMEDIES.unknownNode : (remedies[code] ?? REMEDIES.retryRefused);
+  return difference('error-reply', subject, title, remedy, code);
+}
+
+function parserError(evidence: Evidence): Difference[] {
+  const isCut = evidence.last.fault.kind === 'cut-reply';
+  return isCut && isClientError(evidence, /protocol|pars/i) ? [partialReply(evidence.hit)] : [];
+}
+
+export function partialReply(hit: Exchange): Difference {
+  const title = `The scenario failed after half of the reply to ${hit.text}`;
+  return difference('partial-reply', hit, title, REMEDIES.resetParser, '');
+}
+
+/** The client needed a connection that carried nothing, and never closed it. */
+function keptSilentConnection(evidence: Evidence): Difference[] {
+  const { run, failure, last, hit } = evidence;
+  const isStuck = failure.source === 'hang' || isClientError(evidence, TIMED_OUT);
+  const kept = run.connections.find(
+    ({ silence, closed, waitedIn }) =>
+      closed?.by !== 'client' && (silence === 'used' || (isStuck && silence !== null && waitedIn !== null)),
+  );
+  if (kept === undefined) return [];
+  let remedy: string = REMEDIES.socketTimeout;
+  if (kept.isOnSentinel) remedy = REMEDIES.sentinelTimeout;
+  else if (kept.waitedIn?.name.endsWith('SUBSCRIBE')) remedy = REMEDIES.pingSubscriber;
+  else if (last.fault.kind === 'node-frozen' && hit.isInGroup) remedy = REMEDIES.followSentinels;
+  const title = `The client kept waiting on a connection that went silent at ${hit.text}`;
+  return [difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '')];
+}
+
+function timedOut(evidence: Evidence): Difference[] {
+  const { run, failure, hit } = evidence;
+  if (
+    !isClientError(evidence, TIMED_OUT) ||
+    (isOutage(evidence) && evidence.last.fault.kind !== 'node-frozen')
+  )
+    return [];
+  const isSlow = run.triggered.some(({ fault }) =>
+    /^(?:late-reply|silent-connection|node-frozen|reorder|stall|slow-task)$/.test(fault.kind),
+  );
+  if (!isSlow) return [];
+  const outcome = failure.source === 'action' ? 'the error reached the caller' : 'the scenario failed';
+  const what = hit.role === 'push' ? hit.text : `reply to ${hit.text}`;
+  const title =
+    hit.role === 'timer'
+      ? `A timeout ended while ${hit.text} was late`
+      : `The ${what} was late, and ${outcome}`;
+  return [difference('timeout', hit, title, REMEDIES.catchTimeout, '')];
+}
+
+function isOutage({ last }: Evidence): boolean {
+  return FAULTS[last.fault.kind].isOutage === true;
+}
+
+/** The connections to data nodes that faults closed and that had been open before, and how many of them were not replaced. */
+export function closedByFaults({ run, history }: Evidence): {
+  readonly closed: ConnectionLife[];
+  readonly missing: number;
+} {
+  const start = Math.min(
+    ...run.triggered.map(({ exchange }) => history.positionOf(exchange)).filter((at) => at >= 0),
+  );
+  const lives = run.connections.filter(({ isOnSentinel }) => !isOnSentinel);
+  const closed = lives.filter((life) => life.closed?.by === 'node' && life.openedAt <= start);
+  const since = Math.min(...closed.map((life) => life.closed?.at ?? 0));
+  const opened = lives.filter(
+    (life) => life.openedAt >= since && !closed.includes(life) && life.closed?.by !== 'node',
+  );
+  return { closed, missing: closed.length - opened.length };
+}
+
+/** The blocking command or subscription of a closed connection, if nobody sent it again. */
+export function abandonedWaitOf(
+  { history }: Evidence,
+  { waitedIn, closed }: ConnectionLife,
+): Exchange | null {
+  const isRepeated = history.sent.some(
+    (one) =>
+      one.name === waitedIn?.name &&
+      one.keys[0] === waitedIn.keys[0] &&
+      one.lost !== 'request' &&
+      history.positionOf(one) >= (closed?.at ?? 0),
+  );
+  return isRepeated ? null : waitedIn;
+}
+
+function neverReconnected(evidence: Evidence): Difference[] {
+  const { run, failure, last, hit } = evidence;
+  const { closed, missing } = closedByFaults(evidence);
+  const isSentinelDown = last.fault.kind === 'sentinel-down';
+  const hasEnded = failure.source !== 'action' && isClientError(evidence, ENDED);
+  const gaveUp = isSentinelDown && (failure.source === 'hang' || isClientError(evidence, GAVE_UP));
+  if (missing <= 0 || !(run.hadTimeToReconnect || hasEnded || gaveUp)) return [];
+  const worker = closed.map((life) => abandonedWaitOf(evidence, life)).find(Boolean);
+  // A pool or a cluster client opens connections only when it needs them, and so does code that makes a client per request.
+  const isNeeded =
+    failure.source === 'hang' ||
+    isClientError(evidence, CONNECTION_ERROR) ||
+    isClientError(evidence, GAVE_UP);
+  const isAllGone =
+    missing === closed.length &&
+    (failure.source !== 'action' || closed.some(({ isFromSetup }) => isFromSetup));
+  if (worker == null && !hasEnded && !(isAllGone && isNeeded)) return [];
+  if (isSentinelDown) {
+    const title = `The client did not reconnect after a Sentinel died at ${hit.text}`;
+    return [difference('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
+  }
+  const after = `${isOutage(evidence) ? 'an outage' : 'its connection closed'} at ${hit.text}`;
+  const title =
+    worker == null || isAllGone
+      ? `The client sent nothing more after ${after}`
+      : `The client that waited in ${worker.text} did not reconnect after ${after}`;
+  return [difference('no-reconnect', hit, title, REMEDIES.reconnectForever, '')];
+}
+
+function errorReachedCaller(evidence: Evidence): Difference[] {
+  const { history, failure, last, hit } = evidence;
+  const isClosed = isClientError(evidence, CONNECTION_ERROR);
+  if (
+    failure.source !== 'action' ||
+    !(isClosed || isClientError(evidence, GAVE_UP) || isClientError(evidence, TIMED_OUT))
+  )
+    return [];
+  if (isOutage(evidence) && !isClosed) {
+    const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
+    const title = `${hit.text} failed ${when}, and the error reached the caller`;
+    return [difference('outage', hit, title, REMEDIES.retryLonger, '')];
+  }
+  const unanswered = [hit, ...history.sent.toReversed()].find(
+    (one) =>
+      one.lost !== null && !history.attemptsAfter(one).some((retry) => hasRun(retry) && retry.lost === null),
+  );
+  if (unanswered === undefined && closedByFaults(evidence).closed.length === 0) return [];
+  const subject = unanswered ?? hit;
+  const title = `The connection closed at ${subject.text}, and the error reached the caller`;
+  return [difference('connection-error', subject, title, REMEDIES.retryUnanswered, '')];
+}

@@ -1,0 +1,405 @@
+/** Differences in what happened to the data: a command ran twice or never, its result or a message was lost, a key was gone. */
+import { counted } from '../../../base/words.js';
+import { type Call, type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
+import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
+import { type Difference, difference, type Evidence, keyGroupOf } from './evidence.js';
+import { hasRun, isRefused } from './history.js';
+import { REMEDIES } from './remedies.js';
+
+/** These remove what they return. */
+const TAKES = /POP|^B?LMOVE$|^GETDEL$|^XREADGROUP$/;
+/** In a script that has read the key and returns data, these take it too. */
+const REMOVES = /^(?:DEL|UNLINK|[LSZ]REM|HDEL|LTRIM|XDEL|ZREMRANGEBY\w+)$/;
+const MOVES = /^B?(?:LMOVE|RPOPLPUSH)$/;
+/** Running these twice in a row leaves the same data. */
+const OVERWRITES = /^(?:[MH]?SET|HMSET|P?SETEX|LSET|H?P?EXPIRE(?:AT)?|GETEX|SETBIT|SETRANGE|JSON\.SET)$/;
+/** BullMQ pops these only to wake a worker. They hold no data. */
+const WAKE_UP_KEY = /:marker$/;
+
+type Rule = (evidence: Evidence) => Difference[];
+
+/** These have changed or lost data. */
+export const DAMAGE_RULES: readonly Rule[] = [
+  lostWrites,
+  staleReads,
+  lostMessages,
+  lostResults,
+  ranTwice,
+  lostWatches,
+  missingKeys,
+  interrupted,
+  abandonedWaits,
+];
+/** These have only told the application something else. */
+export const REPLY_RULES: readonly Rule[] = [sawOwnWrite, finalErrors, unanswered];
+
+/** It ran out of real time, and may only be slow. That says nothing about a write that was sent twice. */
+function isUnfinished({ failure }: Evidence): boolean {
+  return failure.source === 'hang' && failure.needsMs === undefined;
+}
+
+function lostWrites({ run, history }: Evidence): Difference[] {
+  const during = history.sent.filter(({ phase, wrote }) => phase === 'during' && wrote);
+  const lastWrites = new Map(
+    during.filter((one) => !one.isOnOldPrimary).map((one) => [one.fingerprint, one]),
+  );
+  const waiting = new Set(
+    history.sent.filter(({ name }) => name.startsWith('WAIT')).map((one) => one.connection),
+  );
+  const isKept = (one: Exchange): boolean =>
+    one.lost !== null ||
+    (waiting.has(one.connection) &&
+      history.positionOf(lastWrites.get(one.fingerprint) ?? one) > history.positionOf(one));
+  const dropped = during.filter((one) => one.isOnOldPrimary && !isKept(one));
+  const unreplicated = run.triggered
+    .filter(({ fault, exchange }) => fault.kind === 'lost-write' && !isKept(exchange))
+    .map(({ exchange }) => subjectOf(run, exchange));
+  const what = dropped.length === 1 ? 'was' : `and ${counted(dropped.length - 1, 'more write')} were`;
+  return [
+    ...dropped.map((one) =>
+      difference(
+        'lost-write',
+        one,
+        `${one.text} ${what} acknowledged by the old primary and then lost`,
+        REMEDIES.waitForAll,
+      ),
+    ),
+    ...unreplicated.map((one) =>
+      difference(
+        'lost-write',
+        one,
+        `${one.text} was acknowledged and then lost`,
+        one.isInGroup ? REMEDIES.waitForAll : REMEDIES.wait,
+      ),
+    ),
+  ];
+}
+
+function staleReads({ run, history }: Evidence): Difference[] {
+  const found: Difference[] = [];
+  const isUsual = (read: Exchange): boolean => history.counterpartOf(read)?.reply === read.reply;
+  for (const { fault, exchange } of run.triggered) {
+    if (fault.kind !== 'stale-read') continue;
+    const write = subjectOf(run, exchange);
+    const read = history.sent
+      .slice(history.sent.indexOf(write))
+      .find((one) => one.isOnReplica && sharesKey(write, one));
+    if (read !== undefined && !isUsual(read))
+      found.push(
+        difference(
+          'stale-read',
+          read,
+          `${read.text} on a replica did not see ${write.text}`,
+          REMEDIES.readFromMaster,
+        ),
+      );
+  }
+  const start = history.positionOf(subjectOf(run, run.triggered[0]?.exchange as Exchange));
+  const writes = new Map<string, Exchange>();
+  for (const one of history.effective.filter((other) => history.positionOf(other) >= start)) {
+    if (!one.isOnOldPrimary && one.wrote) for (const key of one.keys) writes.set(key, one);
+    const missed =
+      one.isOnOldPrimary && !one.wrote ? one.keys.map((key) => writes.get(key)).find(Boolean) : undefined;
+    if (missed !== undefined && !isUsual(one))
+      found.push(
+        difference(
+          'stale-read',
+          one,
+          `${one.text} on the old primary did not see ${missed.text}`,
+          REMEDIES.leaveOldPrimary,
+        ),
+      );
+  }
+  return found;
+}
+
+function lostMessages(evidence: Evidence): Difference[] {
+  const { history } = evidence;
+  const found = history.sent
+    .filter(({ role, lost, isOnSentinel }) => role === 'push' && lost !== null && !isOnSentinel)
+    .map((push) => {
+      const remedy = push.name === 'INVALIDATE' ? REMEDIES.emptyCache : REMEDIES.useStream;
+      return difference(
+        'lost-message',
+        push,
+        `The ${push.text} was lost with its connection`,
+        remedy,
+        keyPatternOf(push),
+      );
+    });
+  for (const life of closedByFaults(evidence).closed) {
+    const { waitedIn, closed } = life;
+    if (!waitedIn?.name.endsWith('SUBSCRIBE') || abandonedWaitOf(evidence, life) !== null) continue;
+    for (const one of history.sent.filter((other) => history.positionOf(other) >= (closed?.at ?? 0))) {
+      if (one.name === waitedIn.name && hasRun(one)) break;
+      const channel = one.calls.find(({ name }) => name.endsWith('PUBLISH'))?.keys[0];
+      const first = history.earlier.get(one);
+      if (channel === undefined || (first !== undefined && hasRun(first))) continue;
+      // A subscriber can have patterns and further channels. Then only the number of receivers shows it.
+      if (channel !== waitedIn.keys[0] && (history.counterpartOf(one)?.reply ?? one.reply) === one.reply)
+        continue;
+      const title = `${one.text} ran while a subscriber was disconnected`;
+      found.push(
+        difference('lost-message', one, title, REMEDIES.useStream, keyPatternOf({ keys: [channel] })),
+      );
+    }
+  }
+  return found;
+}
+
+/** The call by which the command removed data that it also returned. */
+function takeOf({ name, keys, reply, calls, errorCode }: Exchange): Pick<Call, 'name'> | undefined {
+  if (reply === null || errorCode !== null || !/"|bytes>/.test(reply)) return undefined;
+  // A blocked command that is served later may have no call.
+  if (TAKES.test(name)) return WAKE_UP_KEY.test(keys[0] ?? '') ? undefined : { name };
+  const isRead = (key: string | undefined): boolean =>
+    calls.some((call) => !call.isWrite && call.keys[0] === key);
+  return calls.find(
+    (call) =>
+      call.hasChanged &&
+      !WAKE_UP_KEY.test(call.keys[0] ?? '') &&
+      (TAKES.test(call.name) || (REMOVES.test(call.name) && isRead(call.keys[0]))),
+  );
+}
+
+function lostResult(one: Exchange, take: Pick<Call, 'name'>, title: string): Difference {
+  const remedy =
+    take.name === 'XREADGROUP'
+      ? REMEDIES.readPending
+      : MOVES.test(take.name)
+        ? REMEDIES.checkProcessing
+        : REMEDIES.keepUntilProcessed;
+  return difference('lost-result', one, title, remedy);
+}
+
+function lostResults({ history }: Evidence): Difference[] {
+  return history.sent.flatMap((one) => {
+    const isLost = one.lost === 'reply' || (one.isLate && history.retries.has(one));
+    const take = isLost ? takeOf(one) : undefined;
+    // A retry that gets the same data has lost nothing.
+    if (
+      take === undefined ||
+      history.attemptsAfter(one).some(({ reply, lost }) => reply === one.reply && lost === null)
+    )
+      return [];
+    return lostResult(one, take, `${one.text} took data that never reached the client`);
+  });
+}
+
+/** Each first attempt that had an effect, with the next one that ran. */
+function repetitions(evidence: Evidence): (readonly [Exchange, Exchange])[] {
+  const { history } = evidence;
+  if (isUnfinished(evidence)) return [];
+  return [...history.retries.keys()].flatMap((first) => {
+    const again = history.attemptsAfter(first).find(hasRun);
+    const hadEffect = hasRun(first) && first.calls.some(hasEffect) && takeOf(first) === undefined;
+    return hadEffect && again !== undefined ? [[first, again] as const] : [];
+  });
+}
+
+function hasEffect({ name, keys: [key = ''], hasChanged }: Call): boolean {
+  return name.endsWith('PUBLISH') || (hasChanged && !WAKE_UP_KEY.test(key));
+}
+
+/** A script can store what it has computed from the stored value, so even its SET adds up. */
+function addsUp({ calls, reply }: Exchange, first: Exchange): boolean {
+  const isComputed = ({ keys: [key] }: Call): boolean =>
+    calls.some((call) => !call.isWrite && call.keys[0] === key);
+  return calls.some(
+    (call) =>
+      hasEffect(call) &&
+      (!OVERWRITES.test(call.name) ||
+        (call.name.endsWith('SET') &&
+          isComputed(call) &&
+          (reply !== first.reply || !/^\d+$/.test(reply ?? '')))),
+  );
+}
+
+function ranTwice(evidence: Evidence): Difference[] {
+  return repetitions(evidence)
+    .filter(([first, again]) => addsUp(again, first))
+    .map(([first]) => {
+      let remedy: string = REMEDIES.idempotence;
+      if (first.keys.some((key) => /^bull:.*:id$/.test(key))) remedy = REMEDIES.jobId;
+      else if (first.name.endsWith('PUBLISH')) remedy = REMEDIES.messageId;
+      return difference('ran-twice', first, `${first.text} ran twice`, remedy);
+    });
+}
+
+function sawOwnWrite(evidence: Evidence): Difference[] {
+  return repetitions(evidence)
+    .filter(([first, again]) => !addsUp(again, first) && first.reply !== again.reply)
+    .map(([first, again]) => {
+      const title = `${first.text} succeeded, but the client only saw its retry return ${again.reply}`;
+      const isClaim = first.calls.some(
+        ({ name, hasChanged }) => hasChanged && /^[MH]?SET(?:NX)?$/.test(name),
+      );
+      return difference(
+        'retry-saw-own-write',
+        first,
+        title,
+        isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone,
+      );
+    });
+}
+
+function lostWatches({ history }: Evidence): Difference[] {
+  const found: Difference[] = [];
+  const watching = new Map<number, Exchange[]>();
+  /** For each connection, a second WATCH of the same keys that an EXEC has ended together with the first. */
+  const ended = new Map<number, Exchange>();
+  for (const one of history.sent) {
+    if (one.lost !== null || one.errorCode !== null) continue;
+    const own = watching.get(one.connection) ?? [];
+    if (one.name === 'WATCH') watching.set(one.connection, [...own.slice(-8), one]);
+    if (!['EXEC', 'UNWATCH', 'DISCARD'].includes(one.name)) continue;
+    const shared = ended.get(one.connection);
+    const second = own.find((watch, index) => own.slice(0, index).some((other) => sharesKey(watch, other)));
+    ended.delete(one.connection);
+    if (second !== undefined) ended.set(one.connection, second);
+    if (watching.delete(one.connection) || !one.wrote) continue;
+    if (shared !== undefined && sharesKey(shared, one))
+      found.push(
+        difference(
+          'lost-watch',
+          one,
+          `${one.text} ran after another transaction had ended its WATCH`,
+          REMEDIES.watchAlone,
+        ),
+      );
+    else if ([...watching.values()].flat().some((watch) => sharesKey(watch, one)))
+      found.push(
+        difference(
+          'lost-watch',
+          one,
+          `${one.text} ran on another connection than its WATCH`,
+          REMEDIES.watchAgain,
+        ),
+      );
+  }
+  return found;
+}
+
+function missingKeys({ run, history, last, hit }: Evidence): Difference[] {
+  const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
+  return history.sent.flatMap((one) =>
+    one.missing.flatMap(({ key, text, reason }) => {
+      const group = keyGroupOf(one, key);
+      const counterpart = history.counterpartOf(one);
+      if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
+      if (reason === 'restart') {
+        if (one.errorCode === 'NOGROUP') return errorReply(run, one);
+        return difference(
+          'lost-data',
+          one,
+          `${text} was lost in a restart before ${one.text}`,
+          REMEDIES.rebuild,
+          group,
+        );
+      }
+      // It was claimed, and somebody else has claimed it since.
+      const claims = history.sent.filter(
+        ({ wrote, keys, text: command }) =>
+          wrote && keys.includes(key) && /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(command),
+      );
+      const remedy = run.keysWithoutTtl.has(key)
+        ? REMEDIES.renewTtl
+        : claims.length > 1
+          ? REMEDIES.checkLease
+          : REMEDIES.expectExpiry;
+      const title =
+        last.fault.kind === 'stall'
+          ? `Time passed before ${hit.text}, and ${text} expired`
+          : `${text} expired before ${one.text}`;
+      return difference('stalled', one, title, remedy, group);
+    }),
+  );
+}
+
+/** The application crashed with a part of its work done. */
+function interrupted({ history, last, hit }: Evidence): Difference[] {
+  if (last.fault.kind !== 'app-crash') return [];
+  const writes = history.effective.filter(({ wrote }) => wrote);
+  const taken = writes.flatMap((one) => {
+    const take = takeOf(one);
+    return take === undefined
+      ? []
+      : lostResult(one, take, `${one.text} took data, and the application crashed before ${hit.text}`);
+  });
+  const done = writes.at(-1);
+  if (taken.length > 0 || done === undefined) return taken;
+  const title = `The application crashed after ${done.text}, and before ${hit.text}`;
+  // What was meant to follow is known only from the run without faults.
+  const isWriteMissing =
+    hit.mayWrite || (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
+  return isWriteMissing ? [difference('partial-update', done, title, REMEDIES.oneStep, '')] : [];
+}
+
+/** The client has reconnected, but no longer waits. */
+function abandonedWaits(evidence: Evidence): Difference[] {
+  const { closed, missing } = closedByFaults(evidence);
+  if (missing > 0 && !evidence.run.hadTimeToReconnect) return [];
+  return closed.flatMap((life) => {
+    const wait = abandonedWaitOf(evidence, life);
+    if (wait === null) return [];
+    const subject =
+      evidence.history.sent.findLast((one) => one.connection === wait.connection && one.name === wait.name) ??
+      wait;
+    const title = `The connection closed, and ${wait.text} was not sent again`;
+    return difference(
+      'connection-error',
+      subject,
+      title,
+      REMEDIES.waitAgain,
+      `${wait.name} ${keyPatternOf(wait)}`,
+    );
+  });
+}
+
+/** The last attempt of each command, from the first fault on. The code expects the errors from before it. */
+function lastAttempts({ run, history }: Evidence): Exchange[] {
+  const start = history.positionOf(subjectOf(run, run.triggered[0]?.exchange as Exchange));
+  const attempts = history.sent.filter(
+    (one) =>
+      one.phase === 'during' &&
+      one.id !== null &&
+      history.positionOf(one) >= start &&
+      !history.retries.has(one),
+  );
+  return [...new Map(attempts.map((one) => [one.fingerprint, one])).values()];
+}
+
+function finalErrors(evidence: Evidence): Difference[] {
+  if (isUnfinished(evidence)) return [];
+  const usual = new Set(
+    evidence.history.baseline?.sent.filter(isRefused).map(({ fingerprint }) => fingerprint),
+  );
+  return lastAttempts(evidence)
+    .filter((one) => isRefused(one) && one.lost === null && !usual.has(one.fingerprint))
+    .map((one) => errorReply(evidence.run, one));
+}
+
+function unanswered(evidence: Evidence): Difference[] {
+  const { failure, last } = evidence;
+  if (last.fault.kind === 'app-crash') return [];
+  return lastAttempts(evidence)
+    .filter(
+      ({ lost, role, isPassive, isOnSentinel }) =>
+        lost !== null && role !== 'housekeeping' && !isPassive && !isOnSentinel,
+    )
+    .map((one) => {
+      if (failure.source === 'hang')
+        return difference(
+          'hang',
+          one,
+          `The scenario hung after a connection closed at ${one.text}`,
+          REMEDIES.commandTimeout,
+          'unanswered',
+        );
+      const title =
+        one.lost === 'request'
+          ? `${one.text} never ran and was not sent again`
+          : `${one.text} ran, but the client did not get its reply`;
+      return difference('connection-error', one, title, REMEDIES.retryUnanswered);
+    });
+}

@@ -1,0 +1,70 @@
+/** What the rules of a diagnosis look at, and what they find. */
+import { messageOf } from '../report/error-text.js';
+import {
+  type Exchange,
+  keyPatternOf,
+  type Run,
+  type RunFailure,
+  subjectOf,
+  type TriggeredFault,
+} from '../trace.js';
+import type { FindingCause } from '../types.js';
+import { type History, historyOf } from './history.js';
+
+/** One way in which a failed run departs from the run without faults. */
+export interface Difference {
+  readonly cause: FindingCause;
+  readonly title: string;
+  /** Empty: the run does not show what would help. */
+  readonly remedy: string;
+  /** The command that the story must show, besides those with faults. */
+  readonly subject: Exchange;
+  /** Equal for the same difference in another run, whatever the fault. */
+  readonly key: string;
+  /** A line for the story, if the commands alone do not show the difference. */
+  readonly detail?: string;
+}
+
+export interface Evidence {
+  readonly run: Run;
+  readonly history: History;
+  readonly failure: RunFailure;
+  readonly message: string;
+  readonly last: TriggeredFault;
+  /** The command of the last fault. */
+  readonly hit: Exchange;
+}
+
+/** @param run one that failed, with at least one fault. */
+export function evidenceOf(run: Run): Evidence {
+  const failure = run.failure as RunFailure;
+  const last = run.triggered.at(-1) as TriggeredFault;
+  const hit = subjectOf(run, last.exchange);
+  return { run, history: historyOf(run), failure, message: messageOf(failure.error), last, hit };
+}
+
+/** @param group what makes it the same difference. Default: the command and its key. */
+export function difference(
+  cause: FindingCause,
+  subject: Exchange,
+  title: string,
+  remedy: string,
+  group = commandGroupOf(subject),
+): Difference {
+  return { cause, subject, title, remedy, key: `${cause} ${group}` };
+}
+
+/** A loop over ids is one group. */
+export function commandGroupOf(one: Exchange): string {
+  const pattern = keyGroupOf(one, one.keys[0]);
+  return `${pattern === '' ? (one.id?.signature ?? one.signatures[1]) : one.signatures[1]} ${pattern}`;
+}
+
+/** Empty if the command's key is random. */
+export function keyGroupOf({ id, signatures: [specific] }: Exchange, key = ''): string {
+  return id !== null && id.signature !== specific ? '' : keyPatternOf({ keys: [key] });
+}
+
+export function faultText({ fault: { kind } }: TriggeredFault): string {
+  return `${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}`;
+}

@@ -1,0 +1,113 @@
+/** What is fixed about each kind of fault: which sets have it, what it needs, and where it can hit. */
+import { invalid } from '../../base/arguments.js';
+import { type ExploreFaultKind, FAULT_KINDS } from './schedule.js';
+
+/** Each set includes those before it. `default` and `all` are released and never change. */
+const SETS = ['default', 'all', 'latest', 'by name'] as const;
+
+/** What a deployment or a scenario must have for a fault to be possible. */
+export type Requirement =
+  | 'replicas'
+  | 'shards'
+  | 'elections'
+  | 'spare Sentinel'
+  | 'virtual time'
+  | 'own timers';
+
+interface FaultFacts {
+  /** The smallest set that has it. */
+  readonly set: (typeof SETS)[number];
+  readonly needs?: readonly Requirement[];
+  /** `before`: it happens before the command runs, so for a transaction it is tried at its MULTI. `reply`: it acts on what the node sends. */
+  readonly when: 'before' | 'command' | 'reply';
+  /** It cannot hit a blocked command or a subscription from the setup. */
+  readonly needsRequest?: true;
+  /** It also applies to what clients send to a Sentinel. */
+  readonly atSentinel?: true;
+  /** It would first end a failover that is in progress, and the connection to the old primary with it. */
+  readonly changesPrimary?: true;
+  /** The client can reach no node, or not its own, for about `outageFor`. */
+  readonly isOutage?: true;
+}
+
+export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
+  reorder: { set: 'default', when: 'before', needsRequest: true },
+  'slow-task': { set: 'latest', needs: ['virtual time'], when: 'command' },
+  'lost-request': { set: 'default', when: 'command', atSentinel: true },
+  'lost-reply': { set: 'default', when: 'reply', atSentinel: true },
+  'script-flush': { set: 'default', when: 'before', needsRequest: true },
+  'stale-read': { set: 'default', needs: ['replicas'], when: 'command', needsRequest: true },
+  failover: { set: 'default', needs: ['replicas'], when: 'before', changesPrimary: true },
+  migration: { set: 'default', needs: ['shards'], when: 'before' },
+  crash: { set: 'default', when: 'command', changesPrimary: true },
+  'lost-write': {
+    set: 'all',
+    needs: ['replicas'],
+    when: 'command',
+    needsRequest: true,
+    changesPrimary: true,
+  },
+  'key-expiry': { set: 'latest', when: 'command', needsRequest: true },
+  stall: { set: 'all', when: 'before', needsRequest: true },
+  'cluster-down': { set: 'all', needs: ['shards'], when: 'before' },
+  'cut-reply': { set: 'all', when: 'reply', atSentinel: true },
+  'late-reply': { set: 'all', when: 'reply', atSentinel: true },
+  outage: { set: 'all', when: 'before', atSentinel: true, isOutage: true },
+  'node-down': {
+    set: 'all',
+    needs: ['elections', 'replicas'],
+    when: 'before',
+    changesPrimary: true,
+    isOutage: true,
+  },
+  'silent-connection': { set: 'all', when: 'before', atSentinel: true },
+  'sentinel-down': { set: 'default', needs: ['spare Sentinel'], when: 'before', atSentinel: true },
+  'node-frozen': {
+    set: 'latest',
+    needs: ['elections', 'replicas'],
+    when: 'before',
+    changesPrimary: true,
+    isOutage: true,
+  },
+  'false-recovery': { set: 'latest', when: 'before', atSentinel: true, isOutage: true },
+  'rolling-restart': {
+    set: 'latest',
+    when: 'before',
+    atSentinel: true,
+    changesPrimary: true,
+    isOutage: true,
+  },
+  'app-crash': { set: 'by name', needs: ['own timers'], when: 'before', needsRequest: true },
+  'out-of-memory': { set: 'by name', when: 'before', needsRequest: true },
+  'empty-restart': { set: 'by name', when: 'before', changesPrimary: true },
+};
+
+/** `migrate` is the name that simulate() has for `migration`. */
+export const FAULT_NAMES = [...FAULT_KINDS, 'migrate'] as const;
+type FaultName = (typeof FAULT_NAMES)[number];
+
+export function kindOf(name: FaultName): ExploreFaultKind {
+  return name === 'migrate' ? 'migration' : name;
+}
+
+export function kindsIn(set: (typeof SETS)[number]): ExploreFaultKind[] {
+  return FAULT_KINDS.filter((kind) => SETS.indexOf(FAULTS[kind].set) <= SETS.indexOf(set));
+}
+
+/**
+ * A fault that the user named must be possible. Those of a set are left out if they are not.
+ * @param missing for each requirement, what the user would have to pass; null if it is met.
+ */
+export function selectedKinds(
+  faults: readonly FaultName[] | 'all' | 'latest' | undefined,
+  missing: Readonly<Record<Requirement, string | null>>,
+): ExploreFaultKind[] {
+  const isNamed = typeof faults === 'object';
+  const wanted = isNamed ? faults.map(kindOf) : kindsIn(faults ?? 'default');
+  return FAULT_KINDS.filter((kind) => {
+    if (!wanted.includes(kind)) return false;
+    const lack = FAULTS[kind].needs?.map((need) => missing[need]).find(Boolean);
+    if (lack && isNamed) invalid('explore()', `the fault '${kind}' needs ${lack}.`);
+    return !lack;
+  });
+}

@@ -1,0 +1,67 @@
+/**
+ * The fault `app-crash`. Running code cannot be killed, so the action is cut off instead: its timers are dropped, and what it
+ * sends until it has come to rest is refused without reaching a node. The clients stay usable for the assertions.
+ */
+import type { CodeOwner } from './code-owner.js';
+import type { InterceptedConnection } from './intercepted-connection.js';
+import type { FaultTools } from './timed-faults.js';
+
+const REFUSAL = '-ERR explore(): the application has crashed\r\n';
+/** Code that retries without ever waiting cannot be stopped. */
+const MAX_REFUSALS = 10_000;
+
+export class AppCrash {
+  /** Commands of the clients do not reach the nodes. */
+  isRefusing = false;
+  hasHappened = false;
+  readonly #tools: FaultTools;
+  readonly #actions = new Map<CodeOwner, () => void>();
+  #refusals = 0;
+
+  constructor(tools: FaultTools) {
+    this.#tools = tools;
+  }
+
+  /** @returns what the action returns, or undefined once the crash has stopped it. */
+  async run<Result>(owner: CodeOwner, action: () => Result): Promise<Awaited<Result>> {
+    const crashed = new Promise<undefined>((resolve) => this.#actions.set(owner, () => resolve(undefined)));
+    const result = await Promise.race([crashed, owner.run(async () => await action())]);
+    // Commands that the action did not await can still be hit.
+    await this.#tools.dispatcher.settle();
+    for (let before = -1; this.isRefusing && before < this.#refusals; await this.#tools.dispatcher.settle())
+      before = this.#refusals;
+    return result as Awaited<Result>;
+  }
+
+  async start({ node }: InterceptedConnection): Promise<void> {
+    const { recorder, dispatcher, active } = this.#tools;
+    this.hasHappened = true;
+    this.isRefusing = true;
+    recorder.note(node, 'the application crashes');
+    for (const [owner, settle] of this.#actions) {
+      owner.stop();
+      settle();
+    }
+    active.add({
+      affectsNodes: false,
+      end: () => {
+        this.isRefusing = false;
+      },
+    });
+    // A node forgets these when the connection of a dead process closes.
+    for (const connection of dispatcher.connections) {
+      if (connection.blocked?.exchange?.isPassive === false) await unblock(connection);
+      connection.dropTransaction();
+    }
+  }
+
+  refuse(connection: InterceptedConnection): void {
+    if (++this.#refusals > MAX_REFUSALS) throw new Error('the action kept sending commands after its crash');
+    connection.answer(REFUSAL);
+  }
+}
+
+async function unblock({ node, address }: InterceptedConnection): Promise<void> {
+  const session = [...node.process.node.sessions.values()].find((one) => one.address === address);
+  if (session !== undefined) await node.command('CLIENT', 'UNBLOCK', session.id, 'ERROR');
+}

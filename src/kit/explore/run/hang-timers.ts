@@ -1,0 +1,66 @@
+/** Decides when the user's code counts as hung. */
+import { RedisTestClusterError } from '../../../base/error.js';
+import { type RealTimer, startRealTimer } from '../../../server/io/natives.js';
+import type { Scope } from '../../virtual-time/scope.js';
+import { FAULTS } from '../faults.js';
+import type { PlannedFault } from '../schedule.js';
+import type { ExploredTopology } from '../topologies.js';
+import type { RunFailure } from '../trace.js';
+import type { RunClock } from './run-clock.js';
+
+/** A scenario that waits this much virtual time is taken to hang forever. */
+export const ENDLESS_MS = 300_000;
+const LONGEST_TIMER_MS = 2 ** 31 - 2;
+
+interface Limits {
+  /** The subject of the message. */
+  readonly what: string;
+  /** On the clock of the clients. */
+  readonly timeoutMs: number;
+  /** It is added to the timeout, and not mentioned. */
+  readonly extraMs: number;
+  /** In virtual time: the real time after which it is given up. */
+  readonly realTimeoutMs: number;
+}
+
+/** The time that faults take themselves, which does not count towards a hang. */
+export function durationOf(
+  faults: readonly PlannedFault[],
+  clock: RunClock,
+  { failoverStages }: ExploredTopology,
+): number {
+  const one = ({ kind, wait }: PlannedFault): number => {
+    if (FAULTS[kind].isOutage || (kind === 'failover' && failoverStages.length > 0))
+      return clock.outageMs + clock.reconnectMs;
+    return kind === 'late-reply' ? clock.delayMs : (wait?.ms ?? 0);
+  };
+  return faults.reduce((sum, fault) => sum + one(fault), 0);
+}
+
+/** @param scope null: the run is not in virtual time. */
+export function startHangTimers(
+  { what, timeoutMs, extraMs, realTimeoutMs }: Limits,
+  clock: RunClock,
+  scope: Scope | null,
+  onHang: (failure: RunFailure) => void,
+): RealTimer[] {
+  const hang = (limit: string, details: Pick<RunFailure, 'needsMs'> = {}): void => {
+    const error = new RedisTestClusterError('TIMEOUT', `${what} did not finish within ${limit}`);
+    onHang({ source: 'hang', error, ...details });
+  };
+  const delayMs = Math.min(timeoutMs + extraMs, LONGEST_TIMER_MS);
+  if (scope === null) return [startRealTimer(delayMs, () => hang(`${timeoutMs} ms (runTimeout).`))];
+  const realMs = Math.min(realTimeoutMs, LONGEST_TIMER_MS);
+  return [
+    startRealTimer(realMs, () => hang(`${realMs} ms of real time.\n${scope.describePending()}`)),
+    // In a microtask, so that this timer is not listed as pending.
+    clock.after(delayMs, () =>
+      queueMicrotask(() =>
+        hang(
+          `${timeoutMs} ms of virtual time (runTimeout).\n${scope.describePending()}`,
+          timeoutMs >= ENDLESS_MS ? { needsMs: Number.POSITIVE_INFINITY } : {},
+        ),
+      ),
+    ),
+  ];
+}

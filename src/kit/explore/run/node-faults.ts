@@ -1,0 +1,115 @@
+/** Faults that change what a node is: frozen, restarted, empty or out of memory. */
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { secondsText } from '../report/summary.js';
+import type { RestartStage } from '../schedule.js';
+import type { Exchange } from '../trace.js';
+import type { InterceptedConnection } from './intercepted-connection.js';
+import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
+
+/** The nodes go down within this part of the outage. It stays below the default node timeout, so none is replaced meanwhile. */
+const GOING_DOWN = 1 / 4;
+
+/** The node stays frozen until withFaults() settles. Then it is killed, as its operator would do, which closes its sockets. */
+export async function freeze(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
+  const { stage, recorder, dispatcher, active } = tools;
+  const { node, head } = connection;
+  await stage.handle.advance(0);
+  const untilReplaced = stage.watchElection(node);
+  recorder.note(node, `${stage.labelOf(node)} freezes with its sockets open`);
+  if (head !== undefined) recorder.lose(connection, head);
+  for (const other of dispatcher.connections) if (other.node === node) other.silence();
+  dispatcher.frozen.add(node);
+  node.pause();
+  lastUntilHealthy(tools, { isAwaited: true }, async () => {
+    const outcome = await untilReplaced();
+    if (outcome !== null) recorder.note(node, outcome);
+  });
+  active.add({ affectsNodes: false, end: () => node.kill() });
+}
+
+/** The command's own node goes first, and masters go before replicas, so no replica returns with less than its master had. */
+export async function restartInTurn(
+  tools: FaultTools,
+  connection: InterceptedConnection,
+  which: RestartStage | undefined,
+): Promise<void> {
+  const { stage, recorder, dispatcher, active, clock } = tools;
+  const rank = (node: TestNode): number => (node.role === 'replica' ? 2 : node === connection.node ? 0 : 1);
+  const nodes = (which === 'sentinels' ? stage.sentinels : stage.handle.nodes)
+    .filter(({ state }) => state === 'running')
+    .toSorted((one, other) => rank(one) - rank(other));
+  const [first, ...others] = nodes as [TestNode, ...TestNode[]];
+  const expired = stage.watchExpiry();
+  const stop = async (node: TestNode): Promise<void> => {
+    await stage.handle.advance(0);
+    if (which === undefined) node.instance.saveData();
+    await node.kill();
+    dispatcher.interrupted.add(node);
+  };
+  const all = which === 'sentinels' ? 'the Sentinels' : 'the nodes';
+  const what =
+    others.length === 0 ? `${stage.labelOf(first)} goes down` : `${all} go down one after the other`;
+  recorder.note(first, `rolling restart: ${what}`);
+  await stop(first);
+  // A client notices the restart of Sentinels only when it has to ask them.
+  dispatcher.disconnect(connection);
+  const after = (delayMs: number, end: () => Promise<void>): void => {
+    const timer = dispatcher.startTimer(Math.round(delayMs));
+    active.add({
+      affectsNodes: true,
+      isAwaited: true,
+      endsAfter: () => timer.isDue,
+      endsWhenIdle: () => timer.isDue,
+      end: () => {
+        timer.cancel();
+        return end();
+      },
+    });
+  };
+  for (const [index, node] of others.entries())
+    after((clock.outageMs * GOING_DOWN * (index + 1)) / others.length, () => stop(node));
+  after(clock.outageMs, async () => {
+    for (const node of nodes) await node.restart();
+    const who = others.length === 0 ? 'it returns with its' : 'they return with their';
+    recorder.note(
+      first,
+      `${who} ${which === undefined ? 'data' : 'state'} after ${secondsText(clock.outageMs)}${expired()}`,
+    );
+    lastUntilHealthy(tools, { isAwaited: true }, () => stage.waitFor('ok'));
+  });
+}
+
+/** It is back before anybody can replace it, so its replicas copy the empty dataset. @returns what happened. */
+export async function restartEmpty({ stage, recorder }: FaultTools, node: TestNode): Promise<string> {
+  recorder.keys.expectLoss(node);
+  await stage.withoutAging(async () => {
+    await node.restart({ data: 'lost' });
+    await stage.waitFor('ok');
+    if (stage.hasReplica(node)) await stage.waitFor('in-sync');
+  });
+  return `${stage.labelOf(node)} restarts without its data, scripts and consumer groups`;
+}
+
+/** The node is over its maxmemory until it has answered the command, or all of its transaction. @returns what happened. */
+export async function fillMemory(
+  { stage, active }: FaultTools,
+  node: TestNode,
+  target: Exchange,
+): Promise<string> {
+  const [, limit = '', , policy = ''] = [
+    await node.command('CONFIG', 'GET', 'maxmemory'),
+    await node.command('CONFIG', 'GET', 'maxmemory-policy'),
+  ]
+    .flat()
+    .map(String);
+  await node.command('CONFIG', 'SET', 'maxmemory-policy', 'noeviction', 'maxmemory', 1);
+  active.add({
+    affectsNodes: true,
+    endsAfter: (other) =>
+      target.name === 'MULTI'
+        ? other.name === 'EXEC' && other.connection === target.connection
+        : other === target,
+    end: () => node.command('CONFIG', 'SET', 'maxmemory', limit, 'maxmemory-policy', policy),
+  });
+  return `${stage.labelOf(node)} is out of memory`;
+}

@@ -1,0 +1,121 @@
+/** Runs the schedules of one exploration: their timeouts, and the repetitions that tell chance and slowness from failure. */
+import { Application } from '../virtual-time/application.js';
+import type { Plan } from './plan.js';
+import { ENDLESS_MS } from './run/hang-timers.js';
+import { type RunOptions, runSchedule, type Subject } from './run/scenario-run.js';
+import type { Schedule } from './schedule.js';
+import type { Run, RunFailure } from './trace.js';
+
+const FIRST_RUN_MS = { scenario: 10_000, program: 120_000, virtual: 3_600_000 };
+const LATER_RUN_MS = 5000;
+/** A run with faults may take this many times as long as one without. */
+const SLOWDOWN = 5;
+/** For a schedule whose clients cannot be told apart. */
+export const MAX_ATTEMPTS = 12;
+
+export class Runner {
+  runs = 0;
+  /** Describes the first function passed to defer() that did not end. */
+  stuckCleanup: string | null = null;
+  readonly #plan: Plan;
+  readonly #subject: Subject;
+  readonly #onStart: () => void;
+  /** With a fixed port and virtual time: it has the timers and connections of the clients that live across runs. */
+  readonly #application: Application | undefined;
+  #baseline: Run | null = null;
+  #timeoutMs: number;
+
+  constructor(plan: Plan, subject: Subject, onStart: () => void) {
+    this.#plan = plan;
+    this.#subject = subject;
+    this.#onStart = onStart;
+    this.#timeoutMs = FIRST_RUN_MS[subject.isProgram ? 'program' : plan.virtualTime ? 'virtual' : 'scenario'];
+    if (plan.virtualTime && plan.hasFixedPort)
+      this.#application = new Application({ adoptsConnections: true });
+  }
+
+  /** The real time to spend on runs that only look for flakiness. */
+  get spareMs(): number {
+    return this.#plan.virtualTime ? 2 * LATER_RUN_MS : this.#timeoutMs;
+  }
+
+  /** Keeps the clients that live across runs in virtual time until `work` settles. */
+  async keepingClients<Result>(work: () => Promise<Result>): Promise<Result> {
+    const kept = this.#application?.keep();
+    try {
+      return await work();
+    } finally {
+      kept?.[Symbol.dispose]();
+    }
+  }
+
+  /** Later runs are compared with this one, and get their timeout from its duration. */
+  setBaseline(baseline: Run): void {
+    const { virtualTime, concurrency } = this.#plan;
+    this.#baseline = baseline;
+    this.#timeoutMs = Math.max(
+      virtualTime ? ENDLESS_MS : LATER_RUN_MS,
+      Math.ceil(SLOWDOWN * concurrency * baseline.durationMs),
+    );
+  }
+
+  /** A hang counts only if it also outlasts this. */
+  doubleTimeout(): void {
+    this.#timeoutMs *= 2;
+  }
+
+  /** Tries again only if chance had a say in the order of the clients. */
+  async runUntil(schedule: Schedule, isDone: (run: Run) => boolean): Promise<Run> {
+    for (let attempt = 1; ; attempt++) {
+      const run = await this.run(schedule);
+      if (!run.isAmbiguous || attempt === MAX_ATTEMPTS || isDone(run)) return run;
+    }
+  }
+
+  async run(schedule: Schedule, options: RunOptions = {}): Promise<Run> {
+    let run = await this.#runOnce(schedule, options);
+    if (run.failure?.source === 'hang') {
+      if (run.triggered.length > 0) run = await this.#explainHang(run);
+      // A timeout before any fault is more likely a busy machine than a flaky scenario, so it gets a second chance.
+      else if (this.runs > 1) run = await this.#runOnce(schedule, options);
+    }
+    this.stuckCleanup ??= run.stuckCleanup;
+    return { ...run, baseline: this.#baseline };
+  }
+
+  /** Repeats in virtual time a run that ran out of real time, to tell a slow recovery from a hang. */
+  async #explainHang(run: Run): Promise<Run> {
+    const { virtualTime, timers, hasFixedPort, runTimeoutMs, signal } = this.#plan;
+    if (virtualTime || timers !== null || hasFixedPort || this.#subject.isProgram) return run;
+    this.runs++;
+    const options = { isVirtual: true, realTimeoutMs: LATER_RUN_MS };
+    // Some scenarios cannot run in virtual time.
+    const again = await runSchedule(this.#plan, this.#subject, run.schedule, ENDLESS_MS, options).catch(
+      () => null,
+    );
+    signal?.throwIfAborted();
+    if (again === null || again.obstacle !== null || again.triggered.length < run.triggered.length)
+      return run;
+    const withNeeds = (needsMs: number): Run => ({
+      ...run,
+      failure: { ...(run.failure as RunFailure), needsMs },
+    });
+    if (again.failure !== null)
+      return again.failure.needsMs === undefined ? run : withNeeds(again.failure.needsMs);
+    // If it is quick now, then something other than a long wait held it up.
+    if (again.durationMs < (runTimeoutMs ?? this.#timeoutMs) / 2) return run;
+    return runTimeoutMs === null
+      ? { ...again, recoveredAfterMs: again.durationMs }
+      : withNeeds(again.durationMs);
+  }
+
+  #runOnce(schedule: Schedule, options: RunOptions): Promise<Run> {
+    this.#plan.signal?.throwIfAborted();
+    this.runs++;
+    this.#onStart();
+    return runSchedule(this.#plan, this.#subject, schedule, this.#plan.runTimeoutMs ?? this.#timeoutMs, {
+      ...options,
+      application: this.#application,
+    });
+  }
+}

@@ -1,0 +1,48 @@
+/** Reads stack traces, to find the user's code in them. */
+import { dirname, isAbsolute, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
+const PACKAGE = /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+
+export interface Frame {
+  readonly file: string;
+  readonly line: number;
+  /** Null: the user's own code. */
+  readonly library: string | null;
+}
+
+/** The frames above the first one of this package, where the scenario or its action was called. */
+export function callersIn(stack: unknown): Frame[] {
+  const frames = framesOf(stack);
+  const own = frames.findIndex(isOwnFrame());
+  return own < 0 ? frames : frames.slice(0, own);
+}
+
+/** The frame that called into this package. */
+export function entryIn(stack: unknown): Frame | undefined {
+  const isOwn = isOwnFrame();
+  return framesOf(stack).find((frame) => !isOwn(frame));
+}
+
+/** `file:line`, relative to the working directory if the file is in it. */
+export function placeOf({ file, line }: Frame): string {
+  const short = relative(process.cwd(), file);
+  return `${short.startsWith('..') ? file : short}:${line}`;
+}
+
+/** The built files are in one folder. With source maps, those that call the user's code are in run/. */
+function isOwnFrame(): (frame: Frame) => boolean {
+  const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');
+  return ({ file }) => dirname(file) === ownFolder || dirname(dirname(file)) === ownFolder;
+}
+
+function framesOf(stack: unknown): Frame[] {
+  return String(stack)
+    .split('\n')
+    .flatMap((text) => {
+      const [, place = '', line = ''] = FRAME.exec(text) ?? [];
+      const file = place.startsWith('file:///') ? fileURLToPath(place) : place;
+      return isAbsolute(file) ? { file, line: Number(line), library: PACKAGE.exec(file)?.[1] ?? null } : [];
+    });
+}

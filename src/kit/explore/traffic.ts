@@ -1,0 +1,141 @@
+/** The tasks of a run, indexed to tell which of them could have come in another order. */
+import type { ByteString } from '../../server/resp/byte-string.js';
+import { conflicts, type Exchange } from './trace.js';
+
+/** How many later commands of each other connection are considered for running first. */
+export const LOOKAHEAD = 64;
+
+export class Traffic {
+  readonly #tasks: readonly Exchange[];
+  /** Those that a client sent. */
+  readonly #commands: readonly Exchange[];
+  readonly #positions = new Map<Exchange, number>();
+  /** For each key and connection, its commands in order. */
+  readonly #users = new Map<ByteString, Map<number, Exchange[]>>();
+  readonly #lastReplicaRead = new Map<ByteString, number>();
+  readonly #usedConnections = new Set<number>();
+  /** For each connection and command, the position of the connection's last command that it waited for. */
+  readonly #awaited = new Map<number, Map<Exchange, number>>();
+  #overlapping: Set<Exchange> | undefined;
+  /** When the last task began. */
+  readonly endMs: number;
+
+  constructor(tasks: readonly Exchange[]) {
+    this.#tasks = tasks;
+    this.#commands = tasks.filter(({ isPassive }) => !isPassive);
+    this.endMs = tasks.reduce((latest, { arrivedAtMs }) => Math.max(latest, arrivedAtMs), 0);
+    for (const [position, command] of this.#commands.entries()) {
+      const { connection } = command;
+      this.#positions.set(command, position);
+      if (command.role !== 'housekeeping') this.#usedConnections.add(connection);
+      for (const key of command.keys) {
+        const users = this.#users.get(key) ?? new Map<number, Exchange[]>();
+        this.#users.set(key, users);
+        if (!users.get(connection)?.push(command)) users.set(connection, [command]);
+        if (command.isOnReplica && command.slot !== null) this.#lastReplicaRead.set(key, position);
+      }
+    }
+  }
+
+  /** Some key is used more than once, and written. */
+  get hasConflicts(): boolean {
+    return [...this.#users.values()].some((users) => {
+      const all = [...users.values()].flat().filter(({ name }) => name !== 'MULTI');
+      return all.length > 1 && all.some(({ mayWrite }) => mayWrite);
+    });
+  }
+
+  isUsed(connection: number): boolean {
+    return this.#usedConnections.has(connection);
+  }
+
+  isReadFromReplicaAfter(write: Exchange): boolean {
+    return write.keys.some((key) => (this.#lastReplicaRead.get(key) ?? -1) > this.#positionOf(write));
+  }
+
+  /** The EXEC that belongs to a MULTI; for any other command, itself. */
+  endOf(target: Exchange): Exchange {
+    if (target.name !== 'MULTI') return target;
+    for (let position = this.#positionOf(target); position < this.#commands.length; position++) {
+      const other = this.#commands[position];
+      if (other?.name === 'EXEC' && other.connection === target.connection) return other;
+    }
+    return target;
+  }
+
+  /** The first later command of another connection that did not wait for its reply. */
+  firstConcurrentWith(target: Exchange): Exchange | undefined {
+    const start = this.#positionOf(target);
+    return this.#commands
+      .slice(start, start + LOOKAHEAD)
+      .find((other) => other.connection !== target.connection && !this.#waitedFor(other, target));
+  }
+
+  /** Later commands that conflict with it and did not wait for its reply, in order. `hasMore`: some are beyond LOOKAHEAD. */
+  rivalsOf(target: Exchange): { readonly rivals: Exchange[]; readonly hasMore: boolean } {
+    const isRival = (other: Exchange): boolean => conflicts(target, other) && !this.#waitedFor(other, target);
+    const rivals = new Set<Exchange>();
+    let hasMore = false;
+    for (const key of target.keys)
+      for (const [connection, commands] of this.#users.get(key) ?? []) {
+        if (connection === target.connection) continue;
+        const first = this.#firstAfter(commands, target);
+        for (const other of commands.slice(first, first + LOOKAHEAD)) if (isRival(other)) rivals.add(other);
+        const next = commands[first + LOOKAHEAD];
+        hasMore ||= next !== undefined && !this.#waitedFor(next, target);
+      }
+    return {
+      rivals: [...rivals].sort((one, other) => this.#positionOf(one) - this.#positionOf(other)),
+      hasMore,
+    };
+  }
+
+  /** Another command or timer was under way at the same time. */
+  overlapsAnother(task: Exchange): boolean {
+    this.#overlapping ??= overlapping(this.#tasks.filter(({ name }) => name !== 'MULTI'));
+    return this.#overlapping.has(task);
+  }
+
+  #firstAfter(commands: readonly Exchange[], target: Exchange): number {
+    let [low, high] = [0, commands.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.#positionOf(commands[middle] as Exchange) > this.#positionOf(target)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  #waitedFor(later: Exchange, target: Exchange): boolean {
+    const { connection } = target;
+    let awaited = this.#awaited.get(connection);
+    if (awaited === undefined) {
+      awaited = new Map();
+      this.#awaited.set(connection, awaited);
+      for (const command of this.#commands) {
+        let before = command.follows;
+        while (before !== null && before.id === null) before = before.follows;
+        if (before !== null)
+          awaited.set(
+            command,
+            before.connection === connection ? this.#positionOf(before) : (awaited.get(before) ?? -1),
+          );
+      }
+    }
+    return (awaited.get(later) ?? -1) >= this.#positionOf(target);
+  }
+
+  #positionOf(exchange: Exchange): number {
+    return this.#positions.get(exchange) ?? -1;
+  }
+}
+
+function overlapping(tasks: readonly Exchange[]): Set<Exchange> {
+  const found = new Set<Exchange>();
+  let longest: Exchange | undefined;
+  for (const task of tasks.toSorted((one, other) => one.startStep - other.startStep)) {
+    if (longest !== undefined && task.startStep < longest.endStep) found.add(task).add(longest);
+    if (longest === undefined || task.endStep > longest.endStep) longest = task;
+  }
+  return found;
+}
