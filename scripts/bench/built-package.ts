@@ -1,5 +1,5 @@
 /** The package as it is published, where `npm run build` made it: what users import, as opposed to the many modules that the benchmark itself is compiled to. */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
@@ -19,6 +19,20 @@ export function builtPackage(): string | null {
 
 export async function importLibrary(entry: string): Promise<Library> {
   return (await import(pathToFileURL(entry).href)) as Library;
+}
+
+/** Makes a project with the built package and these packages of the repository. */
+export function installInto(folder: string, packages: readonly string[]): void {
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({ name: 'suite', private: true, type: 'module' }),
+  );
+  mkdirSync(join(folder, 'node_modules'));
+  for (const name of [...packages, 'redis-parser', 'wasmoon-lua5.1'])
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
+  // A copy, as installed: vitest would transform a linked package like the user's own source.
+  for (const name of ['package.json', 'dist'])
+    cpSync(join(ROOT, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
 }
 
 function filesIn(folder: string): string[] {

@@ -19,6 +19,7 @@ import { benchRelay } from './parts/relay.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
 import { benchSentinel } from './parts/sentinel.js';
+import { benchSetup } from './parts/setup.js';
 import { benchSnapshots } from './parts/snapshots.js';
 import { benchStart } from './parts/start.js';
 import { benchSuite } from './parts/suite.js';
@@ -48,6 +49,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   scripts: benchScripts,
   calls: benchCalls,
   suite: benchSuite,
+  setup: benchSetup,
   curves: benchCurves,
   engines: benchEngines,
   relay: benchRelay,

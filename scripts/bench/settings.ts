@@ -20,6 +20,7 @@ export const PARTS = [
   'scripts',
   'calls',
   'suite',
+  'setup',
   'curves',
   'engines',
   'relay',

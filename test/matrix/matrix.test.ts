@@ -12,6 +12,7 @@ import { needs, registry } from '../support/needs.js';
 import { folderWith, install, lastCommit, pack } from './folders.js';
 import { installAndUse, managers } from './installs.js';
 import { rows } from './rows.js';
+import { describeSetupEntry } from './setup.js';
 
 const LIMIT_MS = 900_000;
 
@@ -37,6 +38,8 @@ describe('the package', needs(registry()), () => {
       expect(status).toBe(runner.status ?? 0);
     });
   });
+
+  describeSetupEntry(() => packed);
 
   describe.each(managers)('installed by $name', (manager) => {
     const use = async (place: string): Promise<void> =>

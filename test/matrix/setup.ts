@@ -25,13 +25,13 @@ const NEWEST = ['vitest@4', 'jest@30', 'mocha@12'];
 const OLDEST = ['vitest@3.2', 'jest@29', 'mocha@10'];
 
 const ROWS = [
-  { name: 'vitest 3.2', packages: OLDEST, run: vitest, versions: VERSIONS },
-  { name: 'vitest 4', packages: NEWEST, run: vitest, versions: VERSIONS },
-  { name: 'vitest 5', packages: ['vitest@5'], run: vitest, versions: VERSIONS.slice(1) },
-  { name: 'Jest 29', packages: OLDEST, run: jest, versions: VERSIONS },
-  { name: 'Jest 30', packages: NEWEST, run: jest, versions: VERSIONS },
-  { name: 'Mocha 10', packages: OLDEST, run: mocha, versions: VERSIONS },
-  { name: 'Mocha 12', packages: NEWEST, run: mocha, versions: VERSIONS },
+  { name: 'vitest@3.2', packages: OLDEST, run: vitest, versions: VERSIONS },
+  { name: 'vitest@4', packages: NEWEST, run: vitest, versions: VERSIONS },
+  { name: 'vitest@5', packages: ['vitest@5'], run: vitest, versions: VERSIONS.slice(1) },
+  { name: 'Jest@29', packages: OLDEST, run: jest, versions: VERSIONS },
+  { name: 'Jest@30', packages: NEWEST, run: jest, versions: VERSIONS },
+  { name: 'Mocha@10', packages: OLDEST, run: mocha, versions: VERSIONS },
+  { name: 'Mocha@12', packages: NEWEST, run: mocha, versions: VERSIONS },
   { name: 'node:test', packages: NEWEST, run: nodeTest, versions: VERSIONS },
 ];
 
@@ -44,7 +44,7 @@ export function describeSetupEntry(packed: () => string): void {
     folders.set(packages, folder);
     const { status, stdout, stderr } = runProject(runner, folder, folder);
     expect(stdout + stderr).toMatch(runner.success);
-    expect(status).toBe(0);
+    expect(status).toBe(runner.status ?? 0);
   };
 
   describe('the setup entry', { ...needs(postgres()), timeout: LIMIT_MS }, () => {

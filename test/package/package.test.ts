@@ -19,6 +19,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
+import { setupEntry } from '../setup/runners.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import {
@@ -546,7 +547,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 });
 
-describe.each([...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle])(
+describe.each([...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle, ...setupEntry])(
   'a project tested by $name',
   withRegistry,
   (runner) => {

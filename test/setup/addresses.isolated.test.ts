@@ -1,7 +1,7 @@
 import dns from 'node:dns';
 import { once } from 'node:events';
 import net from 'node:net';
-import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RunningTest } from '../../src/hooks/runners/running-test.js';
@@ -16,8 +16,7 @@ function closed<Client extends { disconnect(): void }>(redis: Client): Client {
   return redis;
 }
 
-const ioredis = (url: string, options: RedisOptions = {}) =>
-  closed(new Redis(url, options).on('error', () => undefined));
+const ioredis = (url: string) => closed(new Redis(url).on('error', () => undefined));
 const portAt = async (url: string) => Number(/tcp_port:(\d+)/.exec(await ioredis(url).info('server'))?.[1]);
 const errorAt = async (port: number, host: string) => (await once(net.connect(port, host), 'error'))[0].code;
 

@@ -120,7 +120,12 @@ export const defaults: Project = {
 function twice(project: Project): Project {
   const { files, tests, passes } = project;
   const again = files[tests[0] ?? ''] ?? '';
-  return { ...project, files: { ...files, 'again.cjs': again }, tests: [...tests, 'again.cjs'], passes: 2 * passes };
+  return {
+    ...project,
+    files: { ...files, 'again.cjs': again },
+    tests: [...tests, 'again.cjs'],
+    passes: 2 * passes,
+  };
 }
 
 const HEAD = `
@@ -137,7 +142,7 @@ const COUNTS = `${HEAD}
     await redis.quit();
   });`;
 
-export const twoFiles: Project = {
+const twoFiles: Project = {
   name: 'two files under the setup entry',
   files: { 'a.cjs': COUNTS, 'b.cjs': COUNTS },
   tests: ['a.cjs', 'b.cjs'],
@@ -145,7 +150,7 @@ export const twoFiles: Project = {
 };
 
 /** @param code of the user's setup file, with `setUpTests` and `options`. */
-export function ownSetup(file: string, code: string): Project {
+function ownSetup(file: string, code: string): Project {
   const test = `${HEAD}
     it('reaches the cluster', async () => {
       const redis = new Cluster([{ host: 'redis-0.shop.test', port: 6379 }]);
@@ -163,19 +168,11 @@ export function ownSetup(file: string, code: string): Project {
   return { name: 'a setup file with options', files, tests: ['a.cjs'], passes: 1, setup: `./${file}` };
 }
 
-/** Runs a command that has to fail, so that its output can be checked. */
-function failing({ command, ...rest }: Runner, success: RegExp): Runner {
-  const check = `const { status } = require('node:child_process').spawnSync(process.execPath, process.argv.slice(2), { stdio: 'inherit' });
-    process.exit(status === 0 ? 1 : 0);`;
-  return {
-    ...rest,
-    files: { ...rest.files, 'fails.cjs': check },
-    command: ['fails.cjs', ...command],
-    success,
-  };
+function failing(runner: Runner, success: RegExp): Runner {
+  return { ...runner, status: 1, success };
 }
 
-export function hangs(run: Run): Runner {
+function hangs(run: Run): Runner {
   const code = `${HEAD}
     const redis = new Redis();
     it('hangs', ...('it' in globalThis ? [] : [{ timeout: 30_000 }]), () => redis.blpop('jobs', 0));
@@ -202,7 +199,11 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 export const setupEntry: readonly Runner[] = [
   ...[vitest, jest, nodeTest].map((run) => run(defaults)),
   // Mocha is only linked into the project, so it cannot find the package by itself.
-  mocha({ ...defaults, setup: './setup.mjs', files: { ...defaults.files, 'setup.mjs': `export * from '${ENTRY}';` } }),
+  mocha({
+    ...defaults,
+    setup: './setup.mjs',
+    files: { ...defaults.files, 'setup.mjs': `export * from '${ENTRY}';` },
+  }),
   jest(twoFiles, '--runInBand'),
   mocha(ownSetup('setup.mjs', 'export const { mochaHooks } = await setUpTests(options);')),
   hangs(vitest),

@@ -1,9 +1,9 @@
 /** What a user's suite takes: 20 files of 5 tests under vitest, on our nodes, on a real cluster for each file, and on ioredis-mock. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { builtPackage } from '../built-package.js';
+import { builtPackage, installInto } from '../built-package.js';
 import type { Cost } from '../measure.js';
 import { cpuMsOfChildren } from '../real-redis.js';
 import { ms, msWithCpu, type Row, times } from '../report.js';
@@ -78,7 +78,7 @@ export function benchSuite(settings: Settings): Promise<Row[]> {
   if (built === null) return Promise.resolve([{ what: 'suite: skipped, needs `npm run build`', ours: '' }]);
   const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-suite-'));
   try {
-    prepare(folder);
+    installInto(folder, ['vitest', 'ioredis']);
     // Fills the code cache.
     for (const way of ['server', 'cluster'] as const) run(folder, way, 1);
     const server = run(folder, 'server', FILES);
@@ -110,19 +110,6 @@ export function benchSuite(settings: Settings): Promise<Row[]> {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-function prepare(folder: string): void {
-  writeFileSync(
-    join(folder, 'package.json'),
-    JSON.stringify({ name: 'suite', private: true, type: 'module' }),
-  );
-  mkdirSync(join(folder, 'node_modules'));
-  for (const name of ['vitest', 'ioredis', 'redis-parser', 'wasmoon-lua5.1'])
-    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
-  // A copy, as installed: vitest would transform a linked package like the user's own source.
-  for (const name of ['package.json', 'dist'])
-    cpSync(join(ROOT, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
 }
 
 function installMock(folder: string): boolean {

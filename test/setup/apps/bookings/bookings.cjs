@@ -63,7 +63,9 @@ class Bookings {
   }
 
   async report() {
-    return (await promisify(execFile)(process.execPath, [join(__dirname, 'report.cjs')], { env: process.env })).stdout;
+    return (
+      await promisify(execFile)(process.execPath, [join(__dirname, 'report.cjs')], { env: process.env })
+    ).stdout;
   }
 }
 
