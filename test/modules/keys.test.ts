@@ -14,6 +14,7 @@ const TYPES = [
   ['cms', 'CMS.INITBYDIM K 20 3', 'CMS.INCRBY K a 5', 'CMS.QUERY K a'],
   ['topk', 'TOPK.RESERVE K 2', 'TOPK.ADD K a', 'TOPK.LIST K'],
   ['tdigest', 'TDIGEST.CREATE K', 'TDIGEST.ADD K 4', 'TDIGEST.MAX K'],
+  ['timeseries', 'TS.CREATE K', 'TS.ADD K 1 4 ON_DUPLICATE LAST', 'TS.GET K'],
 ].map(([category = '', ...lines]) => {
   const key = `{tag}${category}`;
   const [create, change, read] = lines.map((line) =>
@@ -22,8 +23,8 @@ const TYPES = [
   return { category, key, create: create as Argv, change: change as Argv, read: read as Argv };
 });
 const KEYS = TYPES.map(({ key }) => key);
-const CREATED = ['[1]', 0, 0, [0], [], 'nan'];
-const CHANGED = ['[1,2]', 1, 1, [5], ['a'], '4'];
+const CREATED = ['[1]', 0, 0, [0], [], 'nan', []];
+const CHANGED = ['[1,2]', 1, 1, [5], ['a'], '4', [1, '4']];
 
 type Argv = [string, ...string[]];
 
@@ -105,6 +106,21 @@ it('hazards lists module commands with keys in several slots', async () => {
   ]);
 });
 
+it('hazards lists the commands that a cluster routes by their first key alone', async () => {
+  await using server = await startServer({ ...OPTIONS, hazards: true });
+  const redis = connect(server.url);
+  const run = (line: string) => redis.call(...(line.split(' ') as Argv)).catch(String);
+  await run('JSON.MGET {a}1 {a}2 $');
+  await run('CMS.MERGE {a}1 1 {a}2 WEIGHTS 2');
+  expect(server.clusterHazards()).toEqual([]);
+  await run('JSON.MGET a b $');
+  await run('CMS.MERGE a 2 a b');
+  expect(server.clusterHazards()).toMatchObject([
+    { kind: 'cross-slot', command: 'JSON.MGET', keys: ['a', 'b'] },
+    { kind: 'cross-slot', command: 'CMS.MERGE', keys: ['a', 'b'] },
+  ]);
+});
+
 it('explore() finds a JSON.NUMINCRBY that runs twice', { timeout: 120_000 }, async () => {
   const exploration = explore(
     { ...OPTIONS, standalone: true, faults: ['lost-reply'] },
@@ -151,7 +167,7 @@ it('scripts run module commands, and replicate their effects', async () => {
   expect(await forAll(server.replicas[0]!, 'read')).toEqual(CHANGED);
 });
 
-it('JSON commands send notifications, and all module keys send the generic ones', async () => {
+it('JSON and time series commands send notifications, and all module keys send the generic ones', async () => {
   await using server = await startServer({ ...OPTIONS, config: { 'notify-keyspace-events': 'EA' } });
   const listener = connect(server.url);
   const events: string[] = [];
@@ -163,7 +179,9 @@ it('JSON commands send notifications, and all module keys send the generic ones'
   await listener.ping();
   expect(events).toEqual([
     'json.set {tag}json',
+    'ts.create {tag}timeseries',
     'json.arrappend {tag}json',
+    'ts.add {tag}timeseries',
     ...KEYS.map((key) => `del ${key}`),
   ]);
 });

@@ -28,6 +28,11 @@ const JSON_LIMITS: [limit: string, argv: () => [string, ...string[]], error: str
   ],
   ['the memory of a document', () => ['JSON.SET', 'k', '$.a[*]', `"${'x'.repeat(MB)}"`], 'more than 256 MB'],
   ['the values in a reply', () => ['JSON.GET', 'k', `$[${list('"s"', 257)}]`], 'reply would take more'],
+  [
+    'the documents in a reply',
+    () => ['JSON.MGET', ...Array<string>(257).fill('k'), '$'],
+    'reply would take more',
+  ],
   ['the indentation of a reply', () => ['JSON.GET', 'k', 'INDENT', ' '.repeat(MB)], 'reply would take more'],
   ['the length of a path', () => ['JSON.DEL', 'k', `$.${'a'.repeat(MB)}`], 'longer than 1 MB'],
   [

@@ -26,6 +26,15 @@ it.each([
   expect(parseStartArguments(args).cluster).toMatchObject(options);
 });
 
+it('filters refuse a misspelt command of a loaded module, and accept any of another', async () => {
+  await using server = await startServer({ modules: ['json'] });
+  expect(() => server.inject({ error: 'LOADING' }, { command: 'JSON.STE' })).toThrow(/no command.*JSON\.SET/);
+  await expect(server.whenCommand('JSON.STE')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  expect(
+    server.inject({ error: 'LOADING' }, { command: ['json.set', 'GRAPH.QUERY', 'TS.NEWER'] }),
+  ).toBeDefined();
+});
+
 it('module keys survive DEBUG RELOAD and a snapshot', async () => {
   await using server = await startServer({ modules: ['json'], config: { 'enable-debug-command': 'yes' } });
   await server.primary.command('JSON.SET', 'k', '$', '{"a":1.0}');

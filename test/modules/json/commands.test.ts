@@ -35,6 +35,14 @@ const SESSIONS: Record<string, [command: string, reply: unknown][]> = {
     ['JSON.GET k $..[0]', '[0.0999755859375]'],
     ['JSON.GET k', '[0.1,0.2]'],
   ],
+  'let a filter hold for any of the values of its path': [
+    ['JSON.SET k $ [{"id":1,"t":["a","b"]},{"id":2,"t":["b"]},{"id":3,"t":["c","a"]},{"id":4,"t":[]}]', 'OK'],
+    ['JSON.GET k $[?(@.t[*]=="b")].id', '[1,2]'],
+    ['JSON.GET k $[?("b"<@.t[*])].id', '[3]'],
+    ['JSON.GET k $[?(@.t[*]=~"^a")].id', '[1,3]'],
+    ['JSON.GET k $[?(@.t[*]==$[2].t[*])].id', '[1,3]'],
+    ['JSON.GET k $[?(@.t[*])].id', '[1,2,3]'],
+  ],
   'print an array of floats with the digits of its format': [
     ['JSON.SET k $ [0.0974024310708046]', 'OK'],
     ['JSON.GET k', '[0.09740243]'],

@@ -3,7 +3,7 @@ import type { CommandContext } from '../../commands/context.js';
 import type { Span } from './arguments.js';
 import { Bucket, bucketStart, shownStart } from './bucket.js';
 import { destinationsOf, type Keyed, type Link, sourceOf } from './links.js';
-import { withNeighbours } from './range.js';
+import { Neighbours } from './neighbours.js';
 import type { Sample } from './samples.js';
 import type { Rule, Series } from './series.js';
 
@@ -76,7 +76,8 @@ function bucketAt(source: Series, { duration, aggregator }: Rule, start: bigint)
   const bucket = new Bucket(start);
   const span = { from: start, to: start + duration - 1n };
   for (const sample of source.within(span)) bucket.add(sample);
-  return aggregator === 'twa' ? withNeighbours(bucket, source, span) : bucket;
+  if (aggregator === 'twa') new Neighbours(source).addTo(bucket, span);
+  return bucket;
 }
 
 function computeAgain(source: Series, { rule, series }: Link, start: bigint): void {

@@ -1,6 +1,7 @@
 /** Reads a range of one series: the span, FILTER_BY_TS, FILTER_BY_VALUE, aggregation and COUNT, in this order. */
-import { earlier, later, MAX_TIME, refuse, type Span } from './arguments.js';
-import { Bucket, bucketStart, type Grid, isNumber, NO_SAMPLE, shownStart } from './bucket.js';
+import { earlier, later, refuse } from './arguments.js';
+import { Bucket, bucketStart, type Grid, shownStart } from './bucket.js';
+import { Neighbours } from './neighbours.js';
 import type { Aggregation, RangeQuery } from './range-query.js';
 import type { Sample } from './samples.js';
 import type { Series } from './series.js';
@@ -51,18 +52,6 @@ function losesReverseBuckets({ source }: Series, open: Sample | undefined, query
   return times === null && values === null && (open === undefined || open.time > to);
 }
 
-/** Gives the bucket the samples of the series that are next to the span, for twa. */
-export function withNeighbours(bucket: Bucket, series: Series, { from, to }: Span): Bucket {
-  bucket.before = firstNumber(series.within({ from: 0n, to: from - 1n }, true));
-  bucket.after = firstNumber(series.within({ from: to + 1n, to: MAX_TIME }));
-  return bucket;
-}
-
-function firstNumber(samples: Iterable<Sample>): Sample {
-  for (const sample of samples) if (isNumber(sample)) return sample;
-  return NO_SAMPLE;
-}
-
 function* filtered(series: Series, open: Sample | undefined, query: RangeQuery): Generator<Sample, void> {
   const { from, to, isReversed, times, values } = query;
   const isWanted = ({ value }: Sample): boolean =>
@@ -106,13 +95,14 @@ function aggregate(
   const step = query.isReversed ? -duration : duration;
   const [behind, ahead] = query.isReversed ? (['after', 'before'] as const) : (['before', 'after'] as const);
   const rows: Row[] = [];
+  const neighbours = new Neighbours(series);
   let last = Number.NaN;
   let previous: Bucket | undefined;
 
   /** Within the range, the neighbours are the samples that have passed the filters. */
   const timeWeighted = (bucket: Bucket, following?: Sample): number => {
     const [from, end] = [later(bucket.start, query.from), bucket.start + duration];
-    withNeighbours(bucket, series, { from, to: earlier(end - 1n, query.to) });
+    neighbours.addTo(bucket, { from, to: earlier(end - 1n, query.to) });
     if (bucket.count > 0 && previous !== undefined) bucket[behind] = previous.last;
     if (bucket.count > 0 && following !== undefined) bucket[ahead] = following;
     return bucket.timeWeightedAverage({ from, to: earlier(end, query.to) });

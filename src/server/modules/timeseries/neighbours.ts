@@ -1,0 +1,51 @@
+/** Finds the nearest samples that are not NaN on both sides of a bucket, for twa. */
+import { MAX_TIME, type Span } from './arguments.js';
+import { type Bucket, isNumber, NO_SAMPLE } from './bucket.js';
+import type { Sample } from './samples.js';
+import type { Series } from './series.js';
+
+/** It remembers its last search, so that the buckets of a long run of NaN do not each walk the whole run. */
+class Side {
+  readonly #series: Series;
+  readonly #isBefore: boolean;
+  #searchedFrom: bigint | null = null;
+  #found = NO_SAMPLE;
+
+  constructor(series: Series, isBefore: boolean) {
+    this.#series = series;
+    this.#isBefore = isBefore;
+  }
+
+  /** @param time the first that may be returned. */
+  nearest(time: bigint): Sample {
+    const isBeyond = (a: bigint, b: bigint): boolean => (this.#isBefore ? a < b : a > b);
+    const last = this.#searchedFrom;
+    if (last === null || (isNumber(this.#found) && isBeyond(time, this.#found.time)))
+      this.#found = this.#search(time, this.#isBefore ? 0n : MAX_TIME) ?? NO_SAMPLE;
+    else if (isBeyond(last, time)) this.#found = this.#search(time, last) ?? this.#found;
+    this.#searchedFrom = time;
+    return this.#found;
+  }
+
+  #search(near: bigint, far: bigint): Sample | undefined {
+    const span = this.#isBefore ? { from: far, to: near } : { from: near, to: far };
+    for (const sample of this.#series.within(span, this.#isBefore)) if (isNumber(sample)) return sample;
+    return undefined;
+  }
+}
+
+export class Neighbours {
+  readonly #before: Side;
+  readonly #after: Side;
+
+  constructor(series: Series) {
+    this.#before = new Side(series, true);
+    this.#after = new Side(series, false);
+  }
+
+  /** @param span the part of the bucket that is read. */
+  addTo(bucket: Bucket, { from, to }: Span): void {
+    bucket.before = this.#before.nearest(from - 1n);
+    bucket.after = this.#after.nearest(to + 1n);
+  }
+}
