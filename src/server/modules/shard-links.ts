@@ -95,6 +95,7 @@ export class ShardLinks implements ModulePart {
       finish({ reply });
     }, REPLIES);
     const stream = this.#node.modules.connect(ip, port, {
+      connectsAtOnce: true,
       onConnected: () => {
         if (link.onAnswer === null) return;
         const greeting = [...this.#login(link.stream), ...(protocol === 3 ? [['HELLO', '3']] : [])];

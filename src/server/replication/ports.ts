@@ -51,6 +51,8 @@ export interface ByteStream {
 }
 
 export interface ByteStreamHandlers {
+  /** In memory it connects without time passing, so that a command can wait for it while the clock stands still. */
+  readonly connectsAtOnce?: boolean;
   onConnected(): void;
   onData(chunk: Uint8Array): void;
   /** The other end closed, the connection broke, or it could not be opened. */

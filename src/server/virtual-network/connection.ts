@@ -5,6 +5,8 @@ import { Lane, type LaneNetwork } from './lane.js';
 
 /** Frames are handed over as they are: bus messages, byte strings or byte arrays. */
 export interface ConnectionHandlers {
+  /** This end never reconnects by itself, so connecting needs no time beyond the latency. */
+  readonly connectsAtOnce?: boolean;
   onConnected?(): void;
   onData(payload: unknown): void;
   /** The other end closed, or the connection was refused. Not called for a close of our own. */
@@ -309,7 +311,8 @@ class End implements ConnectionEnd {
   /** When it arrives if no rule delays it. */
   #earliestOf(frame: Frame): number {
     const { clock, latencyMs } = this.#connection.network;
-    const ownMs = frame.step === 'connect' ? Math.max(latencyMs, MIN_CONNECT_MS) : latencyMs;
+    const isSlow = frame.step === 'connect' && this.handlers?.connectsAtOnce !== true;
+    const ownMs = isSlow ? Math.max(latencyMs, MIN_CONNECT_MS) : latencyMs;
     const steadyMs = clock.steadyMs();
     // Stored only when needed: each stored time is a heap object, and large clusters have a million connections.
     if (ownMs > 0) this.#lastDueMs = Math.max(steadyMs + ownMs, this.#lastDueMs);

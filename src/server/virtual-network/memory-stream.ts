@@ -30,6 +30,7 @@ export function connectStream(
 ): ByteStream {
   const { network, options } = process;
   const end: ConnectionEnd = network.connect(process.name, options.ip, host, port, 'replication', {
+    connectsAtOnce: handlers.connectsAtOnce === true,
     onConnected: () => process.deliver(() => handlers.onConnected(), handlers),
     onData: (payload) => {
       const bytes = payload as ByteString | Uint8Array;

@@ -30,7 +30,7 @@ const COMMANDS = [
 
 async function fuzzer() {
   const config = { 'enable-debug-command': 'yes', rdbcompression: 'no' };
-  const { server } = await start({ config, replicas: 1, startTime: 1000 });
+  const { server } = await start({ config, replicas: 1 });
   const redis = new Redis(server.url, { retryStrategy: () => null });
   onTestFinished(() => redis.disconnect());
   const random = new Random(1);
