@@ -111,23 +111,13 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
 }
 
 function timedOut(evidence: Evidence): Difference[] {
-  const { run, failure, hit } = evidence;
-  if (
-    !isClientError(evidence, TIMED_OUT) ||
-    (isOutage(evidence) && evidence.last.fault.kind !== 'node-frozen')
-  )
-    return [];
-  const isSlow = run.triggered.some(({ fault }) =>
-    /^(?:late-reply|silent-connection|node-frozen|reorder|stall|slow-task)$/.test(fault.kind),
-  );
-  if (!isSlow) return [];
+  const { failure, hit } = evidence;
+  if (!isClientError(evidence, TIMED_OUT) || neverReconnected(evidence).length > 0) return [];
   const outcome = failure.source === 'action' ? 'the error reached the caller' : 'the scenario failed';
-  const what = hit.role === 'push' ? hit.text : `reply to ${hit.text}`;
-  const title =
-    hit.role === 'timer'
-      ? `A timeout ended while ${hit.text} was late`
-      : `The ${what} was late, and ${outcome}`;
-  return [difference('timeout', hit, title, REMEDIES.catchTimeout, '')];
+  let what = `The ${hit.role === 'push' ? '' : 'reply to '}${hit.text} was late`;
+  if (hit.role === 'timer') what = `A timeout ended while ${hit.text} was late`;
+  else if (hit.lost === 'request') what = `${hit.text} timed out`;
+  return [difference('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '')];
 }
 
 function isOutage({ last }: Evidence): boolean {

@@ -199,8 +199,9 @@ export class Reporter {
   /** A retry is not part of the run without faults. It has a line if all commands like it come from the same one. */
   #sourceOf({ id, fingerprint }: Exchange): string | null {
     const { located } = this.#status();
-    const alike =
-      located === null ? [] : targetsOf(located).filter((one) => one.id.signature === id?.signature);
+    const alike = (located === null ? [] : targetsOf(located)).filter((one) =>
+      id === null ? one.fingerprint === fingerprint : one.id.signature === id.signature,
+    );
     const same = alike.filter((one) => one.fingerprint === fingerprint);
     const candidates = same.length > 0 ? same : alike;
     const exact = candidates.find((one) => one.id.nth === id?.nth);
