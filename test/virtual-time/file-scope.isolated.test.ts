@@ -131,15 +131,16 @@ describe('a whole file in virtual time', () => {
     it.fails('leaves it to the runner', { timeout: 500 }, async ({ onTestFinished }) => {
       const [timer, startMs] = [setInterval(() => undefined, 600_000), Date.now()];
       onTestFinished(() => {
+        const pending = first.parts.calls.describe();
         clearInterval(timer);
-        [note, hungMs] = [file.noteOnFailure(), Date.now() - startMs];
+        [note, hungMs] = [`${file.noteOnFailure()}\n${pending}`, Date.now() - startMs];
       });
       await new Promise(() => undefined);
     });
 
     afterAll(() => {
       expect(hungMs).toBeLessThan(2 * HOUR);
-      expect(note).toMatch(/^The test was still waiting after \d+ ms of virtual time.*\npending timers:/);
+      expect(note).toMatch(/^The test was still waiting after \d+ ms of virtual time\./);
       expect(note).toMatch(/interval of 600000 ms\), set at .*file-scope\.isolated\.test\.ts/);
     });
   });

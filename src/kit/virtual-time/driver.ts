@@ -148,7 +148,7 @@ export class Driver {
     const isHeld = !wantsRealSpeed && this.#holds(holding);
     if (wantsRealSpeed) this.#heldSinceMs = null;
     if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
-    else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : reasonOf(work, peers));
+    else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : (holding[0]?.what ?? peers[0]));
     if (isHeld && holding.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
 
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
@@ -266,10 +266,4 @@ export class Driver {
     this.#host.onAdvanced(passedMs);
     return passedMs >= durationMs;
   }
-}
-
-/** @returns undefined if real speed is intended. */
-function reasonOf(work: readonly Work[], peers: readonly string[]): string | undefined {
-  if (work.some(({ isIntended }) => isIntended)) return undefined;
-  return work[0]?.what ?? peers[0];
 }

@@ -40,7 +40,7 @@ export class FileScope implements Background {
   #testStartMs = 0;
   /** The runner's timeouts, with `timeouts: 'both'`. */
   #deadlines: Deadline[] = [];
-  /** What the present test was waiting for when its time was up. */
+  /** How long the present test had waited when its time was up. The hooks list what it was waiting for. */
   #hang: string | null = null;
   /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
   #hangsSinceMs: number | null = null;
@@ -197,7 +197,10 @@ export class FileScope implements Background {
     this.#hangsSinceMs ??= realMonotonicMs();
     if (realMonotonicMs() - this.#hangsSinceMs < WARN_AFTER_MS) return;
     this.#hangsSinceMs = Number.POSITIVE_INFINITY;
-    process.emitWarning(this.#explain(), 'RedisTestClusterWarning');
+    process.emitWarning(
+      `${this.#explain()}\n${this.#scope?.describePending() ?? ''}`,
+      'RedisTestClusterWarning',
+    );
   }
 
   #explain(): string {
@@ -206,7 +209,6 @@ export class FileScope implements Background {
       this.#budgetLeftMs <= 0
         ? ' The clock stopped jumping then. If that wait is expected, use advance() or raise the option timeout.'
         : '';
-    const message = `The test was still waiting after ${waitedMs} ms of virtual time.${advice}`;
-    return `${message}\n${this.#scope?.describePending() ?? ''}`;
+    return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}`;
   }
 }

@@ -307,6 +307,16 @@ export function isCompressing(zlibHandle: object): boolean {
   return stream === undefined || (!stream.destroyed && stream._read === Object.getPrototypeOf(stream)._read);
 }
 
+/** `_close()` in lib/zlib.js takes the handle from its stream, 20 to 26. */
+export function isZlibOpen(zlibHandle: object): boolean {
+  return Reflect.get(hidden(zlibHandle, 'owner_symbol') ?? {}, '_handle') !== null;
+}
+
+/** A closed pipe has an error code in place of its descriptor: src/stream_base.cc, 20 to 26. On Windows an open one has -1. */
+export function isPipeOpen(pipeHandle: object): boolean {
+  return Number(Reflect.get(pipeHandle, 'fd')) >= -1;
+}
+
 /** `kSocket` in lib/internal/http2/core.js, 20 to 26. @returns null for a stream of a server. */
 export function socketOfHttp2Request(streamHandle: object): Socket | null {
   const { session } = (hidden(streamHandle, 'owner_symbol') ?? {}) as Partial<Http2Stream>;

@@ -6,7 +6,9 @@ import {
   isAsyncCryptoJob,
   isCompressing,
   isFileStreamRead,
+  isPipeOpen,
   isVitestImporting,
+  isZlibOpen,
   keepsProcessAlive,
 } from './node-internals.js';
 
@@ -17,8 +19,6 @@ export interface Work {
   readonly isSelfContained: boolean;
   /** It is a process or a thread, with timers of its own. */
   readonly hasOwnClock?: boolean;
-  /** The time that it takes needs no warning. */
-  readonly isIntended?: boolean;
 }
 
 interface Tracked extends Work {
@@ -36,10 +36,20 @@ const REQUESTS: readonly (readonly [RegExp, string])[] = [
   [/^(TCP|PIPE)CONNECTWRAP/, 'a connection attempt'],
 ];
 const CRYPTO_JOB = /^(?!HTTP)[A-Z0-9]*REQUEST$/;
-const HANDLES: Readonly<Record<string, string>> = {
-  PROCESSWRAP: 'a child process',
-  PIPEWRAP: 'an open pipe',
-  UDPWRAP: 'a UDP socket',
+
+interface HandleKind extends Work {
+  isBusy(handle: object): boolean;
+  /** False once it cannot become busy again. Every round looks at those that can. */
+  isOpen(handle: object): boolean;
+}
+
+const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
+const HANDLES: Readonly<Record<string, HandleKind>> = {
+  // threads.ts sees a later ref().
+  PROCESSWRAP: { what: 'a child process', ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
+  PIPEWRAP: { what: 'an open pipe', ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
+  UDPWRAP: { what: 'a UDP socket', ...REFERENCED, isOpen: always },
+  ZLIB: { what: 'compression', isSelfContained: true, isBusy: isCompressing, isOpen: isZlibOpen },
 };
 /** The types of Node.js itself. Any other comes from a native addon. */
 const OWN_TYPE = /^([A-Z0-9_]+|Microtask)$/;
@@ -88,15 +98,7 @@ export class RealWork {
       const isBusy = (): boolean => isAsyncCryptoJob(resource);
       this.#addRequest(id, { what: 'a crypto operation', isSelfContained: true, isBusy });
     } else if (handle !== undefined) {
-      this.#addHandle(
-        id,
-        { what: handle, isSelfContained: false, hasOwnClock: true },
-        resource,
-        keepsProcessAlive,
-      );
-    } else if (type === 'ZLIB') {
-      this.#hasRun = true;
-      this.#addHandle(id, { what: 'compression', isSelfContained: true }, resource, isCompressing);
+      this.#addHandle(id, handle, resource);
     } else if (!OWN_TYPE.test(type) && type !== IDLE_ADDON_TYPE) {
       this.#addons.add(id);
       this.#addRequest(id, { what: `a native addon (${type})`, isSelfContained: false, isBusy: always });
@@ -109,7 +111,7 @@ export class RealWork {
 
   /** Like hold(), but the clock of a whole file runs at real speed meanwhile. */
   waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
-    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true, isIntended: true });
+    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true });
   }
 
   #during<Result>(promise: Result, work: Work): Promise<Awaited<Result>> {
@@ -155,6 +157,7 @@ export class RealWork {
 
   /** It must come before any deref() of this turn, which keeps its target alive. */
   #collectDropped(): void {
+    if (this.#requests.size === 0) return;
     const doubts = [...this.#tracked.values()].flatMap(({ doubt }) => doubt ?? []);
     if (!doubts.some(({ checkAtMs }) => checkAtMs <= realMonotonicMs())) return;
     collectGarbage();
@@ -168,12 +171,16 @@ export class RealWork {
     this.#tracked.set(id, work);
   }
 
-  #addHandle(id: number, work: Work, resource: object, isBusy: (handle: object) => boolean): void {
+  #addHandle(id: number, { isBusy, isOpen, ...work }: HandleKind, resource: object): void {
+    this.#hasRun ||= work.isSelfContained;
     const reference = new WeakRef(resource);
     this.#tracked.set(id, {
       ...work,
       isBusy: () => isBusy(reference.deref() ?? {}),
-      isReusable: () => reference.deref() !== undefined,
+      isReusable: () => {
+        const handle = reference.deref();
+        return handle !== undefined && isOpen(handle);
+      },
     });
   }
 
