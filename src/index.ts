@@ -23,6 +23,12 @@ export type { ClusterLogEntry, EventFilter, EventKind, KitEvent, LogLine } from 
 export type { Delay, HitOptions, LinkScope, MessageType, PartitionOptions } from './api/types/faults.js';
 export type { AcceptedHazard, ClusterHazard, HazardKind } from './api/types/hazards.js';
 export type {
+  FailedLookup,
+  FailHostnameOptions,
+  HostnameOptions,
+  RescheduleOptions,
+} from './api/types/hostnames.js';
+export type {
   AddressMap,
   BufferReply,
   CommandArgument,
@@ -44,11 +50,13 @@ export type {
   WhenOptions,
 } from './api/types/time.js';
 export type {
+  AddReplicaOptions,
   Announcement,
   AtomicMovePoint,
   DisputeOptions,
   FailoverMode,
   FailoverOptions,
+  FailoverResultOf,
   SlotMovePoint,
   SlotMoveState,
 } from './api/types/topology.js';
@@ -139,6 +147,7 @@ export type { AtomicMove } from './kit/topologies/cluster/moves/atomic-move.js';
 export type { FailoverResult } from './kit/topologies/cluster/moves/failover.js';
 export type { SlotMove } from './kit/topologies/cluster/moves/slot-move.js';
 export type { Deployment } from './kit/topologies/deployment.js';
+export type { PrimaryDeployment } from './kit/topologies/primary-deployment.js';
 export type { SentinelGroup } from './kit/topologies/sentinel/sentinel-group.js';
 export type { SentinelNode } from './kit/topologies/sentinel/sentinel-node.js';
 export { Server } from './kit/topologies/standalone/server.js';

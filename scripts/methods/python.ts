@@ -13,7 +13,7 @@ const HEADER =
 const KEYWORDS = ['from', 'continue', 'not', 'in', 'is', 'as', 'with', 'for', 'if'];
 
 const PARAMETERS: Partial<Record<Kind, string>> = {
-  node: 'str | int',
+  node: 'str | int | tuple[str, int]',
   place: 'str | int',
   reporter: 'str | int',
   duration: 'str | float | timedelta',
@@ -40,7 +40,8 @@ export function writePythonClient(folder: string, version: string): void {
     ENDPOINT_NAMES.flatMap((name) => {
       const endpoint = endpointOf(name, topology) as Endpoint;
       const differs = new Set(TOPOLOGY_KINDS.map((kind) => endpointOf(name, kind)?.method)).size > 1;
-      return (differs ? topology !== undefined : endpoint.method.topology === topology)
+      const own = endpoint.method.topology ?? (differs ? topology : undefined);
+      return own === topology && (topology !== undefined || !differs)
         ? methodOf(name, endpoint, results)
         : [];
     }).join('');
@@ -85,7 +86,7 @@ class Server(Deployment):
 ${methodsOf('standalone')}
 
 class SentinelGroup(Deployment):
-    """A running primary with its replicas and Sentinels. Nodes and Sentinels are named by port, host:port or id."""
+    """A running primary with its replicas and Sentinels. Nodes and Sentinels are named by port, host:port, (host, port) or id."""
 
     @property
     def name(self) -> str:

@@ -85,7 +85,16 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
   const { needs = [], allow = [], cases = [], worksStopped = false } = method;
   if (target !== undefined) checkTopology(call, method, target.topology.kind);
   const { schema } = signatureOf(method);
-  checkValue(call, schema, params);
+  const { noun } = TOPOLOGIES[target?.topology.kind ?? 'cluster'];
+  const aNode = `a node of this ${noun}`;
+  try {
+    checkValue(call, schema, params);
+  } catch (error) {
+    // All topologies share the schemas.
+    if (error instanceof RedisTestClusterError)
+      error.message = error.message.replaceAll(expectationOf(node()), aNode);
+    throw error;
+  }
   if (target === undefined) return;
   const applying = cases.filter(({ when }) => when(params));
   target.admit([call, ...applying.map(({ label }) => label)].join(' with '), {
@@ -107,10 +116,7 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
         !target.members.includes(given) &&
         !(method.acceptsRemovedNodes && Reflect.get(given, 'state') === 'stopped')
       )
-        invalid(
-          call,
-          `${path} must be ${expectationOf(node())}, got one that was removed or belongs to another cluster`,
-        );
+        invalid(call, `${path} must be ${aNode}, got one that was removed or belongs to another ${noun}`);
   });
 }
 

@@ -24,12 +24,15 @@ export class NodeDirectory<Node extends ListedNode> {
   readonly nodes: readonly Node[];
   readonly #claims: SlotClaims<Node>;
   readonly #all: readonly Node[];
+  readonly #noun: string;
 
   /**
    * @param nodes the data nodes: a list that changes as they come and go.
    * @param all those that node() finds, which includes Sentinels.
+   * @param noun what messages call the deployment.
    */
-  constructor(nodes: readonly Node[], claims: SlotClaims<Node>, all = nodes) {
+  constructor(nodes: readonly Node[], claims: SlotClaims<Node>, all = nodes, noun = 'cluster') {
+    this.#noun = noun;
     this.#all = all;
     this.nodes = nodes;
     this.#claims = claims;
@@ -73,7 +76,7 @@ export class NodeDirectory<Node extends ListedNode> {
     return (
       found ??
       noSuchNode(
-        `this cluster has no node ${typeof which === 'string' ? escaped(redactText(which.slice(0, 200))) : show(which)}; it has ${this.#all.map(({ name }) => name).join(', ')}`,
+        `this ${this.#noun} has no node ${typeof which === 'string' ? escaped(redactText(which.slice(0, 200))) : show(which)}; it has ${this.#all.map(({ name }) => name).join(', ')}`,
       )
     );
   }

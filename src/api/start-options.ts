@@ -5,6 +5,7 @@ import { MODULE_NAMES } from '../server/modules/index.js';
 import { DEFAULT_VERSION } from '../server/releases/releases.js';
 import { PERMISSIONS } from './capabilities.js';
 import { address } from './methods/clients.js';
+import { hostname } from './methods/hostnames.js';
 import {
   callback,
   duration,
@@ -22,6 +23,9 @@ import {
 } from './schema.js';
 
 export const MAX_NODES = 2000;
+/** Of a Sentinel group. Every Sentinel has two connections to each replica, and one to every other Sentinel. */
+export const MAX_REPLICAS = 100;
+export const MAX_SENTINELS = 50;
 
 const name = (expects: string) => noted(v.pipe(v.string(), v.minLength(1)), { expects });
 
@@ -94,11 +98,11 @@ export const startOptions = () => ({
   report: nullish(name("the name of a folder, such as 'reports'"), 'Folder for HTML failure reports.'),
 });
 
-/** The options that only startSentinel() has. Every Sentinel has a connection to every other, which limits their number. */
+/** The options that only startSentinel() has. */
 export const sentinelOptions = () => ({
-  sentinels: optional(integer(1, 50), 'With --sentinel: the number of Sentinels. Default 3.'),
+  sentinels: optional(integer(1, MAX_SENTINELS), 'With --sentinel: the number of Sentinels. Default 3.'),
   quorum: optional(
-    integer(1, 50),
+    integer(1, MAX_SENTINELS),
     'With --sentinel: how many must agree that the primary is down. Default: a majority.',
   ),
   name: optional(
@@ -116,6 +120,18 @@ export const sentinelOptions = () => ({
   sentinelConfig: optional(
     dictionary("{ requirepass: 'secret' }"),
     'With --sentinel: a sentinel.conf directive for all Sentinels, as name=value. Repeatable.',
+  ),
+});
+
+/** Those that explore() does not take, because it chooses the addresses itself. */
+export const sentinelAddressOptions = () => ({
+  sentinelPort: optional(
+    integer(1, 65_535),
+    'With --sentinel: port of the first Sentinel; the others follow. Default: after the data nodes.',
+  ),
+  domain: optional(
+    hostname(200),
+    'With --sentinel: the members announce the hostnames redis-N.<domain> and sentinel-N.<domain>.',
   ),
 });
 

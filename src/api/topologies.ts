@@ -4,6 +4,8 @@ import type { TopologyKind } from './capabilities.js';
 export interface TopologyFacts {
   /** As messages name it. */
   readonly label: string;
+  /** As in "this cluster". */
+  readonly noun: string;
   readonly startFunction: string;
   /** The function that connects to a shared one. */
   readonly connectFunction: string;
@@ -26,6 +28,7 @@ export interface TopologyFacts {
 export const TOPOLOGIES: Readonly<Record<TopologyKind, TopologyFacts>> = {
   cluster: {
     label: 'a cluster',
+    noun: 'cluster',
     startFunction: 'startCluster',
     connectFunction: 'connectCluster',
     startFailure: 'the cluster did not form',
@@ -38,6 +41,8 @@ export const TOPOLOGIES: Readonly<Record<TopologyKind, TopologyFacts>> = {
   },
   standalone: {
     label: 'a standalone server',
+    // Users match the messages of earlier releases.
+    noun: 'cluster',
     startFunction: 'startServer',
     connectFunction: 'connectServer',
     startFailure: 'the server did not start',
@@ -50,6 +55,7 @@ export const TOPOLOGIES: Readonly<Record<TopologyKind, TopologyFacts>> = {
   },
   sentinel: {
     label: 'a Sentinel group',
+    noun: 'group',
     startFunction: 'startSentinel',
     connectFunction: 'connectSentinel',
     startFailure: 'the Sentinel group did not form',

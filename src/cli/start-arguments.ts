@@ -6,7 +6,7 @@ import type { TopologyKind } from '../api/capabilities.js';
 import { checkValue } from '../api/check-value.js';
 import { unaccepted } from '../api/hazard-report.js';
 import { type Entries, flag, integer, list, optional, type Schema, text } from '../api/schema.js';
-import { sentinelOptions, startOptions } from '../api/start-options.js';
+import { sentinelAddressOptions, sentinelOptions, startOptions } from '../api/start-options.js';
 import { isLocal } from '../api/structure.js';
 import { fromTexts } from '../api/text-value.js';
 import { TOPOLOGIES } from '../api/topologies.js';
@@ -52,6 +52,7 @@ export function startFlags(): Entries {
     standalone: optional(flag(), 'Start a server without cluster mode, by default without replicas.'),
     sentinel: optional(flag(), 'Start a primary, by default with 2 replicas, and Sentinels that monitor it.'),
     ...sentinelOptions(),
+    ...sentinelAddressOptions(),
     json: optional(flag(), 'Print one line of JSON: seeds, nodes, control.'),
     control: optional(
       v.union([integer(0, 65_535), v.literal(true)]),
@@ -153,7 +154,9 @@ function topologyOf(values: Record<string, unknown>): TopologyKind {
     if (isStandalone) throw new CommandLineError('--sentinel cannot be combined with --standalone');
     return 'sentinel';
   }
-  const stray = Object.keys(sentinelOptions()).find((name) => name in values);
+  const stray = Object.keys({ ...sentinelOptions(), ...sentinelAddressOptions() }).find(
+    (name) => name in values,
+  );
   if (stray !== undefined) throw new CommandLineError(`${flagOf(stray)} needs --sentinel`);
   return isStandalone ? 'standalone' : 'cluster';
 }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import type * as v from 'valibot';
 import { expect, it } from 'vitest';
 import { methodsPage, PAGE } from '../../scripts/methods/table.js';
+import type { TopologyKind } from '../../src/api/capabilities.js';
 import { type ParamsOf, shortName } from '../../src/api/method.js';
 import { METHODS, methodOf } from '../../src/api/methods/index.js';
 import type { SENTINEL_METHODS, STANDALONE_METHODS } from '../../src/api/methods/topology.js';
@@ -15,8 +16,12 @@ type Without<Table, Mark> = { [Name in keyof Table as Table[Name] extends Mark ?
 type Of<Prefix extends string> = {
   [Name in keyof All as Name extends `${Prefix}.${infer Key}` ? Key : never]: All[Name];
 };
-type OfCluster = Without<Omit<All, `${string}.${string}`>, { only: 'control' | 'rpc' | 'http' }>;
-type OfOther<Own> = Omit<Without<OfCluster, { topology: 'cluster' }>, keyof Own> & Own;
+type OfAny = Without<Omit<All, `${string}.${string}`>, { only: 'control' | 'rpc' | 'http' }>;
+type OfTopology<Kind, Own = unknown> = Omit<
+  Without<OfAny, { topology: Exclude<TopologyKind, Kind> }>,
+  keyof Own
+> &
+  Own;
 
 /** The names of all options, nested ones too. */
 type Opaque =
@@ -107,9 +112,9 @@ type RestartWithExtra = (options: kit.RestartOptions & { extra?: true }) => Prom
 type None<Found extends never> = Found;
 // biome-ignore lint/suspicious/noExportsInTest: the compiler refuses an unused type.
 export type Checked = [
-  None<Problems<OfCluster, kit.Cluster, kit.RemoteCluster>>,
-  None<Problems<OfOther<typeof STANDALONE_METHODS>, kit.Server, kit.RemoteServer>>,
-  None<Problems<OfOther<typeof SENTINEL_METHODS>, kit.SentinelGroup, kit.RemoteSentinelGroup>>,
+  None<Problems<OfTopology<'cluster'>, kit.Cluster, kit.RemoteCluster>>,
+  None<Problems<OfTopology<'standalone', typeof STANDALONE_METHODS>, kit.Server, kit.RemoteServer>>,
+  None<Problems<OfTopology<'sentinel', typeof SENTINEL_METHODS>, kit.SentinelGroup, kit.RemoteSentinelGroup>>,
   None<Problems<Of<'node'>, kit.TestNode, kit.RemoteNode>>,
   None<Problems<Of<'fault'>, kit.ClientFault, kit.RemoteClientFault>>,
   None<Problems<Of<'move'>, kit.SlotMove, kit.RemoteSlotMove>>,

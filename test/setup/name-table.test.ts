@@ -48,7 +48,7 @@ describe('the name table inside inVirtualTime()', () => {
       expect((await errorOf(7000, 'gone.test')).message).toBe('getaddrinfo ENOTFOUND gone.test');
       expect((await errorOf(7002, 'cache.test')).message).toBe(`connect ECONNREFUSED ${address}:7002`);
       const hanging = [net.connect(7000, 'slow.test'), net.connect(7001, 'cache.test')];
-      await sleep(60_000);
+      await sleep(9000);
       expect(hanging.map(({ connecting }) => connecting)).toEqual([true, true]);
       await Promise.all(hanging.map((socket) => once(socket.destroy(), 'close')));
       await handle.primary.kill();

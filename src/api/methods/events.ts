@@ -62,6 +62,7 @@ const KINDS: Readonly<Record<EventKind, true>> = {
   fault: true,
   process: true,
   'clock-jumped': true,
+  hostname: true,
   message: true,
   command: true,
 };

@@ -4,6 +4,7 @@ import type { Method, Methods } from '../method.js';
 import { CLIENT_METHODS } from './clients.js';
 import { EVENT_METHODS } from './events.js';
 import { FAULT_METHODS } from './faults.js';
+import { HOSTNAME_METHODS } from './hostnames.js';
 import { NODE_METHODS } from './nodes.js';
 import { TIME_METHODS } from './time.js';
 import { SENTINEL_METHODS, STANDALONE_METHODS, TOPOLOGY_METHODS } from './topology.js';
@@ -12,6 +13,7 @@ export const METHODS = {
   ...TIME_METHODS,
   ...NODE_METHODS,
   ...FAULT_METHODS,
+  ...HOSTNAME_METHODS,
   ...CLIENT_METHODS,
   ...TOPOLOGY_METHODS,
   ...EVENT_METHODS,

@@ -26,6 +26,7 @@ import {
   version,
 } from '../schema.js';
 import { address, commandName } from './clients.js';
+import { HOSTNAME_METHODS } from './hostnames.js';
 import { count, fault, handle, hostAndPort } from './results.js';
 
 export const movePoint = () =>
@@ -131,6 +132,12 @@ export const TOPOLOGY_METHODS = {
     }),
     result: node,
     topology,
+    needs: ['start-nodes'],
+  },
+  addSentinel: {
+    summary: 'Starts a Sentinel and waits until it and the others have discovered each other.',
+    result: node,
+    topology: 'sentinel',
     needs: ['start-nodes'],
   },
   removeNode: {
@@ -263,4 +270,18 @@ export const SENTINEL_METHODS = {
       oldMaster: optional(oneOf('replica', 'dead', 'partitioned'), 'Default: it is left to the Sentinels.'),
     }),
   },
+  addNode: {
+    ...TOPOLOGY_METHODS.addNode,
+    summary: 'Starts a replica and waits until the Sentinels have discovered it.',
+    options: () => ({ version: optional(version(), "Default: the group's release.") }),
+    topology: 'sentinel',
+  },
+  removeNode: {
+    ...TOPOLOGY_METHODS.removeNode,
+    summary: 'Stops a replica or a Sentinel, and makes the Sentinels forget it.',
+    topology: 'sentinel',
+  },
+  mapAddresses: { ...TOPOLOGY_METHODS.mapAddresses, topology: 'sentinel' },
+  natMap: { ...TOPOLOGY_METHODS.natMap, topology: 'sentinel' },
+  followPrimary: { ...HOSTNAME_METHODS.followPrimary, topology: 'sentinel' },
 } as const satisfies Methods;

@@ -9,6 +9,8 @@ export type KitEvent =
   | { readonly kind: 'process'; readonly step: 'paused' | 'resumed' }
   /** A node's clock jumped, backwards if negative. */
   | { readonly kind: 'clock-jumped'; readonly byMs: number }
+  /** A hostname began to resolve to the entry's node, under that made-up IP address. */
+  | { readonly kind: 'hostname'; readonly hostname: string; readonly ip: string }
   /** A message between nodes, recorded by `record()`. The entry's node is the sender. */
   | {
       readonly kind: 'message';

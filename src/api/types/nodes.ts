@@ -20,14 +20,15 @@ export type BufferReply = Buffer | number | null | BufferReply[];
 export interface RestartOptions {
   /**
    * `'kept'` restores all data that the node had when it stopped; `'lost'` starts it empty. Default: it loads what
-   * `save` and `appendonly` wrote to its disk.
+   * `save` and `appendonly` wrote to its disk. For a Sentinel, `'lost'` means the same as in `nodesConf`.
    */
   readonly data?: 'kept' | 'lost';
   /** Virtual time during which it replies LOADING, such as `'3s'`. Default: none. */
   readonly loadingFor?: Duration;
   /**
    * `'lost'` deletes its nodes.conf, so it restarts with a new id and knows no other node. If it is back before a replica
-   * is promoted, no failover happens and its replicas sync from it. Default `'kept'`.
+   * is promoted, no failover happens and its replicas sync from it. A Sentinel loses what it has saved in its
+   * sentinel.conf: it has a new id, and knows only the primary that it was first started with. Default `'kept'`.
    */
   readonly nodesConf?: 'kept' | 'lost';
 }

@@ -116,6 +116,12 @@ export interface AddNodeOptionsOf<Node> {
   readonly zone?: string;
 }
 
+/** Options of `addNode()` in a Sentinel group. */
+export interface AddReplicaOptions {
+  /** The replica's release, for a group in the middle of an upgrade. Default: the group's release. */
+  readonly version?: VersionInput;
+}
+
 /** Options of `reshard()`. */
 export interface ReshardOptionsOf<Node> {
   /** The masters that give up slots, in proportion to how many each has. Default: all other masters. */

@@ -10,8 +10,15 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
   const faults = new Set(parts.faults.active);
   const down = new Set(parts.members.filter(({ state }) => state !== 'running'));
   const wasHealthy = !parts.isStopped && parts.topology.problem('ok') === null;
+  const moves = (): number => parts.builtIn.reduce((count, { machine }) => count + machine, 0);
+  const movesBefore = moves();
   return async () => {
     if (parts.isStopped) return;
+    // Connections to the old address of a rescheduled node would stay silent in the next test.
+    if (moves() > movesBefore)
+      parts.pump.input(() => {
+        for (const link of [...parts.network.unansweredClients]) link.destroy();
+      });
     const added = parts.faults.active.filter((fault) => !faults.has(fault));
     const nodes = parts.members.filter((node) => node.state !== 'running' && !down.has(node));
     if (added.length + nodes.length === 0) return;

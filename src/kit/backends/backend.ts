@@ -35,11 +35,17 @@ export interface Backend extends Abilities {
   readonly random: Random;
   /** Null without TLS. */
   readonly identity: Identity | null;
-  /** Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach each other. */
+  /**
+   * Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach each other.
+   * @param firstPort default: they follow the earlier nodes, or have free ports.
+   */
   createNodes(
     count: number,
     plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+    firstPort?: number,
   ): Promise<Instance[]>;
+  /** Makes the generated certificate valid for these hostnames, in place of those of the last call. */
+  certify?(hostnames: readonly string[]): void;
   /** Absent when the nodes run on the virtual clock of `pump`. */
   createTime?(underWay: () => UnderWay | null): BackendTime;
   /** Absent when the nodes are built in, so that the test kit can reset them directly. */
@@ -100,8 +106,13 @@ export interface NodePlan {
   readonly firstMaster?: NodeAddress | undefined;
   /** Makes it a Sentinel, which gets only the TLS directives of the user. */
   readonly sentinel?: NodeProcessOptions['sentinel'];
-  /** Its id, and the name of the primary that it monitors. A real Sentinel is recognised and polled with them. */
-  readonly monitoring?: { readonly id: string; readonly name: string };
+  readonly monitoring?: {
+    /** Its id, and the name of the primary that it monitors. A real Sentinel is recognised and polled with them. */
+    readonly id: string;
+    readonly name: string;
+    /** The arguments of its `sentinel` directives, for a start without a rewritten configuration file. */
+    directives(): string[];
+  };
   /** Renders its nodes.conf. */
   readonly nodesConf?: () => string;
   /** The content of `nodesConf` as state, which saves a built-in node the parsing. */
@@ -152,7 +163,7 @@ export interface Instance extends ClientHost {
   resume(): void;
   /** Makes the next start load the data that it has now, or had when it stopped. */
   saveData(): void;
-  /** Deletes its nodes.conf. It must be stopped. */
+  /** Deletes its nodes.conf, or the state of a Sentinel. It must be stopped. */
   loseIdentity(): void;
   /** What a real Sentinel knew at the last poll; undefined if it does not monitor its primary. */
   readonly sentinelView?: SentinelView | undefined;
@@ -213,9 +224,15 @@ export interface SentinelView {
   readonly isOdown: boolean;
   readonly isTilted: boolean;
   /** A data node or another Sentinel. A data node counts as connected once it has replied to INFO. */
-  peerAt(
-    port: number,
-  ): { readonly isDown: boolean; readonly isConnected: boolean; readonly priority: number } | undefined;
+  peerAt(port: number): PeerView | undefined;
+}
+
+interface PeerView {
+  readonly isDown: boolean;
+  readonly isConnected: boolean;
+  readonly priority: number;
+  /** The error with which it refuses the login of a built-in Sentinel. */
+  readonly refusal?: string | null;
 }
 
 /** How time passes for the nodes. */

@@ -43,11 +43,12 @@ export function tlsFor(
   }
 }
 
-export function configProblem(cause: unknown): RedisTestClusterError {
+/** @param option the start option that has the directive. */
+export function configProblem(cause: unknown, option = 'config'): RedisTestClusterError {
   const text = cause instanceof Error ? cause.message : String(cause);
   const name = /^Bad directive .*\(in '([\w-]+)/.exec(text)?.[1] ?? '';
   const module = moduleWithDirective(name);
   const similar = Object.hasOwn(DIRECTIVES, name) ? '' : didYouMean(name, Object.keys(DIRECTIVES));
   const meant = module === undefined ? similar : `. It needs the option modules: ['${module}']`;
-  return new RedisTestClusterError('INVALID_ARGUMENT', `config: ${text}${meant}`, { cause });
+  return new RedisTestClusterError('INVALID_ARGUMENT', `${option}: ${text}${meant}`, { cause });
 }

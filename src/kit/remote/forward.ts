@@ -8,6 +8,14 @@ import { tracedAsync } from '../../base/call-site.js';
 /** Calls a method of the control protocol. */
 export type Call = <T>(method: string, params?: object) => Promise<T>;
 
+/** A function cannot be sent, so that of mapAddresses() is called here. */
+export function withAddressList(params: Params, nodes: readonly object[]): Params {
+  const { addresses } = params;
+  return typeof addresses === 'function'
+    ? { addresses: nodes.map((node, index) => addresses(node, index)) }
+    : params;
+}
+
 /** Defines every declared method with this prefix that the class does not have yet. */
 export function forward<Handle extends object>(
   { prototype }: { readonly prototype: Handle },

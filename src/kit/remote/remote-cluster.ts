@@ -5,7 +5,7 @@ import { tracedAsync } from '../../base/call-site.js';
 import { acrossBuilds } from '../../base/realms.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
-import { forward } from './forward.js';
+import { forward, withAddressList } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
 import { type ConnectOptions, connectNodes } from './remote-nodes.js';
@@ -33,15 +33,7 @@ export class RemoteCluster extends RemoteDeployment {
   static {
     acrossBuilds(RemoteCluster, 'RemoteCluster');
     checkCalls(RemoteCluster, '', ({ parts }) => parts.calls);
-    forward(RemoteCluster, '', ({ call, nodes }, name, params) => {
-      const { addresses } = params;
-      return call(
-        name,
-        typeof addresses === 'function'
-          ? { addresses: nodes.map((node, index) => addresses(node, index)) }
-          : params,
-      );
-    });
+    forward(RemoteCluster, '', ({ call, nodes }, name, params) => call(name, withAddressList(params, nodes)));
   }
 
   /** The running masters. */

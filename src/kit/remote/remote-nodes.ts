@@ -83,6 +83,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
         ownerByGossip: (slot) => members.find(({ assigned }) => has(assigned, slot)),
       },
       withSentinels,
+      TOPOLOGIES[welcome.topology ?? 'cluster'].noun,
     );
     this.welcome = { hasVirtualTime: true, ...welcome };
     this.#connection = connection;

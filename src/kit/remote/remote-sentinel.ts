@@ -1,7 +1,8 @@
 import type { ClusterStateMessage } from '../../api/protocol.js';
+import type { AddressMap, ClientAddressesOf } from '../../api/types/nodes.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
-import { forward } from './forward.js';
+import { forward, withAddressList } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
 
@@ -11,13 +12,24 @@ export interface RemoteSentinelNode extends RemoteNode {
   readonly role: never;
 }
 
-export interface RemoteSentinelGroup extends Forwarded<SentinelGroup, keyof Deployment> {}
+export interface RemoteSentinelGroup
+  extends Forwarded<SentinelGroup, keyof Deployment | 'mapAddresses' | 'addSentinel', 'natMap'> {
+  /** Reports other addresses to clients. A function is called only for the current nodes and Sentinels. */
+  mapAddresses(addresses: ClientAddressesOf<RemoteNode> | null): Promise<AddressMap>;
+  /** Starts a Sentinel, and waits until it and the others have discovered each other. */
+  addSentinel(): Promise<RemoteSentinelNode>;
+}
 
 /** A Sentinel group that another process or thread shares. It relates to SentinelGroup as RemoteCluster does to Cluster. */
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
 export class RemoteSentinelGroup extends RemoteDeployment {
   static {
-    forward(RemoteSentinelGroup, '', ({ call }, name, params) => call(name, params), 'sentinel');
+    forward(
+      RemoteSentinelGroup,
+      '',
+      ({ call, nodes, sentinels }, name, params) =>
+        call(name, withAddressList(params, [...nodes, ...sentinels])),
+      'sentinel',
+    );
   }
 
   /** The name under which the Sentinels monitor the primary. */

@@ -1,10 +1,13 @@
 /** From the options of startSentinel() to a group that is ready. */
 import { checkFields } from '../../api/check-value.js';
+import { unsupported } from '../../api/refusals.js';
 import { integer, optional } from '../../api/schema.js';
-import { sentinelOptions } from '../../api/start-options.js';
+import { MAX_REPLICAS, sentinelAddressOptions, sentinelOptions } from '../../api/start-options.js';
 import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { ConfigError } from '../../server/config/config-error.js';
+import { configProblem } from '../backends/tls.js';
 import type { GroupShape } from '../topologies/sentinel/sentinel-config.js';
 import { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
@@ -24,8 +27,6 @@ const SHARED_OPTIONS = [
   'onLog',
   'report',
 ] as const;
-/** Every Sentinel has two connections to each of them. */
-const MAX_REPLICAS = 100;
 /** Those of Redis. Real servers cannot fast-forward, so by default they fail over quickly. */
 const DEFAULT_PERIODS = {
   builtIn: { downAfter: '30s', failoverTimeout: '3m' },
@@ -48,6 +49,18 @@ export interface SentinelOptions extends Pick<ClusterOptions, (typeof SHARED_OPT
   readonly failoverTimeout?: Duration;
   /** The port of the first primary. The replicas and then the Sentinels take the ports after it. Default: free ports. */
   readonly port?: number;
+  /** The port of the first Sentinel, such as 26379. The others take the ports after it. Default: see `port`. */
+  readonly sentinelPort?: number;
+  /**
+   * Gives the members the hostnames `redis-0.<domain>`, `sentinel-0.<domain>` and so on, as in a Kubernetes StatefulSet. They
+   * announce them, and the Sentinels have `resolve-hostnames` and `announce-hostnames`. Clients resolve the names in virtual
+   * time, and need `group.natMap` outside. Not on an engine.
+   * @example
+   * await startSentinel({ domain: 'redis.test' });
+   */
+  readonly domain?: string;
+  /** Addresses that the Sentinels report to clients, as behind a NAT: see `group.mapAddresses()` and `group.natMap`. */
+  readonly mapAddresses?: NonNullable<ClusterOptions['mapAddresses']>;
   /** redis.conf directives for the data nodes. The Sentinels log in with its `requirepass`, or else `masteruser` and `masterauth`. */
   readonly config?: NonNullable<ClusterOptions['config']>;
   /**
@@ -61,11 +74,18 @@ export interface SentinelOptions extends Pick<ClusterOptions, (typeof SHARED_OPT
 const ownOptions = () => ({
   replicas: optional(integer(0, MAX_REPLICAS)),
   ...sentinelOptions(),
+  ...sentinelAddressOptions(),
 });
 
 export async function launchSentinel(call: string, options: SentinelOptions): Promise<SentinelGroup> {
   const entries = ownOptions();
-  checkStartOptions(call, options, [...Object.keys(entries), 'port', 'config', ...SHARED_OPTIONS]);
+  checkStartOptions(call, options, [
+    ...Object.keys(entries),
+    'port',
+    'config',
+    'mapAddresses',
+    ...SHARED_OPTIONS,
+  ]);
   const {
     replicas = 2,
     sentinels = 3,
@@ -74,6 +94,8 @@ export async function launchSentinel(call: string, options: SentinelOptions): Pr
     downAfter,
     failoverTimeout,
     sentinelConfig = {},
+    sentinelPort,
+    domain,
     ...shared
   } = options;
   checkFields(call, entries, {
@@ -84,13 +106,16 @@ export async function launchSentinel(call: string, options: SentinelOptions): Pr
     downAfter,
     failoverTimeout,
     sentinelConfig,
+    sentinelPort,
+    domain,
   });
   if (quorum > sentinels)
     invalid(call, `quorum must be at most the number of Sentinels (${sentinels}), got ${quorum}`);
   const resolved = resolveClusterOptions({ ...shared, masters: 1, replicas }, randomSeed, call);
   const { engine, port, config } = resolved;
-  if (port !== null && port + replicas + sentinels > 65_535)
-    invalid(call, `port must be at most ${65_535 - replicas - sentinels}, because the other nodes follow it`);
+  checkPorts(call, { port, sentinelPort, replicas, sentinels });
+  if (domain !== undefined && engine !== null)
+    throw unsupported(`${call} with domain`, "They would ask the real DNS. Start with engine: 'built-in'.");
   if (Object.keys(config).some((directive) => /^(replica|slave)of$/i.test(directive)))
     invalid(call, 'config cannot set replicaof. Use the option replicas.');
   const periodMs = (option: string, given: Duration): number =>
@@ -103,6 +128,8 @@ export async function launchSentinel(call: string, options: SentinelOptions): Pr
     quorum,
     downAfterMs: periodMs('downAfter', downAfter ?? defaults.downAfter),
     failoverTimeoutMs: periodMs('failoverTimeout', failoverTimeout ?? defaults.failoverTimeout),
+    sentinelPort: sentinelPort ?? null,
+    domain: domain?.toLowerCase().replace(/\.$/, '') ?? null,
     config,
     sentinelConfig: checkedDirectives(call, sentinelConfig),
   };
@@ -114,11 +141,45 @@ export async function launchSentinel(call: string, options: SentinelOptions): Pr
       otherNodes: sentinels,
       form: async (foundation) => {
         const group = new SentinelGroup(foundation, SERVICES, shape);
-        await group.parts.topology.form();
+        await group.parts.topology.form().catch((error: unknown) => {
+          // The data nodes start first.
+          const isOfSentinel =
+            error instanceof ConfigError && group.nodes.every(({ isRunning }) => isRunning);
+          throw isOfSentinel ? sentinelConfigProblem(error) : error;
+        });
+        if (resolved.mapAddresses !== null) group.parts.addresses.map(resolved.mapAddresses);
         return group;
       },
     },
   );
+}
+
+function sentinelConfigProblem(cause: ConfigError): RedisTestClusterError {
+  const error = configProblem(cause, 'sentinelConfig');
+  if (cause.message.startsWith('Bad directive'))
+    error.message += `\nDirectives that begin with "sentinel" go into a list: sentinelConfig: { sentinel: ['parallel-syncs mymaster 2'] }`;
+  return error;
+}
+
+function checkPorts(
+  call: string,
+  given: { port: number | null; sentinelPort: number | undefined; replicas: number; sentinels: number },
+): void {
+  const { port, sentinelPort, replicas, sentinels } = given;
+  const following = replicas + (sentinelPort === undefined ? sentinels : 0);
+  if (port !== null && port + following > 65_535)
+    invalid(call, `port must be at most ${65_535 - following}, because the other nodes follow it`);
+  if (sentinelPort === undefined) return;
+  if (sentinelPort + sentinels > 65_536)
+    invalid(
+      call,
+      `sentinelPort must be at most ${65_536 - sentinels}, because the other Sentinels follow it`,
+    );
+  if (port !== null && sentinelPort <= port + replicas && port < sentinelPort + sentinels)
+    invalid(
+      call,
+      `the Sentinels (${sentinelPort} to ${sentinelPort + sentinels - 1}) and the data nodes (${port} to ${port + replicas}) need different ports`,
+    );
 }
 
 /** The checks of `config` apply to the directives of the Sentinels too. */

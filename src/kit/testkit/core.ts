@@ -2,6 +2,7 @@
 
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { NodeDirectory } from '../../api/node-directory.js';
+import { TOPOLOGIES } from '../../api/topologies.js';
 import type { ClusterLogEntry } from '../../api/types/events.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
@@ -51,9 +52,14 @@ export abstract class Core {
     this.log = foundation.log;
   }
 
+  /** What messages call the deployment. */
+  get noun(): string {
+    return TOPOLOGIES[this.topology.kind].noun;
+  }
+
   /** @throws RedisTestClusterError STOPPED */
   assertRunning(): void {
-    if (this.isStopped) throw stopped();
+    if (this.isStopped) throw stopped(this);
   }
 
   /** Adds an event of the present time to the log. @param node its name, or `cluster`. */
@@ -62,6 +68,7 @@ export abstract class Core {
   }
 }
 
-export function stopped(): RedisTestClusterError {
-  return new RedisTestClusterError('STOPPED', 'this cluster or server was stopped; start another one');
+export function stopped({ topology }: Core): RedisTestClusterError {
+  const what = TOPOLOGIES[topology.kind].hasSentinels ? 'group' : 'cluster or server';
+  return new RedisTestClusterError('STOPPED', `this ${what} was stopped; start another one`);
 }

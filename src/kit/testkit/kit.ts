@@ -16,6 +16,7 @@ import { ActiveFaults } from './faults/active-faults.js';
 import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
 import { describeBlocked } from './lifecycle/waiting-report.js';
+import { Hostnames } from './names/hostnames.js';
 import { NameTable } from './names/name-table.js';
 import { Addresses } from './nodes/addresses.js';
 import { TestNode } from './nodes/test-node.js';
@@ -34,6 +35,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
   readonly pushes: Pushes = new Pushes(this);
   readonly addresses: Addresses = new Addresses(this);
   readonly nameTable: NameTable = new NameTable();
+  readonly hostnames: Hostnames = new Hostnames(this);
   readonly life: Lifecycle = new Lifecycle(this);
   readonly topology: Formed;
   readonly nodes: NodeDirectory<TestNode>;
@@ -42,7 +44,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
   constructor(foundation: Foundation, createTopology: (kit: Kit) => Formed) {
     super(foundation);
     this.topology = createTopology(this);
-    this.nodes = new NodeDirectory(this.topology.dataNodes, this.topology, this.members);
+    this.nodes = new NodeDirectory(this.topology.dataNodes, this.topology, this.members, this.noun);
   }
 
   /** Every public call passes here before it has any effect. */

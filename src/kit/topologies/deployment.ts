@@ -9,6 +9,12 @@ import type { Control, ControlOptions } from '../../api/types/control.js';
 import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../../api/types/faults.js';
 import type { ClusterHazard } from '../../api/types/hazards.js';
+import type {
+  FailedLookup,
+  FailHostnameOptions,
+  HostnameOptions,
+  RescheduleOptions,
+} from '../../api/types/hostnames.js';
 import type { ClusterSnapshot } from '../../api/types/snapshot.js';
 import type {
   AdvanceOptions,
@@ -327,6 +333,42 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   /** The messages between nodes that have been sent but not delivered: held, delayed or partitioned. */
   inFlight(filter: MessageFilter = {}): readonly InFlightMessage[] {
     return this.parts.links.inFlight('inFlight()', filter);
+  }
+
+  // Hostnames
+
+  /**
+   * Points a hostname at a node, for the nodes, the Sentinels and clients in virtual time. The name resolves to a made-up IP
+   * address, every port of which leads to the node, and the generated TLS certificate lists it. Open connections stay where
+   * they are. reset() removes the name.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
+   * @example
+   * server.pointHostname('redis.example.test', replica, { delay: '30s' });
+   */
+  pointHostname(hostname: string, node: TestNode, options: HostnameOptions = {}): void {
+    this.parts.hostnames.point(hostname, node, options);
+  }
+
+  /**
+   * Makes the lookups of a hostname fail or hang until the fault ends. Open connections are kept.
+   * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
+   * @example
+   * using outage = server.failHostname('redis.example.test', { how: 'hang' });
+   */
+  failHostname(hostname: string, options: FailHostnameOptions = {}): Fault<FailedLookup> {
+    return this.parts.hostnames.fail(hostname, options);
+  }
+
+  /**
+   * Restarts a node with a new IP address for its hostnames, like a pod that has lost its machine. The old address swallows
+   * packets, so open connections go silent instead of closing; kill() the node first to close them. Its real `host` and
+   * `port` stay the same.
+   * @throws RedisTestClusterError as restart() does; UNSUPPORTED on real servers.
+   * @example
+   * await server.reschedule(server.primary, { data: 'kept', delay: '5s' });
+   */
+  reschedule(node: TestNode, options: RescheduleOptions = {}): Promise<void> {
+    return this.parts.hostnames.reschedule(node, options);
   }
 
   // Clients

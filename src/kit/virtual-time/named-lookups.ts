@@ -3,13 +3,15 @@ import type { LookupAddress, LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
 import { nextTurn } from '../../server/io/natives.js';
+import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import type { Answer, NameTable } from '../testkit/names/name-table.js';
+import { type LookupRequest, resolverBinding } from './node-internals.js';
 import type { Patches } from './patches.js';
 
 /** The numbers of libuv. */
 const ERRNO = { ENOTFOUND: -3008, EAI_AGAIN: -3001 } as const;
 
-type Done = (error: Error | null, found?: LookupAddress | LookupAddress[]) => void;
+type Done = (error: NodeJS.ErrnoException | null, found?: LookupAddress | LookupAddress[]) => void;
 
 let isBypassed = false;
 
@@ -39,6 +41,20 @@ export function patchLookups(patches: Patches, tables: () => readonly NameTable[
     return {};
   });
 
+  // A dns.lookup() that was saved earlier, as ioredis does at its import, ends here.
+  patches.wrap(resolverBinding() ?? {}, 'getaddrinfo', (real, self, args) => {
+    const [request, name, family] = args;
+    const answer = answerFor(name, undefined);
+    if (answer === undefined) return real.apply(self, args);
+    deliver(answer, [name, family], (error, found) =>
+      (request as LookupRequest).oncomplete(
+        error?.errno ?? 0,
+        [found ?? []].flat().map(({ address }) => address),
+      ),
+    );
+    return 0;
+  });
+
   patches.wrap(dns.promises, 'lookup', (real, self, args) => {
     const answer = answerFor(args[0], self);
     return answer === undefined ? real.apply(self, args) : promisify(deliver)(answer, args);
@@ -46,7 +62,10 @@ export function patchLookups(patches: Patches, tables: () => readonly NameTable[
 }
 
 function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
-  if (answer === 'hangs') return;
+  if (answer === 'hangs') {
+    setTimeout(() => done(lookupError(String(name), 'EAI_AGAIN')), LOOKUP_TIMEOUT_MS);
+    return;
+  }
   const { all, family: wanted }: LookupOptions =
     typeof given === 'number' ? { family: given } : Object(given);
   nextTurn(() => {

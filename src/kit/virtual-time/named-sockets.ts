@@ -6,6 +6,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import { isIPv6, Socket } from 'node:net';
 import { constants } from 'node:os';
 import { nextTurn } from '../../server/io/natives.js';
+import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
+import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import { canonicalHost, type Elsewhere, type NameTable, type Outcome } from '../testkit/names/name-table.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { current, lingering } from './context.js';
@@ -112,13 +114,19 @@ function connect(
   const port = Number(options['port']);
   const node = nodeOf(outcome);
   if (node === undefined) markConnecting(socket);
-  if (outcome === 'hangs') return;
   const fail = (error: Error): void => nextTurn(() => socket.destroy(error));
-  if ('error' in outcome) fail(lookupError(String(options['host']), outcome.error));
+  const failAfter = (delayMs: number, error: Error): void => {
+    const timer = setTimeout(() => socket.destroy(error), delayMs);
+    socket.once('close', () => clearTimeout(timer));
+  };
+  if (outcome === 'hangs') failAfter(LOOKUP_TIMEOUT_MS, lookupError(String(options['host']), 'EAI_AGAIN'));
+  else if ('error' in outcome) fail(lookupError(String(options['host']), outcome.error));
   else if (node !== undefined) {
     showPeer(socket, outcome.address, port);
     proceed({ ...node.address, family: undefined });
-  } else if (outcome.route !== 'swallowed') fail(refusal(outcome.address, port));
+  } else if (outcome.route === 'swallowed')
+    failAfter(CONNECT_TIMEOUT_MS, connectError('ETIMEDOUT', outcome.address, port));
+  else fail(connectError('ECONNREFUSED', outcome.address, port));
 }
 
 /** A socket in memory has the peer that the client asked for. */
@@ -130,8 +138,7 @@ function showPeer(socket: Socket, address: string, port: number): void {
   });
 }
 
-function refusal(address: string, port: number): Error {
-  const code = 'ECONNREFUSED';
+function connectError(code: 'ECONNREFUSED' | 'ETIMEDOUT', address: string, port: number): Error {
   const fields = { errno: -constants.errno[code], code, syscall: 'connect', address, port };
   return Object.assign(new Error(`connect ${code} ${address}:${port}`), fields);
 }

@@ -448,3 +448,21 @@ function hasKnownTimers(): boolean {
   timer.cancel();
   return runs === 1 && detached?.isCleared === true;
 }
+
+/** The first argument of the binding's getaddrinfo(). */
+export interface LookupRequest {
+  /** @param errno of libuv; 0 for success. */
+  oncomplete(errno: number, addresses: readonly string[]): void;
+}
+
+/**
+ * The object on which dns.lookup() calls `getaddrinfo(request, hostname, family, ...)`: lib/dns.js, 20 to 26. Null where the
+ * permission model denies it.
+ */
+export function resolverBinding(): object | null {
+  try {
+    return (Reflect.get(process, 'binding') as (name: string) => object)('cares_wrap');
+  } catch {
+    return null;
+  }
+}

@@ -1,5 +1,5 @@
 /** A self-signed X.509 certificate (RFC 5280), for nodes that use TLS without a configured one. */
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { isIP } from 'node:net';
 
 /** PEM texts. */
@@ -18,6 +18,7 @@ const OID = {
 } as const;
 const DAY_MS = 86_400_000;
 const LIFE_DAYS = 3650;
+const AUTHORITY_NAME = 'redis-test-cluster';
 const LINE = /.{1,64}/g;
 
 /**
@@ -25,31 +26,48 @@ const LINE = /.{1,64}/g;
  * @param nowMs wall-clock time; the certificate is valid from the day before, for ten years.
  */
 export function createCertificate(hosts: readonly string[], nowMs: number): Identity {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
-  const name = node(
-    SEQUENCE,
-    node(SET, node(SEQUENCE, objectId(OID.commonName), utf8('redis-test-cluster'))),
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
+  return {
+    cert: signCertificate(privateKey, AUTHORITY_NAME, [authority(), alternativeNames(hosts)], nowMs),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  };
+}
+
+/** A certificate for other hosts with the same key. Clients that trust `issuer` accept it. */
+export function issueCertificate(issuer: Identity, hosts: readonly string[], nowMs: number): string {
+  return signCertificate(
+    createPrivateKey(issuer.key),
+    `${AUTHORITY_NAME} node`,
+    [alternativeNames(hosts)],
+    nowMs,
   );
+}
+
+function signCertificate(
+  privateKey: KeyObject,
+  subject: string,
+  extensions: readonly Buffer[],
+  nowMs: number,
+): string {
+  const nameOf = (text: string): Buffer =>
+    node(SEQUENCE, node(SET, node(SEQUENCE, objectId(OID.commonName), utf8(text))));
   const algorithm = node(SEQUENCE, objectId(OID.ecdsaWithSha256));
   const validity = node(SEQUENCE, utcTime(nowMs - DAY_MS), utcTime(nowMs + LIFE_DAYS * DAY_MS));
   const contents = node(
     SEQUENCE,
     node(0xa0, integer(2)),
-    integer(1),
+    integer(subject === AUTHORITY_NAME ? 1 : 2),
     algorithm,
-    name,
+    nameOf(AUTHORITY_NAME),
     validity,
-    name,
-    publicKey.export({ type: 'spki', format: 'der' }),
-    node(0xa3, node(SEQUENCE, authority(), alternativeNames(hosts))),
+    nameOf(subject),
+    createPublicKey(privateKey).export({ type: 'spki', format: 'der' }),
+    node(0xa3, node(SEQUENCE, ...extensions)),
   );
   const signature = sign('sha256', contents, privateKey);
   const certificate = node(SEQUENCE, contents, algorithm, node(0x03, Buffer.from([0]), signature));
   const lines = certificate.toString('base64').match(LINE)!.join('\n');
-  return {
-    cert: `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`,
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-  };
+  return `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`;
 }
 
 function authority(): Buffer {

@@ -15,8 +15,8 @@ import type { Identity } from './certificate.js';
 import { systemWords } from './system-words.js';
 
 export interface TlsSettings {
-  /** For sockets that are accepted. */
-  readonly server: TlsOptions;
+  /** For sockets that are accepted. Listeners notice when it is replaced. */
+  server: TlsOptions;
   /** For connections to other nodes. */
   readonly client: ConnectionOptions;
   /** False if the client presented an optional certificate that cannot be verified. */

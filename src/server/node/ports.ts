@@ -72,6 +72,11 @@ export interface NodeHost {
   isBusRefused?(ip: string, busPort: number): boolean;
   /** Opens a bus link; the callbacks of links go to the node's bus methods. Null = failed on the spot. */
   connectBus(ip: string, busPort: number): BusLink | null;
+  /**
+   * The IP address of a name in the deployment's table: null if it does not resolve, undefined if it is not listed.
+   * @param blocks as getaddrinfo() does, a lookup that hangs keeps the node from its next input.
+   */
+  lookUp?(name: string, blocks: boolean): string | null | undefined;
   /** Opens a byte stream to a master's client port. */
   connectStream(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null;
   /** Opens a blocking connection, for MIGRATE. @param spend called with the virtual time for which the node was blocked. */

@@ -1,75 +1,107 @@
 /** The address of a monitored instance. */
+import type { NodeHost } from '../node/ports.js';
 import type { Settings } from './settings.js';
 
 const IP_ADDRESS = /^(?:(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 const HOSTNAME = /^[\w.-]+$/;
 
+/** What resolving a hostname needs of a Sentinel. */
+interface Resolving {
+  readonly settings: Settings;
+  readonly host: Pick<NodeHost, 'lookUp'>;
+  readonly node: Pick<NodeHost, 'log'>;
+}
+
 /**
- * The IP address of a host, or null. The state machine cannot wait for DNS, so with `resolve-hostnames` any name but
- * `localhost` stands for itself until a connection to it has been opened.
+ * What a connection to the host is opened to; null if it does not resolve. The state machine cannot wait for real DNS, so a name
+ * outside the deployment's table stands for itself, and each connection resolves it.
+ * @param blocks false for a comparison that must have no effect, even if the lookup hangs.
  */
-export function resolveHost({ resolveHostnames, resolved }: Settings, host: string): string | null {
-  if (IP_ADDRESS.test(host)) return host;
-  if (!resolveHostnames || !HOSTNAME.test(host)) return null;
-  const name = host.toLowerCase();
-  return name === 'localhost' ? '127.0.0.1' : (resolved.get(name) ?? name);
+export function resolveHost({ settings, host }: Resolving, given: string, blocks = true): string | null {
+  if (IP_ADDRESS.test(given)) return given;
+  if (!settings.resolveHostnames || !HOSTNAME.test(given)) return null;
+  const name = given.toLowerCase();
+  const listed = name === 'localhost' ? '127.0.0.1' : host.lookUp?.(name, blocks);
+  return listed === undefined ? name : listed;
 }
 
 export class Address {
   readonly hostname: string;
-  /** What connections are opened to: an IP address, or a name that each one resolves again. Empty if it is neither. */
-  readonly target: string;
+  /** The result of the last successful resolveHost(); empty if there was none. */
+  target = '';
   readonly port: number;
-  readonly #settings: Settings;
+  readonly #sentinel: Resolving;
 
-  constructor(settings: Settings, hostname: string, port: number) {
-    this.#settings = settings;
+  constructor(sentinel: Resolving, hostname: string, port: number) {
+    this.#sentinel = sentinel;
     this.hostname = hostname;
-    const ip = resolveHost(settings, hostname);
-    this.target =
-      ip !== null && settings.resolved.has(hostname.toLowerCase()) ? hostname.toLowerCase() : (ip ?? '');
     this.port = port;
+    this.resolve();
+  }
+
+  /** If the name does not resolve, it keeps the IP address that it had. */
+  resolve(): void {
+    const target = resolveHost(this.#sentinel, this.hostname);
+    if (target === null) this.#sentinel.node.log('warning', `Failed to resolve hostname '${this.hostname}'`);
+    else this.target = target;
   }
 
   get ip(): string {
-    return this.#settings.resolved.get(this.target) ?? this.target;
+    return this.#ipOf(this.target);
+  }
+
+  /** Its name is left to real DNS, so its IP address is known only after a connection. */
+  get resolvesLate(): boolean {
+    return this.target !== '' && !IP_ADDRESS.test(this.target);
   }
 
   /** A connection to the target has reached that IP address. */
   onResolved(ip: string): void {
-    if (!IP_ADDRESS.test(this.target)) this.#settings.resolved.set(this.target, ip);
+    if (this.resolvesLate) this.#sentinel.settings.resolved.set(this.target, ip);
   }
 
   /** The host as clients and other instances are told it. */
   get host(): string {
-    return this.#settings.announceHostnames ? this.hostname : this.ip;
+    return this.#sentinel.settings.announceHostnames ? this.hostname : this.ip;
   }
 
   /** `host:port`, the name of a replica. */
   get name(): string {
-    const { host, port } = this;
-    return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    return joinAddress(this);
   }
 
   /** Why no instance can have this address, or null. */
   get problem(): string | null {
     if (this.port < 0 || this.port > 65_535) return 'Invalid port number.';
-    return this.ip === '' && !this.#settings.resolveHostnames ? "Can't resolve instance hostname." : null;
+    const mayResolveLater = this.#sentinel.settings.resolveHostnames;
+    return this.target === '' && !mayResolveLater ? "Can't resolve instance hostname." : null;
   }
 
+  /** Whether the host now resolves to this IP address. The names are compared only if it does not resolve. */
   is(host: string, port: number): boolean {
     if (port !== this.port) return false;
-    return (
-      host.toLowerCase() === this.hostname.toLowerCase() || resolveHost(this.#settings, host) === this.ip
-    );
+    const target = resolveHost(this.#sentinel, host, false);
+    return target === null ? this.#hasName(host) : this.#ipOf(target) === this.ip;
   }
 
-  equals(other: Address): boolean {
-    return this.is(other.hostname, other.port);
+  equals({ hostname, ip, port }: Address): boolean {
+    return port === this.port && (this.#hasName(hostname) || (ip !== '' && ip === this.ip));
   }
 
   /** `host port`, as events and directives have it. */
   toString(): string {
     return `${this.host} ${this.port}`;
   }
+
+  #hasName(host: string): boolean {
+    return host.toLowerCase() === this.hostname.toLowerCase();
+  }
+
+  #ipOf(target: string): string {
+    return this.#sentinel.settings.resolved.get(target) ?? target;
+  }
+}
+
+export function joinAddress({ host, port }: Pick<Address, 'host' | 'port'>): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

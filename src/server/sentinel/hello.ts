@@ -33,9 +33,8 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   const primary = state.primaries.get(name);
   if (fields.length !== 8 || primary === undefined) return;
   const known = primary.sentinels.get(id);
-  const peer = known?.address.is(host, leadingInteger(port))
-    ? known
-    : discover(state, primary, id, state.addressOf(host, leadingInteger(port)));
+  const sender = state.addressOf(host, leadingInteger(port));
+  const peer = known?.address.equals(sender) ? known : discover(state, primary, id, sender);
   state.observeEpoch(leadingInteger(epoch));
   if (peer === null) return;
   peer.helloAtMs = state.nowMs;

@@ -1,5 +1,6 @@
 /** Reads the INFO of a data node: discovers replicas, follows a failover's progress, and corrects wrong roles. */
 import type { ByteString } from '../resp/byte-string.js';
+import { resolveHost } from './address.js';
 import { onPromoted } from './failover.js';
 import type { DataNode, Primary, Replica } from './instances.js';
 import { sendReplicaOf } from './reconfiguration.js';
@@ -96,6 +97,8 @@ function onReportsPrimary(state: SentinelState, replica: Replica): void {
 
 function onReportsReplica(state: SentinelState, replica: Replica): void {
   const { address, failover, failoverTimeoutMs } = replica.primary;
+  // Redis resolves this name for the comparisons below, which blocks it if DNS hangs.
+  resolveHost(state, replica.masterHost ?? '');
   if (replica.isInOwnFailover === true)
     correct(state, replica, '+fix-slave-config', replica.ownFailoverChangedAtMs, failoverTimeoutMs);
   if (!replica.replicates(address))

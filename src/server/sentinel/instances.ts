@@ -134,10 +134,12 @@ export class Primary extends MonitoredDataNode {
     return [this, ...this.replicas.values(), ...this.sentinels.values()];
   }
 
-  /** @returns null if it is known already. */
+  /** As in Redis, a replica that is known under another name is listed twice. @returns null if it is known already. */
   addReplica(address: Address, nowMs: number): Replica | null {
-    for (const known of this.replicas.values())
-      if (known.name === address.name || known.address.equals(address)) return null;
+    if (this.replicas.has(address.name)) return null;
+    // The name of such a replica changes to its IP address after the first connection.
+    for (const { address: known } of this.replicas.values())
+      if ((known.resolvesLate || address.resolvesLate) && known.equals(address)) return null;
     const replica = new Replica(this, address, nowMs);
     this.replicas.set(replica.name, replica);
     return replica;

@@ -8,6 +8,8 @@ import type { Address } from './address.js';
 
 export type ReplyHandler = (reply: ReplyItem) => void;
 
+const LOGIN_ERROR = /^(?:WRONGPASS|NOAUTH|NOPERM) /;
+
 const ITEMS: ReplyBuilder<ReplyItem> = {
   scalar: (type, text) => ({ type, text, items: null }),
   aggregate: (type, items) => ({ type, text: null, items }),
@@ -16,6 +18,8 @@ const ITEMS: ReplyBuilder<ReplyItem> = {
 export class Connection {
   isOpen = true;
   openedAtMs: number;
+  /** The first reply that refused the Sentinel's password or permissions. */
+  refusal: string | null = null;
   /** One entry for each command that waits for its reply. */
   readonly #handlers: (ReplyHandler | null)[] = [];
   readonly #stream: ByteStream | null;
@@ -26,6 +30,7 @@ export class Connection {
   constructor(host: NodeHost, address: Address, onMessage?: ReplyHandler) {
     this.openedAtMs = host.clock.nowMs();
     const decoder = new ReplyDecoder((_frame, reply: ReplyItem) => {
+      if (reply.type === '-' && LOGIN_ERROR.test(reply.text ?? '')) this.refusal ??= reply.text;
       if (this.isOpen) (this.#handlers.length > 0 ? this.#handlers.shift() : onMessage)?.(reply);
     }, ITEMS);
     this.#stream = host.connectStream(address.target, address.port, {
@@ -77,6 +82,8 @@ export class Link {
   commands: Connection | null = null;
   /** Subscribed to the hello channel. Only data nodes have one. */
   hellos: Connection | null = null;
+  /** The `refusal` of the last hello connection that got a reply. It outlasts that connection. */
+  refusal: string | null = null;
   /** The link to another Sentinel is shared by all primaries that both monitor. */
   users = 1;
   reconnectedAtMs = 0;

@@ -16,9 +16,11 @@ const VALID_PING_REPLY = /^(?:PONG|LOADING|MASTERDOWN)/;
 
 export function reconnect(state: SentinelState, instance: Instance, nowMs: number): void {
   const { link, address } = instance;
-  if (!link.isDisconnected || address.port === 0 || address.ip === '') return;
+  if (!link.isDisconnected || address.port === 0) return;
   if (nowMs < state.ticks.dueMs(link.reconnectedAtMs, state.periods['ping-period'])) return;
   link.reconnectedAtMs = nowMs;
+  if (link.commands?.isOpen !== true && state.settings.resolveHostnames) address.resolve();
+  if (address.target === '') return;
   if (link.commands?.isOpen !== true) {
     link.commands = new Connection(state.host, address);
     instance.send(greeting(state, instance, 'cmd'));
@@ -28,6 +30,7 @@ export function reconnect(state: SentinelState, instance: Instance, nowMs: numbe
     const onMessage = ({ type, items }: ReplyItem): void => {
       // SUBSCRIBE was refused, as with a wrong password: the instance counts as disconnected.
       if (type === '-') link.hellos?.close();
+      link.refusal = link.hellos?.refusal ?? null;
       link.helloActivityAtMs = state.nowMs;
       const hello = items?.length === 3 && items[0]?.text === 'message' ? items[2]?.text : null;
       if (hello != null && !hello.includes(state.myId)) receiveHello(state, hello);

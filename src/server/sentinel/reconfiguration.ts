@@ -1,5 +1,6 @@
 /** Changes the roles of data nodes with ordinary commands, and the Sentinel's own record of them. */
 import type { Address } from './address.js';
+import { addressText } from './client-view.js';
 import type { DataNode, Primary } from './instances.js';
 import type { SentinelState } from './state.js';
 
@@ -36,9 +37,16 @@ export function finishHandover(node: DataNode): void {
   sendTransaction(node, [...SAVE_AND_DISCONNECT, ['CLIENT', 'UNPAUSE']]);
 }
 
-/** Monitors the primary at its new address. The old one is listed as a replica from now on. */
-export function switchPrimary(state: SentinelState, primary: Primary, address: Address): void {
-  state.publish('warning', '+switch-master', `${primary.name} ${primary.address} ${address}`);
+/** Monitors the primary at its new address. The old one is listed as a replica from now on. All names are resolved again. */
+export function switchPrimary(state: SentinelState, primary: Primary, to: Address): void {
+  state.publish(
+    'warning',
+    '+switch-master',
+    (view) => `${primary.name} ${addressText(view, primary.address)} ${addressText(view, to)}`,
+  );
+  const address = state.addressOf(to.hostname, to.port);
+  // Redis has published the event by now, and stays with the old primary.
+  if (address.target === '') return;
   const others = [...primary.replicas.values(), primary]
     .map((node) => node.address)
     .filter((other) => !other.equals(address));
@@ -47,7 +55,7 @@ export function switchPrimary(state: SentinelState, primary: Primary, address: A
   primary.sdownAtMs = 0;
   primary.odownAtMs = 0;
   for (const other of others) {
-    const replica = primary.addReplica(other, state.nowMs);
+    const replica = primary.addReplica(state.addressOf(other.hostname, other.port), state.nowMs);
     if (replica !== null) state.report('notice', '+slave', replica);
   }
   state.save();

@@ -6,6 +6,7 @@ import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 import { Address } from './address.js';
+import { type AddressView, addressText, nameOf } from './client-view.js';
 import { type Instance, Peer, Primary } from './instances.js';
 import { savedLines } from './saved-lines.js';
 import { DEFAULT_PERIODS, Settings } from './settings.js';
@@ -60,8 +61,11 @@ export class SentinelState {
   }
 
   addressOf(host: string, port: number): Address {
-    return new Address(this.settings, host, port);
+    return new Address(this, host, port);
   }
+
+  readonly clientView: AddressView = (address) =>
+    this.host.advertisedAddresses?.(`${address.host}:${address.port}`) ?? address;
 
   /** @returns the new primary, or why it cannot be monitored. */
   monitor(name: ByteString, address: Address, quorum: number): Primary | string {
@@ -97,18 +101,25 @@ export class SentinelState {
     this.publish('warning', '+new-epoch', String(epoch));
   }
 
-  /** Logs an event and publishes it on the channel of its name. */
-  publish(level: LogLevel, event: string, text: ByteString): void {
+  /**
+   * Logs an event and publishes it on the channel of its name.
+   * @param describe the text. A function writes it for the log and for clients, who may be shown other addresses.
+   */
+  publish(level: LogLevel, event: string, describe: ByteString | ((view: AddressView) => ByteString)): void {
+    const textFor = typeof describe === 'string' ? () => describe : describe;
+    const text = textFor((address) => address);
     this.node.log(level, `${event} ${text}`);
-    this.node.pubSub.publish(event, text, false);
+    this.node.pubSub.publish(event, textFor(this.clientView), false);
     this.host.emit({ kind: 'sentinel', event, text });
   }
 
   /** Publishes an event about an instance. */
   report(level: LogLevel, event: string, instance: Instance, details = ''): void {
-    const { kind, name, address, primary } = instance;
-    const owner = kind === 'master' ? '' : ` @ ${primary.name} ${primary.address}`;
-    this.publish(level, event, `${kind} ${name} ${address}${owner}${details && ` ${details}`}`);
+    const { kind, address, primary } = instance;
+    this.publish(level, event, (view) => {
+      const owner = kind === 'master' ? '' : ` @ ${primary.name} ${addressText(view, primary.address)}`;
+      return `${kind} ${nameOf(view, instance)} ${addressText(view, address)}${owner}${details && ` ${details}`}`;
+    });
   }
 
   /** Rewrites the configuration file, so that epochs and votes survive a restart. @returns false if that failed. */

@@ -4,7 +4,7 @@ import { CLIENTS, type FrameInfo, type HostId } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
 
 /** When Linux stops sending SYNs, with the default tcp_syn_retries of 6. */
-const CONNECT_TIMEOUT_MS = 127_000;
+export const CONNECT_TIMEOUT_MS = 127_000;
 
 /**
  * Calls `done` when packets have passed in both directions, which is at once without a fault, or when the attempt has timed out.

@@ -41,6 +41,8 @@ export interface ClientHost {
   readonly name: string;
   readonly network: Network;
   readonly isRunning: boolean;
+  /** Changes when the node moves to another machine. Its open connections then swallow packets. */
+  readonly machine?: number;
   readonly interceptor: ClientInterceptor | null;
   readonly connectionInterceptor?: ConnectionInterceptor | undefined;
   readonly node: { readonly config: Pick<Config, 'values'> };
@@ -71,6 +73,7 @@ export class ClientLink implements ClientConnection {
   readonly #transport: ClientTransport;
   /** Null for a stalled connection, which never gets a reply. */
   readonly #session: ClientSession | null;
+  readonly #machine: number | undefined;
   #incoming: Lane | null = null;
   #outgoing: Lane | null = null;
   #undeliveredBytes = 0;
@@ -96,6 +99,7 @@ export class ClientLink implements ClientConnection {
   private constructor(process: ClientHost, transport: ClientTransport, isWelcome: boolean) {
     this.#process = process;
     this.#transport = transport;
+    this.#machine = process.machine;
     this.remoteAddress = transport.remoteAddress;
     this.localAddress = transport.localAddress;
     this.tls = transport.tls === true;
@@ -122,9 +126,9 @@ export class ClientLink implements ClientConnection {
     return this.#undeliveredBytes;
   }
 
-  /** The node has closed the connection, and a partition keeps that from the client. */
+  /** The node has closed the connection, and a partition or a lost machine keeps that from the client. */
   get isCutOff(): boolean {
-    return this.#outgoing?.isEmpty === false && this.#outgoing.heldBytes === 0;
+    return this.#isLost || (this.#outgoing?.isEmpty === false && this.#outgoing.heldBytes === 0);
   }
 
   /** The library name from CLIENT SETINFO, or ''. */
@@ -172,8 +176,17 @@ export class ClientLink implements ClientConnection {
     this.#send(false, 'close', 'reset', undefined);
   }
 
+  get #isLost(): boolean {
+    return this.#machine !== this.#process.machine;
+  }
+
   #send(fromClient: boolean, step: 'data' | 'close', payload: unknown, mark: object | undefined): void {
     const { network, name } = this.#process;
+    if (this.#isLost) {
+      if (fromClient && step === 'close') network.unansweredClients.delete(this.#transport);
+      else if (step === 'close') network.unansweredClients.add(this.#transport);
+      return;
+    }
     const lane = fromClient ? this.#incoming : this.#outgoing;
     // Rules for clients do not apply to a real server that connects to another.
     if (this.isOurs || (!network.hasRules && (lane === null || lane.isEmpty))) {

@@ -41,6 +41,7 @@ export interface Listener {
 export interface ConnectionNetwork extends LaneNetwork {
   readonly latencyMs: number;
   readonly isWatched: boolean;
+  readonly lost: ReadonlySet<Connection>;
   nextEphemeralPort(): number;
   hostAt(ip: string, port: number): HostId;
   listenerAt(ip: string, port: number): Listener | undefined;
@@ -134,6 +135,7 @@ export class Connection {
 
   /** A frame arrived at the end opposite to where it was sent. */
   deliver(fromClient: boolean, frame: Frame, info: FrameInfo | null): void {
+    if (this.network.lost.size > 0 && this.network.lost.has(this)) return;
     if (info !== null) this.network.tell(info, 'delivered');
     if (!fromClient) {
       if (frame.step === 'accept') this.client.onAccepted();

@@ -18,6 +18,7 @@ import type {
   Traffic,
 } from './frames.js';
 import type { Lane, WaitingFrame } from './lane.js';
+import type { Resolver } from './resolver.js';
 
 export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Verdict } from './frames.js';
 
@@ -47,6 +48,12 @@ export class Network implements ConnectionNetwork {
   readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
+  /** Null: nodes know only real addresses. */
+  resolver: Resolver | null = null;
+  /** Open connections to an address that swallows packets. Nothing arrives on them, not even a close. */
+  readonly lost = new Set<Connection>();
+  /** The made-up IP addresses to which open connections were made. */
+  readonly #dialed = new Map<Connection, string>();
   /** Partitions are checked first, because other rules do not apply to a held frame. */
   readonly #cuts = new Set<Rule>();
   readonly #rules = new Set<Rule>();
@@ -77,7 +84,7 @@ export class Network implements ConnectionNetwork {
 
   /** True when every frame arrives, and at once. */
   get isFaultless(): boolean {
-    return this.#latencyMs === 0 && !this.hasRules;
+    return this.#latencyMs === 0 && !this.hasRules && this.lost.size === 0 && !this.resolver?.isFailing;
   }
 
   get hasFrameListeners(): boolean {
@@ -86,7 +93,11 @@ export class Network implements ConnectionNetwork {
 
   /** True when a connection to this address would be refused without any delay. */
   refusesAtOnce(ip: string, port: number): boolean {
-    return this.isFaultless && this.listenerAt(ip, port) === undefined && this.isOwn(ip, port);
+    return (
+      this.isFaultless &&
+      this.listenerAt(ip, port) === undefined &&
+      this.#reserved.get(ip, port) !== undefined
+    );
   }
 
   /** Reachability may have changed, and with it the deadlines of sleeping crons. */
@@ -139,9 +150,13 @@ export class Network implements ConnectionNetwork {
     return this.#listeners.get(ip, port)?.host ?? this.#reserved.get(ip, port) ?? `${ip}:${port}`;
   }
 
-  /** True if the address is reserved or has a listener. */
+  /** True if the address is reserved, has a listener, or is a made-up one. */
   isOwn(ip: string, port: number): boolean {
-    return this.#reserved.get(ip, port) !== undefined || this.#listeners.get(ip, port) !== undefined;
+    return (
+      this.#reserved.get(ip, port) !== undefined ||
+      this.#listeners.get(ip, port) !== undefined ||
+      this.resolver?.route(ip) !== undefined
+    );
   }
 
   /** The host has connections that are not made yet; `make` makes them. */
@@ -165,8 +180,13 @@ export class Network implements ConnectionNetwork {
     traffic: Traffic,
     handlers: ConnectionHandlers,
   ): ConnectionEnd {
-    const connection = new Connection(this, from, localIp, ip, port, traffic, handlers);
+    const route = this.resolver?.route(ip);
+    const to = typeof route === 'object' ? route : { ip, port, busPort: port };
+    const toPort = traffic === 'bus' ? to.busPort : to.port;
+    const connection = new Connection(this, from, localIp, to.ip, toPort, traffic, handlers);
     this.#remember(connection);
+    if (route === 'swallowed') this.lost.add(connection);
+    else if (route !== undefined) this.#dialed.set(connection, ip);
     connection.start();
     return connection.client;
   }
@@ -191,7 +211,20 @@ export class Network implements ConnectionNetwork {
     return this.#lastPort;
   }
 
+  /** A made-up IP address has begun to swallow packets. */
+  loseConnectionsTo(ip: string): void {
+    for (const [connection, dialed] of this.#dialed) if (dialed === ip) this.lost.add(connection);
+    this.onChanged();
+  }
+
+  /** The host has not noticed yet that one of the connections that it opened is lost. */
+  hasLostConnection(host: HostId): boolean {
+    return this.lost.size > 0 && [...this.lost].some(({ clientHost }) => clientHost === host);
+  }
+
   forget(connection: Connection): void {
+    this.#dialed.delete(connection);
+    this.lost.delete(connection);
     if (!this.#ofHost(connection.clientHost).opened.remove(connection)) return;
     this.#ofHost(connection.serverHost).accepted.remove(connection);
     this.#connectionCount--;

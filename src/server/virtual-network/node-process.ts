@@ -32,6 +32,7 @@ import { type BusTransport, type BusTransportHandlers, ProcessBusLink } from './
 import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
 import { configFileFor, type NodeProcessOptions, readConfig } from './process-options.js';
+import { LOOKUP_TIMEOUT_MS } from './resolver.js';
 
 /** How a node reaches addresses that are not in this process. */
 export interface OutsideConnector {
@@ -89,6 +90,8 @@ export class NodeProcess implements NodeHost {
   advertisedAddresses: AdvertisedAddresses | null = null;
   /** What becomes of messages of the bus before the node gets them; null = they stay as they are. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null = null;
+  /** Grows when it moves to another machine, where its former client connections do not lead. */
+  machine = 0;
   readonly #observer: ProcessObserver;
   #clock: ProcessClock;
   /** The clock skew of its machine. It survives restarts. */
@@ -272,9 +275,10 @@ export class NodeProcess implements NodeHost {
     (this.#node ?? this.#ended)?.persistence.rdb.saveNow();
   }
 
-  /** Deletes nodes.conf, so that it restarts as a new node. The process must be stopped. */
+  /** Deletes nodes.conf, or a Sentinel's rewritten file, so that it restarts as a new node. The process must be stopped. */
   loseIdentity(): void {
-    this.storage.remove(readConfig(this.options).values['cluster-config-file']);
+    const saved = this.options.sentinel === undefined ? undefined : this.configFile?.path;
+    this.storage.remove(saved ?? readConfig(this.options).values['cluster-config-file']);
   }
 
   /** As SIGSTOP: connections stay open, nothing is handled or answered. */
@@ -369,9 +373,17 @@ export class NodeProcess implements NodeHost {
     return link;
   }
 
+  lookUp(name: string, blocks = true): string | null | undefined {
+    const answer = this.network.resolver?.lookUp(name, blocks);
+    if (answer === 'hangs' && blocks) this.freeze(LOOKUP_TIMEOUT_MS);
+    return typeof answer === 'string' ? null : answer?.address;
+  }
+
   connectStream(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null {
-    if (this.outside === null || this.network.isOwn(host, port))
-      return connectStream(this, host, port, handlers);
+    const listed = this.lookUp(host);
+    if (listed === null) return null;
+    const ip = listed ?? (host === 'localhost' ? this.options.ip : host);
+    if (this.outside === null || this.network.isOwn(ip, port)) return connectStream(this, ip, port, handlers);
     return this.outside.connectStream(this, host, port, handlers);
   }
 
@@ -382,10 +394,18 @@ export class NodeProcess implements NodeHost {
     spend: (durationMs: number) => void,
   ): BlockingConnection | 'refused' | 'timeout' {
     const { network, name: from, options } = this;
-    const ip = host === 'localhost' ? options.ip : host;
+    const answer = network.resolver?.lookUp(host, true);
+    if (answer === 'hangs') spend(LOOKUP_TIMEOUT_MS);
+    if (typeof answer === 'string') return 'refused';
+    const ip = answer?.address ?? (host === 'localhost' ? options.ip : host);
+    const route = network.resolver?.route(ip);
+    if (route === 'swallowed') {
+      spend(timeoutMs);
+      return 'timeout';
+    }
     if (this.outside !== null && !network.isOwn(ip, port))
       return this.outside.connectBlocking(this, host, port, timeoutMs);
-    return connectBlocking({ from, fromIp: options.ip, ip, port, network, spend }, timeoutMs);
+    return connectBlocking({ from, fromIp: options.ip, ip, port, ...route, network, spend }, timeoutMs);
   }
 
   log(level: LogLevel, text: string): void {

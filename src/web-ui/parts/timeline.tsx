@@ -63,7 +63,15 @@ const COMMON_GROUPS: Groups = {
     'replica-online',
     'replica-gone',
   ],
-  'Processes and faults': ['started', 'stopped', 'process', 'clock-jumped', 'fault', 'internal-error'],
+  'Processes and faults': [
+    'started',
+    'stopped',
+    'process',
+    'clock-jumped',
+    'hostname',
+    'fault',
+    'internal-error',
+  ],
   'Messages and commands': ['message', 'command'],
 };
 const GROUPS: Groups = { ...CLUSTER_GROUPS, ...COMMON_GROUPS };

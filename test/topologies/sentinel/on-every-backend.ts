@@ -142,6 +142,69 @@ export function behavesAsGroup(backend: SentinelOptions): void {
     expect((await Promise.all(priorities)).map((reply) => (reply as string[])[1])).toEqual(['1', '100']);
   });
 
+  it('adds and removes replicas and Sentinels, until reset()', async ({ expect }) => {
+    await using group = await start({ replicas: 1, sentinels: 2 });
+    const first = [...group.nodes, ...group.sentinels];
+    const [replica, sentinel] = [await group.addNode(), await group.addSentinel()];
+    const summary = () => sentinel.command('INFO', 'sentinel');
+    expect([replica.master, group.sentinels[2]]).toEqual([group.primary, sentinel]);
+    expect(await summary()).toContain('slaves=2,sentinels=3');
+    await group.removeNode(group.nodes[1]!);
+    await group.removeNode(group.sentinels[0]!);
+    expect(await summary()).toContain('slaves=1,sentinels=2');
+    expect((await group.failover({ mode: 'crash' })).promoted).toBe(replica);
+    await group.reset();
+    expect([...group.nodes, ...group.sentinels]).toEqual(first);
+    expect([replica.state, sentinel.state, group.problem('ok')]).toEqual(['stopped', 'stopped', null]);
+  });
+
+  it('restarts a Sentinel without its state, which then learns of an earlier failover', async ({
+    expect,
+  }) => {
+    await using group = await start({ replicas: 1 });
+    const [sentinel, other] = group.sentinels as [SentinelNode, SentinelNode];
+    const { id } = sentinel;
+    const { demoted } = await group.failover({ oldMaster: 'replica' });
+    await sentinel.restart({ data: 'lost' });
+    expect(published(group, sentinel)).toContain(
+      `+monitor master mymaster 127.0.0.1 ${demoted.port} quorum 2`,
+    );
+    expect(await sentinel.command('SENTINEL', 'MYID')).toBe(sentinel.id);
+    expect(sentinel.id).not.toBe(id);
+    await group.waitFor('ok');
+    await group.waitFor(() => published(group, other).some((line) => line.includes(sentinel.id)));
+    expect(await other.command('INFO', 'sentinel')).toContain('sentinels=3');
+    await group.reset();
+    expect([sentinel.id, await sentinel.command('SENTINEL', 'MYID')]).toEqual([id, id]);
+  });
+
+  it('gives clients mapped addresses in replies and events', async ({ expect }) => {
+    await using group = await start({ replicas: 1, mapAddresses: (_node, index) => `10.0.0.${index}:6379` });
+    const [sentinel] = group.sentinels as [SentinelNode];
+    for (const list of ['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'REPLICAS', 'SENTINELS']) {
+      const reply = String(await sentinel.command('SENTINEL', list, group.name));
+      expect(reply).toMatch(/10\.0\.0\.\d,(port,)?6379/);
+      expect(reply).not.toContain('127.0.0.1');
+    }
+    const subscriber = new Redis(sentinel.address);
+    const message = new Promise((resolve) => subscriber.once('message', (_channel, text) => resolve(text)));
+    await subscriber.subscribe('+switch-master');
+    using redis = clientOf(group, { natMap: group.natMap });
+    const { promoted } = await group.failover({ mode: 'crash' });
+    expect(await message).toBe('mymaster 10.0.0.0 6379 10.0.0.1 6379');
+    subscriber.disconnect();
+    expect(await redis.info('server')).toContain(
+      String(await promoted.command('INFO', 'server')).match(/run_id:\w+/)?.[0],
+    );
+  });
+
+  it('starts with a wrong replica-announce-ip, and then finds no replica to promote', async ({ expect }) => {
+    await using group = await start({ replicas: 1, config: { 'replica-announce-ip': '127.0.0.9' } });
+    const failover = group.sentinels[0]?.command('SENTINEL', 'FAILOVER', group.name);
+    await expect(failover).rejects.toThrow('NOGOODSLAVE');
+    await expect(group.failover()).rejects.toThrow("announces '127.0.0.9:");
+  });
+
   it('is in sync when a lagging replica has every write, with hellos still in flight', async ({ expect }) => {
     await using group = await start({ replicas: 1 });
     const [replica] = group.replicas as [TestNode];

@@ -3,9 +3,10 @@
 import { CAPABILITIES } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { Config } from '../../../server/config/config.js';
-import type { Identity } from '../../../server/io/certificate.js';
+import { type Identity, issueCertificate } from '../../../server/io/certificate.js';
 import { scriptingHostOf } from '../../../server/io/lua-interpreter.js';
 import { hintAtModule } from '../../../server/io/module-hint.js';
+import { realNowMs } from '../../../server/io/natives.js';
 import { NodePorts } from '../../../server/io/node-ports.js';
 import { TcpConnector } from '../../../server/io/outside-connector.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -83,9 +84,12 @@ export class BuiltInBackend implements Backend {
   async createNodes(
     count: number,
     plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+    firstPort?: number,
   ): Promise<Instance[]> {
     const results = await Promise.allSettled(
-      Array.from({ length: count }, (_, index) => this.#openPorts(this.#ports.length + index)),
+      Array.from({ length: count }, (_, index) =>
+        this.#openPorts(this.#ports.length + index, firstPort === undefined ? undefined : firstPort + index),
+      ),
     );
     const opened = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     this.#ports.push(...opened.sort((one, other) => one.port - other.port));
@@ -98,6 +102,15 @@ export class BuiltInBackend implements Backend {
     if (first !== undefined && directive(this.#options.config, 'unixsocket') !== '')
       await this.#addUnixSocket(first);
     return processes;
+  }
+
+  certify(hostnames: readonly string[]): void {
+    const { identity } = this;
+    const tls = this.#tls;
+    if (identity === null || tls === null || directive(this.#options.config, 'tls-cert-file') !== '') return;
+    const hosts = [this.#options.host, 'localhost', ...hostnames];
+    const cert = hostnames.length === 0 ? identity.cert : issueCertificate(identity, hosts, realNowMs());
+    if (cert !== tls.server.cert) tls.server = { ...tls.server, cert };
   }
 
   async retainOnly(instances: readonly Instance[]): Promise<void> {
@@ -118,11 +131,11 @@ export class BuiltInBackend implements Backend {
     await Promise.all(this.#ports.map((ports) => ports.giveBack()));
   }
 
-  #openPorts(index: number): NodePorts | Promise<NodePorts> {
+  #openPorts(index: number, wanted: number | undefined): NodePorts | Promise<NodePorts> {
     const { host, port, hasSockets, topology } = this.#options;
     const bus = TOPOLOGIES[topology].hasClusterMode ? this.#connector : null;
     return hasSockets
-      ? NodePorts.open(this.pump, bus, host, port === null ? null : port + index, this.#tls)
+      ? NodePorts.open(this.pump, bus, host, wanted ?? (port === null ? null : port + index), this.#tls)
       : NodePorts.inMemory(this.pump, bus, host, FIRST_PORT_IN_MEMORY + index);
   }
 
@@ -190,6 +203,9 @@ export class BuiltInBackend implements Backend {
           'cluster-enabled': TOPOLOGIES[topology].hasClusterMode,
           'cluster-port': busPort,
           bind: host,
+          get sentinel() {
+            return plan.monitoring?.directives() ?? config['sentinel'];
+          },
           get replicaof() {
             const isFirstRole = plan.firstMaster !== undefined && configFileOf(storage).read() === null;
             const master = isFirstRole ? plan.firstMaster : plan.replicaOf?.();

@@ -15,7 +15,7 @@ import type { ServerCommands } from './server-commands.js';
 import type { ServerDisk } from './server-disk.js';
 import { isOwnServer, pidOf } from './server-identity.js';
 import { type ServerOwner, ServerProcess } from './server-process.js';
-import type { ServerRunner } from './server-runner.js';
+import { CONFIG_FILE, type ServerRunner } from './server-runner.js';
 import { endSlowLoading, untilServing } from './server-start.js';
 import { nodesConfOfNew } from './server-view.js';
 import { prepareLoading } from './slow-loading.js';
@@ -101,7 +101,8 @@ export class ManagedServer extends ServerProcess implements Instance {
 
   /** The first view is read from nodes.conf before the server has written one, so this writes the file that it would. */
   loseIdentity(): void {
-    this.disk.save('nodes.conf', this.#newNodesConf());
+    if (this.#isSentinel) this.disk.erase(CONFIG_FILE);
+    else this.disk.save('nodes.conf', this.#newNodesConf());
   }
 
   pause(): void {

@@ -106,9 +106,13 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   async createNodes(
     count: number,
     plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+    firstPort?: number,
   ): Promise<ManagedServer[]> {
     const sites: Site[] = [];
-    while (sites.length < count) sites.push(await holdProcessFor(this.#openSite()));
+    while (sites.length < count)
+      sites.push(
+        await holdProcessFor(this.#openSite(firstPort === undefined ? undefined : firstPort + sites.length)),
+      );
     const plans = plan(sites.map(({ announced }) => announced));
     return sites.map((site, index) => this.#createServer(site, plans[index] ?? {}));
   }
@@ -154,10 +158,10 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return file?.includes(REWRITTEN) === true ? withoutSlowLoading(file.toString()) : null;
   }
 
-  async #openSite(): Promise<Site> {
+  async #openSite(wanted: number | undefined): Promise<Site> {
     const { host, port } = this.#options;
     const bus = TOPOLOGIES[this.topology].hasClusterMode ? this.#proxy : null;
-    const ports = await this.openPorts(bus, port === null ? null : port + this.ports.length);
+    const ports = await this.openPorts(bus, wanted ?? (port === null ? null : port + this.ports.length));
     const inner = await this.#machine.takePorts(host);
     const announced = this.hidesAddresses
       ? { ip: LOOPBACK, ...inner }
@@ -196,7 +200,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
         this.#rewrittenConfiguration(disk) ??
         configurationOf({
           ...this.#options,
-          config,
+          config: { ...config, ...(plan.monitoring && { sentinel: plan.monitoring.directives() }) },
           isSentinel,
           announced,
           inner,

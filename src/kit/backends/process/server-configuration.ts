@@ -53,7 +53,6 @@ export function configurationOf(options: ConfigurationOptions): string {
     'protected-mode': 'no',
     dir: directory,
     daemonize: 'no',
-    'replica-announce-port': announced.port,
     'cluster-enabled': TOPOLOGIES[options.topology].hasClusterMode ? 'yes' : 'no',
     'cluster-port': inner.busPort,
     // Otherwise it learns its address from the first MEET.
@@ -61,10 +60,13 @@ export function configurationOf(options: ConfigurationOptions): string {
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
   });
-  // Sentinels pass these addresses on to clients, who must reach the relays.
+  // Sentinels pass these addresses on to clients, who must reach the relays. They come first, so that those of the user apply.
+  lines.unshift(...linesOf({ 'replica-announce-port': announced.port }));
   if (options.isSentinel)
-    lines.push(...linesOf({ sentinel: [`announce-ip ${announced.ip}`, `announce-port ${announced.port}`] }));
+    lines.unshift(
+      ...linesOf({ sentinel: [`announce-ip ${announced.ip}`, `announce-port ${announced.port}`] }),
+    );
   else if (TOPOLOGIES[options.topology].hasSentinels)
-    lines.push(...linesOf({ 'replica-announce-ip': announced.ip }));
+    lines.unshift(...linesOf({ 'replica-announce-ip': announced.ip }));
   return `${lines.map(({ text }) => text).join('\n')}\n${options.users}`;
 }

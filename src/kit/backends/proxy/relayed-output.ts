@@ -103,8 +103,16 @@ export class RelayedOutput {
     if (frame.length === 0 || host.isPeer(this.#session.address)) return frame;
     if (frame[0]?.[0] === '-') return [withAdvertisedRedirection(frame.join(''), this.#nodeAddresses())];
     const { backend, monitoring } = host;
-    if (monitoring !== undefined && backend.hidesAddresses && !REPORTS_ADDRESSES.has(source?.name ?? ''))
-      return withRelayAddresses(frame, (port) => backend.relayAt?.(port));
+    const translates =
+      monitoring !== undefined &&
+      (backend.hidesAddresses || host.advertisedAddresses?.(monitoring.id) != null);
+    if (translates && !REPORTS_ADDRESSES.has(source?.name ?? ''))
+      return withRelayAddresses(
+        frame,
+        (ip, port) =>
+          host.advertisedAddresses?.(`${ip}:${port}`) ??
+          (backend.hidesAddresses ? backend.relayAt?.(port) : undefined),
+      );
     if (source === null) return isPush ? this.#translateMessage(frame) : frame;
     if (!REPORTS_ADDRESSES.has(source.name)) return withClusterTimestamps(source.name, frame, this.aheadMs);
     const subcommand = source.argv[1]?.toLowerCase() ?? '';

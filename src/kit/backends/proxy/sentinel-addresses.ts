@@ -1,4 +1,4 @@
-/** Replaces the addresses in a real Sentinel's replies and events with those of the relays. */
+/** Replaces the addresses in a real Sentinel's replies and events with those for clients: of the relays, or of mapAddresses(). */
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import {
   decodeItem,
@@ -7,11 +7,11 @@ import {
   type ReplyItem,
 } from '../../../server/resp/reply-decoder.js';
 
-/** The relay of the server that announces this port. */
-type RelayAt = (port: number) => AdvertisedAddress | undefined;
+/** The address for clients of the server that announces this one. */
+type RelayAt = (host: string, port: number) => AdvertisedAddress | undefined;
 
 /** As names, events and INFO write an address. */
-const ADDRESS = /\b\d+(?:\.\d+){3}([ :])(\d+)\b/g;
+const ADDRESS = /\b(\d+(?:\.\d+){3})([ :])(\d+)\b/g;
 const FIELD_PAIRS = [
   ['ip', 'port'],
   ['master-host', 'master-port'],
@@ -24,8 +24,8 @@ export function withRelayAddresses(frame: ReplyFrame, relayAt: RelayAt): ReplyFr
 }
 
 function rewrite(item: ReplyItem, relayAt: RelayAt): void {
-  item.text &&= item.text.replace(ADDRESS, (address, separator: string, port: string) => {
-    const relay = relayAt(Number(port));
+  item.text &&= item.text.replace(ADDRESS, (address, host: string, separator: string, port: string) => {
+    const relay = relayAt(host, Number(port));
     return relay === undefined ? address : `${relay.host}${separator}${relay.port}`;
   });
   const items = item.items ?? [];
@@ -34,7 +34,7 @@ function rewrite(item: ReplyItem, relayAt: RelayAt): void {
   // GET-MASTER-ADDR-BY-NAME replies with just a host and a port.
   const pairs = items.length === 2 ? [items] : FIELD_PAIRS.map((names) => names.map(fieldOf));
   for (const [host, port] of pairs) {
-    const relay = relayAt(Number(port?.text));
+    const relay = relayAt(host?.text ?? '', Number(port?.text));
     if (relay === undefined || host === undefined || port === undefined) continue;
     host.text = relay.host;
     port.text = String(relay.port);

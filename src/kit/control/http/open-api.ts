@@ -3,6 +3,9 @@ import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import type { TopologyKind } from '../../../api/capabilities.js';
 import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../../../api/endpoints.js';
+import { optional } from '../../../api/schema.js';
+import { isOptional } from '../../../api/structure.js';
+import { TOPOLOGY_KINDS } from '../../../api/topologies.js';
 import { jsonSchemaOf } from './json-schemas.js';
 
 const ERROR = v.object({ error: v.object({ code: v.string(), message: v.string() }) });
@@ -35,21 +38,23 @@ const EVENT_STREAM = {
   },
 };
 
-/** @param version of this package. */
-export function openApi(version: string, topology: TopologyKind = 'cluster') {
+/** @param version of this package. @param topology default: all of them. */
+export function openApi(version: string, topology?: TopologyKind) {
   const schemas: Record<string, JsonSchema> = { Failure: jsonSchemaOf(ERROR, 'result', {}) };
   const paths: Record<string, object> = { '/v1/events': EVENT_STREAM };
   for (const name of ENDPOINT_NAMES) {
-    const endpoint = endpointOf(name, topology) as Endpoint;
-    if ((endpoint.method.topology ?? topology) === topology)
-      paths[`/v1/${name}`] = operationsOf(name, endpoint, schemas);
+    const [first, ...others] = (topology === undefined ? TOPOLOGY_KINDS : [topology]).flatMap((kind) => {
+      const endpoint = endpointOf(name, kind) as Endpoint;
+      return (endpoint.method.topology ?? kind) === kind ? endpoint : [];
+    });
+    if (first !== undefined) paths[`/v1/${name}`] = operationsOf(name, others.reduce(merged, first), schemas);
   }
   return {
     openapi: '3.1.0',
     info: {
       title: 'redis-test-cluster',
       version,
-      description: 'Controls the time, nodes and faults of a running test cluster or server.',
+      description: 'Controls the time, nodes and faults of a running test cluster, server or Sentinel group.',
     },
     servers: [{ url: '/' }],
     security: [{ bearer: [] }, { token: [] }],
@@ -62,6 +67,17 @@ export function openApi(version: string, topology: TopologyKind = 'cluster') {
       schemas,
     },
   };
+}
+
+/** Takes the parameters of both. One that only one topology has is optional. */
+function merged(one: Endpoint, other: Endpoint): Endpoint {
+  const entries = Object.entries({ ...one.entries, ...other.entries, ...one.entries }).map(
+    ([name, schema]) => {
+      const isShared = name in one.entries && name in other.entries;
+      return [name, isShared || isOptional(schema) ? schema : optional(schema)];
+    },
+  );
+  return { ...one, entries: Object.fromEntries(entries) };
 }
 
 function operationsOf(

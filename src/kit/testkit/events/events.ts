@@ -84,7 +84,7 @@ export class Events {
       log.entries.find(({ node }) => node === name)?.node ??
       invalid(
         call,
-        `node must be a node of this cluster, its host:port, its port or its id, got ${show(given)}; there are ${members.map((node) => node.name).join(', ')}`,
+        `node must be a node of this ${this.#kit.noun}, its host:port, its port or its id, got ${show(given)}; there are ${members.map((node) => node.name).join(', ')}`,
       )
     );
   }

@@ -137,6 +137,8 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
       return event.step === 'begins' ? `fault: ${event.what}` : `ends: ${event.what}`;
     case 'process':
       return `process ${event.step}`;
+    case 'hostname':
+      return `${event.hostname} now resolves to it (${event.ip})`;
     case 'clock-jumped':
       return `its clock jumps by ${event.byMs} ms`;
     case 'message':

@@ -18,6 +18,7 @@ import { markScriptsLost, repairConnections } from './kept-clients.js';
 type Parts = Core & {
   readonly time: Time;
   readonly faults: ActiveFaults;
+  readonly hostnames: { clear(): void };
   clearHistory(rewinds: boolean): void;
 };
 
@@ -87,6 +88,7 @@ export class Lifecycle {
     if (unwinding !== null) await unwinding;
     this.#kit.faults.disposeAll();
     const forwardFormerPorts = this.formerPorts.beforeReset();
+    this.#kit.hostnames.clear();
     if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
     for (const node of this.#kit.members) {
       node.resumeNow();

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** The result of a lookup. With 'hangs' there is none. */
+/** The result of a lookup. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS. */
 export type Answer = { readonly address: string } | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' } | 'hangs';
 
 /** The real address of a node in another process. */
@@ -42,6 +42,8 @@ const LOCAL_HOSTS = new Set(['', 'localhost', '127.0.0.1', '::1', '0.0.0.0', '::
 export class NameTable {
   /** Asked about hosts that have no record. */
   redirects: Redirects | null = null;
+  /** Whether clients are given this address, but cannot reach it. Asked about hosts that have no record. */
+  isBehindNat: ((host: string, port: number) => boolean) | null = null;
   readonly #records = new Map<string, () => Answer>();
   readonly #routes = new Map<string, (port: number) => Route>();
   /** The addresses that lookups have given to redirected names, in both directions. */
@@ -85,7 +87,8 @@ export class NameTable {
   resolve(given: string, port: number): Outcome | undefined {
     const host = canonicalHost(given);
     const answer = this.#records.get(host)?.();
-    if (answer === undefined) return this.#route(host, port) ?? this.#redirect(host, port);
+    if (answer === undefined)
+      return this.#route(host, port) ?? this.#natOutcome(host, port) ?? this.#redirect(host, port);
     if (answer === 'hangs' || 'error' in answer) return answer;
     const { address } = answer;
     return (
@@ -96,6 +99,13 @@ export class NameTable {
   #route(address: string, port: number): Outcome | undefined {
     const route = this.#routes.get(canonicalHost(address))?.(port);
     return route === undefined ? undefined : { address: addressOfHost(address), route };
+  }
+
+  /** On loopback the user may run a proxy of their own. */
+  #natOutcome(host: string, port: number): Outcome | undefined {
+    if (host === 'localhost' || this.isBehindNat?.(host, port) !== true) return undefined;
+    if (isIP(host) === 0) return { error: 'ENOTFOUND' };
+    return host.startsWith('127.') ? undefined : { address: host, route: 'swallowed' };
   }
 
   #redirect(given: string, port: number): Outcome | undefined {

@@ -5,14 +5,17 @@ import { invalid, show } from '../../../base/arguments.js';
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { Core } from '../core.js';
+import type { Hostnames } from '../names/hostnames.js';
 import type { ClientAddresses } from '../types.js';
 import type { TestNode } from './test-node.js';
 
 const CALL = 'mapAddresses()';
 const FORM = /^(?:\[(.+)\]|(.+)):(\d{1,5})$/;
 
+type Parts = Core & { readonly hostnames: Hostnames };
+
 export class Addresses {
-  readonly #kit: Core;
+  readonly #kit: Parts;
   #addresses: ClientAddresses | null = null;
   /** Also of nodes that have left, so that no address is given out twice. */
   #told = new Map<TestNode, AdvertisedAddress>();
@@ -21,15 +24,18 @@ export class Addresses {
   /** Also former ids: peers go on listing a node that has left or lost its identity. */
   readonly #byId = new Map<string, TestNode>();
 
-  constructor(kit: Core) {
+  constructor(kit: Parts) {
     this.#kit = kit;
   }
 
   map(addresses: ClientAddresses | null = null): AddressMap {
     this.#kit.assertRunning();
-    const { members: nodes, pump } = this.#kit;
+    const { members: nodes, pump, topology } = this.#kit;
     if (Array.isArray(addresses) && addresses.length !== nodes.length)
-      invalid(CALL, `needs an address for each of the ${nodes.length} nodes, got ${addresses.length}`);
+      invalid(
+        CALL,
+        `needs an address for each of the ${nodes.length} nodes${topology.dataNodes.length < nodes.length ? ' and Sentinels' : ''}, got ${addresses.length}`,
+      );
     const told = new Map<TestNode, AdvertisedAddress>();
     if (addresses !== null)
       for (const [index, node] of nodes.entries()) told.set(node, addressFor(addresses, node, index));
@@ -68,6 +74,13 @@ export class Addresses {
     return mapOf(told.filter((entry): entry is readonly [TestNode, AdvertisedAddress] => entry[1] !== null));
   }
 
+  /** Whether clients have been given this address for some node. */
+  isMapped(host: string, port: number): boolean {
+    for (const address of this.#told.values())
+      if (address.port === port && address.host.toLowerCase() === host) return true;
+    return false;
+  }
+
   /** From now on reset() comes back to these. */
   remember(): void {
     this.#first = { addresses: this.#addresses, told: new Map(this.#told) };
@@ -81,11 +94,15 @@ export class Addresses {
     this.#noteIds();
   }
 
-  /** The address that clients are given for the node with that id; null: its real one. */
+  /** The address that clients are given for a node; null: its real one. A Sentinel asks by `host:port` instead of the id. */
   readonly of = (id: string): AdvertisedAddress | null => {
     if (this.#addresses === null) return null;
-    if (!this.#byId.has(id)) this.#noteIds();
-    const node = this.#byId.get(id);
+    const colon = id.lastIndexOf(':');
+    if (colon < 0 && !this.#byId.has(id)) this.#noteIds();
+    const node =
+      colon < 0
+        ? this.#byId.get(id)
+        : this.#kit.hostnames.nodeAt(id.slice(0, colon), Number(id.slice(colon + 1)));
     if (node === undefined) return null;
     // Nodes of an attached cluster appear without addNode().
     if (!this.#told.has(node) && this.#kit.members.includes(node)) this.assign(node);

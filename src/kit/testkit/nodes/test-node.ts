@@ -48,6 +48,8 @@ export interface NodeRoles {
   isReplica(node: TestNode): boolean;
   masterIdOf(node: TestNode): string | undefined;
   slotsOf(node: TestNode): SlotRanges;
+  /** The stopped node is about to restart without its data or its nodes.conf. */
+  onFilesLost?(node: TestNode): void;
 }
 
 /** What a node needs of the kit. The parts import this file, so their types cannot be imported here. */
@@ -248,6 +250,7 @@ export class TestNode extends ShownNode {
     this.#owner.assertRunning();
     if (data === 'lost') this.#loseData();
     if (nodesConf === 'lost') this.#instance.loseIdentity();
+    if (data === 'lost' || nodesConf === 'lost') this.#owner.topology.onFilesLost?.(this);
     await this.ports.reopen();
     this.#owner.assertRunning();
     try {

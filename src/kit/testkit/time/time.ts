@@ -19,11 +19,11 @@ import { type ClockOwner, clockOwners, TimeControl } from './time-control.js';
 
 const DEFAULT_WAIT_MS = 120_000;
 
-const NAMED = {
-  ok: 'the cluster to be ok',
+const goalsOf = (noun: string) => ({
+  ok: `the ${noun} to be ok`,
   converged: 'all views to agree',
   'in-sync': 'all replicas to be in sync',
-};
+});
 
 type Parts = Core & { readonly events: Events };
 
@@ -161,7 +161,7 @@ export class Time {
     if (await this.runUntil(condition, options, 'waitFor()')) return this.#control.nowMs - startedAtMs;
     const limitMs = limitOf('waitFor()', options) ?? DEFAULT_WAIT_MS;
     const isNamed = typeof condition === 'string';
-    const what = options.what ?? (isNamed ? NAMED[condition] : 'a condition');
+    const what = options.what ?? (isNamed ? goalsOf(this.#kit.noun)[condition] : 'a condition');
     const reason = isNamed ? `: ${this.#kit.topology.problem(condition) ?? ''}` : '';
     const kind = this.#control === this.#virtual ? 'virtual' : 'real';
     throw this.#kit.events.timeout(`waited ${limitMs} ms of ${kind} time for ${what}${reason}`);
@@ -189,7 +189,7 @@ export class Time {
 
   /** Fails the waits in real time, because the nodes have stopped. */
   endWaits(): void {
-    this.#waits.failAll(stopped());
+    this.#waits.failAll(stopped(this.#kit));
   }
 
   /** Waits until nothing moves on the sockets any more. */

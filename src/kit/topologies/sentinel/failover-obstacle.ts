@@ -4,12 +4,23 @@ import type { SentinelView } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { priorityOf } from '../replication.js';
+import type { Roster } from './roster.js';
 
 interface Group {
   readonly primary: TestNode;
   readonly dataNodes: readonly TestNode[];
   readonly sentinels: readonly TestNode[];
+  readonly roster: Pick<Roster, 'announcementProblem'>;
   viewOf(sentinel: TestNode): SentinelView | undefined;
+  reaches(sentinel: TestNode, node: TestNode): boolean;
+}
+
+/** @returns the reason if wrong announced addresses hide all of these replicas from the Sentinels; else null. */
+export function unknownReplicas(group: Group, replicas: readonly TestNode[]): string | null {
+  const problems = replicas.map((node) =>
+    group.sentinels.some((one) => group.reaches(one, node)) ? null : group.roster.announcementProblem(node),
+  );
+  return problems.includes(null) ? null : (problems[0] ?? null);
 }
 
 /** @returns null if every running Sentinel reaches the primary, or if nothing is in the way. */
@@ -37,6 +48,10 @@ export function failoverObstacle({ links }: Kit, topology: Group): string | null
   if (eligible.length === 0) return 'every running replica has replica-priority 0';
   if (!leaders.some((leader) => eligible.some((node) => reaches(leader, node))))
     return 'a partition separates the Sentinels from the replicas';
+  const misannounced = sentinels.flatMap((one) => topology.roster.announcementProblem(one) ?? []);
+  const hidden = needed > 1 && misannounced.length === sentinels.length ? misannounced[0] : undefined;
+  const unknown = hidden ?? unknownReplicas(topology, eligible);
+  if (unknown !== null) return unknown;
   const tilted = views.filter(({ isTilted }) => isTilted).length;
   if (views.length - tilted < quorum)
     return `TILT mode, after a pause or a clock jump, holds back ${counted(tilted, 'Sentinel')}`;

@@ -1,48 +1,67 @@
-/** The sentinel.conf with which each Sentinel of a group first starts. It already lists the replicas and the other Sentinels. */
+/** The sentinel.conf with which a Sentinel of a group starts, until it has rewritten it. */
 import type { ConfigValue } from '../../../server/config/config.js';
-import { directive, type NodeAddress } from '../../backends/backend.js';
+import { directive } from '../../backends/backend.js';
 
 type Directives = Readonly<Record<string, ConfigValue>>;
 
 export interface GroupShape {
   readonly name: string;
+  /** The numbers at the start. */
   readonly replicas: number;
   readonly sentinels: number;
   readonly quorum: number;
   readonly downAfterMs: number;
   readonly failoverTimeoutMs: number;
+  /** Null: the Sentinels follow the data nodes, or have free ports. */
+  readonly sentinelPort: number | null;
+  /** Null: the members have no hostnames. */
+  readonly domain: string | null;
   /** Of the data nodes. */
   readonly config: Directives;
   readonly sentinelConfig: Directives;
 }
 
-export interface KnownSentinel extends NodeAddress {
-  readonly id: string;
+export interface Place {
+  readonly host: string;
+  readonly port: number;
 }
 
-/** @param dataNodes the primary first. */
-export function sentinelDirectives(
-  shape: GroupShape,
-  dataNodes: readonly NodeAddress[],
-  sentinels: readonly KnownSentinel[],
-  own: KnownSentinel,
-): Directives {
-  const { name, quorum, downAfterMs, failoverTimeoutMs, config, sentinelConfig } = shape;
-  const [primary, ...replicas] = dataNodes.map(({ ip, port }) => `${ip} ${port}`);
-  const others = sentinels.filter((other) => other !== own);
-  return {
-    ...sentinelConfig,
-    sentinel: [
-      `myid ${own.id}`,
-      `monitor ${name} ${primary} ${quorum}`,
-      `down-after-milliseconds ${name} ${downAfterMs}`,
-      `failover-timeout ${name} ${failoverTimeoutMs}`,
-      ...loginLines(name, config),
-      ...replicas.map((address) => `known-replica ${name} ${address}`),
-      ...others.map(({ ip, port, id }) => `known-sentinel ${name} ${ip} ${port} ${id}`),
-      ...[sentinelConfig['sentinel'] ?? []].flat().map(String),
-    ],
-  };
+/** What differs between the files of a group. */
+interface Knowledge {
+  readonly id: string;
+  readonly hostname: string | null;
+  readonly primary: Place;
+  readonly replicas: readonly Place[];
+  readonly sentinels: readonly (Place & { readonly id: string })[];
+}
+
+/** The arguments of its `sentinel` directives. Those of the user come last, and so take precedence. */
+export function sentinelLines(shape: GroupShape, known: Knowledge): string[] {
+  const { name, quorum, downAfterMs, failoverTimeoutMs, config } = shape;
+  const { id, hostname, primary, replicas, sentinels } = known;
+  return [
+    `myid ${id}`,
+    ...(hostname === null
+      ? []
+      : ['resolve-hostnames yes', 'announce-hostnames yes', `announce-ip ${hostname}`]),
+    `monitor ${name} ${primary.host} ${primary.port} ${quorum}`,
+    `down-after-milliseconds ${name} ${downAfterMs}`,
+    `failover-timeout ${name} ${failoverTimeoutMs}`,
+    ...loginLines(name, config),
+    ...replicas.map(({ host, port }) => `known-replica ${name} ${host} ${port}`),
+    ...sentinels.map((other) => `known-sentinel ${name} ${other.host} ${other.port} ${other.id}`),
+    ...linesOfUser(shape),
+  ];
+}
+
+/** The value that the user gave a global `sentinel` directive; undefined if none. */
+export function sentinelSetting(shape: GroupShape, setting: string): string | undefined {
+  const lines = linesOfUser(shape).map((line) => line.trim().split(/\s+/));
+  return lines.findLast(([name]) => name?.toLowerCase() === setting)?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
+}
+
+function linesOfUser({ sentinelConfig }: GroupShape): string[] {
+  return [sentinelConfig['sentinel'] ?? []].flat().map(String);
 }
 
 /** Sentinels log in as the default user if it has `requirepass`, and otherwise as the replicas do. */

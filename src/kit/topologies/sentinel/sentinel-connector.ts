@@ -1,42 +1,24 @@
 /**
  * Lets ioredis reach a Sentinel group without sockets. Its `Connector` option replaces the code in which ioredis asks the
- * Sentinels, so this asks them in the same way, and follows the same options.
+ * Sentinels and listens for failovers, so this does both in the same way, and follows the same options.
  */
-import type { Duplex } from 'node:stream';
+import { isIP } from 'node:net';
+import { Duplex } from 'node:stream';
+import { nextTurn } from '../../../server/io/natives.js';
+import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
+import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
 import { hangUp } from '../../testkit/clients/ioredis-connector.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { SentinelClient, type SentinelReply } from './sentinel-client.js';
+import type { Kit } from '../../testkit/kit.js';
+import { TestNode } from '../../testkit/nodes/test-node.js';
+import type { SentinelClient } from './sentinel-client.js';
+import type { Place } from './sentinel-config.js';
+import { type Emit, type RedisOptions, SentinelDiscovery, type Target } from './sentinel-discovery.js';
 
-/** A replica as SENTINEL REPLICAS describes it. */
-type Fields = Readonly<Record<string, string>>;
-type Preference = { readonly ip: string; readonly port: string; readonly prio?: number };
-
-/** The options of ioredis, with its defaults filled in. */
-interface RedisOptions {
-  readonly port?: number;
-  readonly name?: string | null;
-  readonly sentinels?: readonly { readonly port?: number }[] | null;
-  readonly role?: 'master' | 'slave' | 'slave-master';
-  readonly preferredSlaves?: Preference | readonly Preference[] | ((all: Fields[]) => Fields | null);
-  readonly sentinelUsername?: string;
-  readonly sentinelPassword?: string;
-  readonly sentinelCommandTimeout?: number;
-  readonly sentinelRetryStrategy?: ((attempts: number) => unknown) | null;
-  readonly failoverDetector?: boolean;
-}
-
-interface Target {
-  readonly node: TestNode;
-  readonly role?: 'master' | 'slave';
-}
-
-type Emit = (event: string, error: Error) => void;
-
-/** @param nodeAt finds a node or a Sentinel; it may throw. @returns the class that ioredis instantiates for each client. */
-export function sentinelConnector(nodeAt: (port: number) => TestNode): unknown {
+/** @returns the class that ioredis instantiates for each client. */
+export function sentinelConnector(kit: Kit): unknown {
   return class extends SentinelConnector {
     constructor(options: RedisOptions) {
-      super(nodeAt, options);
+      super(kit, options);
     }
   };
 }
@@ -44,138 +26,139 @@ export function sentinelConnector(nodeAt: (port: number) => TestNode): unknown {
 class SentinelConnector {
   /** Read by ioredis, as that of its own connectors. */
   connecting = false;
-  readonly #nodeAt: (port: number) => TestNode;
+  readonly #kit: Kit;
   readonly #options: RedisOptions;
-  /** Those of the Sentinels. The one that replied last comes first. */
-  readonly #ports: Set<number>;
-  readonly #clients = new Set<SentinelClient>();
+  readonly #discovery: SentinelDiscovery;
+  /** Each ends one subscription of the failover detector. */
+  #subscriptions: (() => void)[] = [];
   #stream: Duplex | null = null;
-  #role: Target['role'];
+  #role: Target['role'] | undefined;
 
-  constructor(nodeAt: (port: number) => TestNode, options: RedisOptions) {
+  constructor(kit: Kit, options: RedisOptions) {
+    if (options.sentinels?.length === 0) throw new Error('Requires at least one sentinel to connect to.');
     if (options.sentinels != null && !options.name) throw new Error('Requires the name of master.');
-    this.#nodeAt = nodeAt;
+    this.#kit = kit;
     this.#options = options;
-    this.#ports = new Set(options.sentinels?.map(({ port }) => Number(port)));
+    this.#discovery = new SentinelDiscovery(options, (place) => this.#open(place));
   }
 
   async connect(emit: Emit): Promise<Duplex> {
     this.connecting = true;
     const { sentinels, port, failoverDetector } = this.#options;
-    const { node, role } = sentinels == null ? { node: this.#nodeAt(Number(port)) } : await this.#find(emit);
-    const stream = node.createConnection();
+    const target = sentinels == null ? undefined : await this.#discovery.find(emit);
+    const stream = target ? this.#open(target) : this.#kit.nodes.node(Number(port)).createConnection();
     this.#stream = stream;
-    this.#role = role;
-    // With its option `tls`, ioredis waits for this event instead.
-    stream.once('connect', () => stream.emit('secureConnect'));
-    stream.once('close', () => this.#stream === stream && this.#closeClients());
-    if (failoverDetector === true) for (const one of this.#ports) this.#watch(one).catch(() => undefined);
+    this.#role = target?.role;
+    stream.once('connect', () => {
+      // With its option `tls`, ioredis waits for this event instead.
+      stream.emit('secureConnect');
+      if (failoverDetector === true) this.#detectFailovers();
+    });
+    stream.once('close', () => this.#stream === stream && this.#unsubscribe());
     return stream;
   }
 
   disconnect(): void {
     this.connecting = false;
-    this.#closeClients();
+    this.#discovery.cancel();
+    this.#unsubscribe();
     if (this.#stream !== null) hangUp(this.#stream);
   }
 
   /** ioredis connects again if the node does not have the role that the Sentinel said. */
   check({ role }: { readonly role?: string }): boolean {
-    return role === undefined || role === (this.#role ?? role);
+    const matches = role === undefined || role === (this.#role ?? role);
+    if (matches && this.#options.failoverDetector === true) this.#discovery.keepLastSentinel();
+    return matches;
   }
 
-  async #find(emit: Emit): Promise<Target> {
-    for (let attempts = 1; ; attempts++) {
-      let reason = '';
-      for (const port of [...this.#ports]) {
-        if (!this.connecting) break;
-        const found = await this.#ask(port).catch((error: Error) => error);
-        if ('node' in found && this.connecting) return found;
-        if ('node' in found) break;
-        reason = ` Last error: ${found.message}`;
-        this.#ports.delete(port);
-        this.#ports.add(port);
-        emit('sentinelError', found);
-      }
-      if (!this.connecting) throw new Error('Connection is closed.');
-      const delayMs = this.#options.sentinelRetryStrategy?.(attempts);
-      if (typeof delayMs !== 'number')
-        throw new Error(`All sentinels are unreachable and retry is disabled.${reason}`);
-      emit(
-        'error',
-        new Error(`All sentinels are unreachable. Retrying from scratch after ${delayMs}ms.${reason}`),
+  /** Connects as a socket would. The Sentinels that the user has listed are also found by their port alone. */
+  #open({ host, port }: Place): Duplex {
+    const { nameTable, hostnames, members } = this.#kit;
+    const outcome = nameTable.resolve(host, port);
+    if (outcome === 'hangs') return new DeadEnd(`getaddrinfo EAI_AGAIN ${host}`, LOOKUP_TIMEOUT_MS);
+    if (outcome !== undefined && 'error' in outcome)
+      return new DeadEnd(`getaddrinfo ${outcome.error} ${host}`);
+    const isListed = this.#options.sentinels?.some((one) => Number(one.port) === port) === true;
+    const route =
+      outcome !== undefined && 'route' in outcome
+        ? outcome.route
+        : (hostnames.nodeAt(host, port) ?? members.find((node) => isListed && node.port === port));
+    if (route instanceof TestNode) return route.createConnection();
+    if (route === 'swallowed') return new DeadEnd(`connect ETIMEDOUT ${host}:${port}`, CONNECT_TIMEOUT_MS);
+    const isKnown = route === 'refused' || host === 'localhost' || isIP(host) !== 0;
+    return new DeadEnd(isKnown ? `connect ECONNREFUSED ${host}:${port}` : `getaddrinfo ENOTFOUND ${host}`);
+  }
+
+  #detectFailovers(): void {
+    this.#unsubscribe();
+    const sentinels = this.#discovery.sentinels.slice(0, this.#options.sentinelMaxConnections);
+    this.#subscriptions = sentinels.map((place) => this.#subscribe(place));
+  }
+
+  /** Stays subscribed to a Sentinel, with the delays of sentinelReconnectStrategy. @returns what ends that. */
+  #subscribe(place: Place): () => void {
+    const { name, sentinelReconnectStrategy } = this.#options;
+    let client: SentinelClient;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let attempts = 0;
+    const connect = (): void => {
+      client = this.#discovery.connect(place);
+      client.onMessage = (message) => {
+        if (String(message?.[2]).startsWith(`${name} `)) this.disconnect();
+      };
+      client.onClose = () => {
+        const delayMs = sentinelReconnectStrategy?.(++attempts);
+        if (typeof delayMs === 'number') timer = setTimeout(connect, delayMs);
+      };
+      client.run('SUBSCRIBE', '+switch-master').then(
+        () => {
+          attempts = 0;
+        },
+        () => undefined,
       );
-      // The client's timer: fake timers and inVirtualTime() apply to it.
-      await new Promise((resolve) => setTimeout(resolve, delayMs));
-    }
-  }
-
-  async #ask(port: number): Promise<Target> {
-    const { role = 'master', sentinelCommandTimeout: limitMs, preferredSlaves } = this.#options;
-    const name = String(this.#options.name);
-    const client = this.#open(port);
-    const timer = limitMs && setTimeout(() => client.close(new Error('Command timed out')), limitMs);
-    try {
-      await this.#logIn(client);
-      if (role !== 'master') {
-        const replica = preferred(reachable(await client.run('SENTINEL', 'slaves', name)), preferredSlaves);
-        if (replica !== undefined) return { node: this.#nodeAt(Number(replica['port'])), role: 'slave' };
-        if (role === 'slave') throw new Error(`the Sentinel on port ${port} knows no replica that is up`);
-      }
-      const address = await client.run('SENTINEL', 'get-master-addr-by-name', name);
-      if (address === null) throw new Error(`the Sentinel on port ${port} does not monitor ${name}`);
-      for (const other of reachable(await client.run('SENTINEL', 'sentinels', name)))
-        this.#ports.add(Number(other['port']));
-      return { node: this.#nodeAt(Number(address[1])), role: 'master' };
-    } finally {
-      clearTimeout(timer);
-      client.close();
-      this.#clients.delete(client);
-    }
-  }
-
-  async #watch(port: number): Promise<void> {
-    const client = this.#open(port);
-    client.onMessage = (message) => {
-      if (String(message?.[2]).startsWith(`${this.#options.name} `)) this.disconnect();
     };
-    await this.#logIn(client);
-    await client.run('SUBSCRIBE', '+switch-master');
+    connect();
+    return () => {
+      clearTimeout(timer);
+      client.onClose = () => undefined;
+      client.close();
+    };
   }
 
-  #open(port: number): SentinelClient {
-    const client = new SentinelClient(this.#nodeAt(port));
-    this.#clients.add(client);
-    return client;
-  }
-
-  async #logIn(client: SentinelClient): Promise<void> {
-    const { sentinelUsername, sentinelPassword } = this.#options;
-    if (sentinelPassword) await client.run('AUTH', sentinelUsername || 'default', sentinelPassword);
-  }
-
-  #closeClients(): void {
-    for (const client of this.#clients) client.close();
-    this.#clients.clear();
+  #unsubscribe(): void {
+    for (const end of this.#subscriptions.splice(0)) end();
   }
 }
 
-/** The instances of a reply that are neither down nor disconnected. */
-function reachable(reply: SentinelReply): Fields[] {
-  return (reply as string[][])
-    .map(
-      (flat): Fields =>
-        Object.fromEntries(flat.flatMap((name, at) => (at % 2 === 0 ? [[name, flat[at + 1] ?? '']] : []))),
-    )
-    .filter(({ flags = '' }) => !/disconnected|_down/.test(flags));
-}
+/** A connection that is never established. */
+class DeadEnd extends Duplex {
+  readonly connecting = true;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Without a preference that applies, the first replica: ioredis picks one at random, which a seed could not repeat. */
-function preferred(replicas: Fields[], preference: RedisOptions['preferredSlaves'] = []): Fields | undefined {
-  if (typeof preference === 'function') return (replicas.length > 0 && preference(replicas)) || replicas[0];
-  const ranked = [preference].flat().sort((one, other) => (one.prio ?? 1) - (other.prio ?? 1));
-  const matches = ranked.flatMap((one) =>
-    replicas.filter(({ ip, port }) => ip === one.ip && port === one.port),
-  );
-  return matches[0] ?? replicas[0];
+  /** @param message of the system's error, whose second word is its code. */
+  constructor(message: string, afterMs = 0) {
+    super({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
+    const fail = () => this.destroy(Object.assign(new Error(message), { code: message.split(' ')[1] }));
+    const failure = afterMs === 0 ? void nextTurn(fail) : setTimeout(fail, afterMs);
+    this.once('close', () => {
+      clearTimeout(failure);
+      clearTimeout(this.#timer);
+    });
+  }
+
+  /** For ioredis's connectTimeout. */
+  setTimeout(delayMs: number, run?: () => void): this {
+    clearTimeout(this.#timer);
+    if (delayMs > 0 && run !== undefined) this.#timer = setTimeout(run, delayMs);
+    return this;
+  }
+
+  setNoDelay(): this {
+    return this;
+  }
+
+  setKeepAlive(): this {
+    return this;
+  }
 }

@@ -11,6 +11,7 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { isHeldBack, priorityOf, syncProblem } from '../replication.js';
+import { unknownReplicas } from './failover-obstacle.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -90,15 +91,24 @@ function planOf(
   const views = running.flatMap((node) => topology.viewOf(node) ?? []);
   const watching = running.filter((node) => topology.namedBy(node) === demoted);
   const candidates = demoted.replicas.filter((node) => node.state === 'running' && priorityOf(node) > 0);
+  const late = (to === undefined ? (candidates.length === 0 ? topology.dataNodes : []) : [to]).find(
+    (node) => node !== demoted && node.state === 'running' && node.master !== demoted,
+  );
+  if (late !== undefined)
+    invalid(
+      CALL,
+      `${late.name} is not ready: the Sentinels have not made it a replica of ${demoted.name} yet. Call waitFor('ok') first.`,
+    );
   if (to !== undefined && !candidates.includes(to))
     invalid(CALL, `to must be a running replica with a replica-priority above 0, got ${to}`);
   if (candidates.length === 0)
     invalid(
       CALL,
-      'there is no running replica with a replica-priority above 0. Restart or resume one first.',
+      `there is no running replica with a replica-priority above 0. ${topology.dataNodes.length === 1 ? 'Call addNode() first.' : 'Restart or resume one first.'}`,
     );
   const quorum = Math.min(...views.map((view) => view.quorum));
-  const needed = mode !== 'force' && views.length > 0 ? Math.max(quorum, (shape.sentinels >> 1) + 1) : 1;
+  const needed =
+    mode !== 'force' && views.length > 0 ? Math.max(quorum, (topology.sentinels.length >> 1) + 1) : 1;
   if (watching.length < needed)
     invalid(
       CALL,
@@ -106,6 +116,12 @@ function planOf(
     );
   if (mode === 'graceful' && (demoted.state !== 'running' || oldMaster === 'partitioned'))
     invalid(CALL, "a graceful failover needs a running primary that can be reached. Use mode: 'force'.");
+  const unknown = unknownReplicas(topology, to === undefined ? candidates : [to]);
+  if (unknown !== null)
+    throw new RedisTestClusterError(
+      'COMMAND_FAILED',
+      `${CALL}: the Sentinels would find no suitable replica to promote (NOGOODSLAVE): ${unknown}`,
+    );
   const downAfterMs = Math.max(...views.map((view) => view.downAfterMs));
   const limitMs = TILT_MS + electionLimitMs(downAfterMs, shape.failoverTimeoutMs);
   return { demoted, candidates, watching, limitMs };

@@ -1,13 +1,15 @@
 /** The handle that startSentinel() returns. The methods that it shares with a cluster are in ../deployment.ts. */
 import { checkCalls } from '../../../api/check-calls.js';
-import type { FailoverResultOf } from '../../../api/types/topology.js';
+import type { AddressMap } from '../../../api/types/nodes.js';
+import type { AddReplicaOptions, FailoverResultOf } from '../../../api/types/topology.js';
 import type { Foundation } from '../../testkit/core.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { SentinelFailoverOptions } from '../../testkit/types.js';
-import { Deployment, type Services } from '../deployment.js';
-import { answerLastCommands } from '../last-commands.js';
+import type { ClientAddresses, SentinelFailoverOptions } from '../../testkit/types.js';
+import type { Services } from '../deployment.js';
+import { PrimaryDeployment } from '../primary-deployment.js';
+import { addReplica, addSentinel, removeMember } from './group-members.js';
 import type { GroupShape } from './sentinel-config.js';
 import { sentinelConnector } from './sentinel-connector.js';
 import { failOver } from './sentinel-failover.js';
@@ -24,7 +26,7 @@ import { SentinelTopology } from './sentinel-topology.js';
  * await group.primary.kill();
  * await group.waitFor('ok');
  */
-export class SentinelGroup extends Deployment {
+export class SentinelGroup extends PrimaryDeployment {
   static {
     checkCalls(
       SentinelGroup,
@@ -36,8 +38,6 @@ export class SentinelGroup extends Deployment {
 
   /** @internal */
   declare readonly parts: Kit<SentinelTopology>;
-  /** Overlapping failovers run one after the other. */
-  #lastFailover: Promise<unknown> = Promise.resolve();
 
   /** @internal */
   constructor(foundation: Foundation, services: Services, shape: GroupShape) {
@@ -54,11 +54,6 @@ export class SentinelGroup extends Deployment {
     return [...this.parts.topology.sentinels];
   }
 
-  /** The data node that the Sentinels promoted last, running or not. */
-  get primary(): TestNode {
-    return this.parts.topology.primary;
-  }
-
   /**
    * A value for ioredis's `Connector` option that connects to the Sentinels and the data nodes without sockets. It asks the
    * Sentinels in place of ioredis, and follows its Sentinel options.
@@ -66,7 +61,7 @@ export class SentinelGroup extends Deployment {
    * const redis = new Redis({ name: group.name, sentinels: group.sentinels, Connector: group.Connector });
    */
   override get Connector(): never {
-    return sentinelConnector((port) => this.node(port)) as never;
+    return sentinelConnector(this.parts) as never;
   }
 
   /**
@@ -79,15 +74,61 @@ export class SentinelGroup extends Deployment {
    * const { promoted } = await group.failover({ mode: 'crash' });
    */
   failover(options: SentinelFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
-    const result = this.#lastFailover.then(() => failOver(this.parts, options));
-    this.#lastFailover = result.catch(() => undefined);
-    return result;
+    return this.inTurn(() => failOver(this.parts, options));
   }
 
-  /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
-  override async stop(): Promise<void> {
-    await answerLastCommands(this.parts);
-    await super.stop();
+  /**
+   * Starts a replica of the current primary, and fast-forwards until it is in sync and the Sentinels have discovered it.
+   * @throws RedisTestClusterError INVALID_ARGUMENT while the primary is not running; PORT_IN_USE, START_FAILED; TIMEOUT.
+   * @example
+   * const replica = await group.addNode();
+   * await group.failover({ to: replica });
+   */
+  addNode(options: AddReplicaOptions = {}): Promise<TestNode> {
+    return this.inTurn(() => addReplica(this.parts, options));
+  }
+
+  /**
+   * Starts a Sentinel that knows only the current primary, and fast-forwards until it and the others have discovered each other.
+   * The quorum stays the same.
+   * @throws RedisTestClusterError INVALID_ARGUMENT while the primary is not running; PORT_IN_USE, START_FAILED; TIMEOUT.
+   */
+  addSentinel(): Promise<SentinelNode> {
+    return this.inTurn(() => addSentinel(this.parts));
+  }
+
+  /**
+   * Stops a replica or a Sentinel for good, and sends SENTINEL RESET to each running Sentinel in turn, so that it is forgotten.
+   * As on real servers, they also forget the other members that are stopped. The quorum stays the same.
+   * @throws RedisTestClusterError INVALID_ARGUMENT for the primary and the last Sentinel, and while the primary is not running.
+   */
+  removeNode(node: TestNode): Promise<void> {
+    return this.inTurn(() => removeMember(this.parts, node));
+  }
+
+  /**
+   * Makes the Sentinels give clients other addresses in their replies and events, as behind a NAT, in Docker or in Kubernetes.
+   * Replication and failover keep working. In virtual time these addresses lead nowhere, unless they are on loopback.
+   * @param addresses `host:port` for each of `nodes` and then each of `sentinels`, as an array or as a function of the node and
+   *   its index. Null ends the mapping.
+   * @returns the new `natMap`.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED.
+   * @example
+   * const natMap = group.mapAddresses((_node, index) => `10.0.0.${index + 1}:6379`);
+   * const redis = new Redis({ name: group.name, sentinels: group.sentinels, natMap });
+   */
+  mapAddresses(addresses: ClientAddresses | null): AddressMap {
+    this.parts.addresses.map(addresses);
+    return this.natMap;
+  }
+
+  /**
+   * Maps the addresses of mapAddresses(), or else the hostnames of the option `domain`, to the real addresses: for ioredis's
+   * `natMap` and node-redis's `nodeAddressMap`.
+   */
+  get natMap(): AddressMap {
+    const mapped = this.parts.addresses.natMap;
+    return Object.keys(mapped).length > 0 ? mapped : this.parts.topology.roster.hostnameMap;
   }
 
   /** Its name and seed, and one line per node and Sentinel. */

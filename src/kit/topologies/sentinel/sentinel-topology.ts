@@ -1,7 +1,5 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
-import { NODE_ID_LENGTH } from '../../../server/cluster/constants.js';
-import { sentinelMode } from '../../../server/sentinel/index.js';
 import type { SentinelView, UnderWay } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -14,7 +12,8 @@ import {
 import { withoutReplacedSide } from '../cut-off.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { failoverObstacle } from './failover-obstacle.js';
-import { type GroupShape, sentinelDirectives } from './sentinel-config.js';
+import { Roster } from './roster.js';
+import type { GroupShape } from './sentinel-config.js';
 import { SentinelHeartbeats } from './sentinel-heartbeats.js';
 import { SentinelNode } from './sentinel-node.js';
 import { viewOf } from './sentinel-view.js';
@@ -26,10 +25,10 @@ export class SentinelTopology implements Topology {
   readonly kind = 'sentinel';
   readonly heartbeats: Heartbeats;
   readonly shape: GroupShape;
-  readonly dataNodes: TestNode[] = [];
-  readonly sentinels: SentinelNode[] = [];
+  readonly roster: Roster;
+  readonly dataNodes: readonly TestNode[];
+  readonly sentinels: readonly SentinelNode[];
   readonly #kit: Kit;
-  readonly #ids = new Map<TestNode, string>();
   /** The newest configuration that any Sentinel has had. It outlasts that Sentinel. Null: the first one. */
   #newest: { readonly primary: TestNode; readonly epoch: number } | null = null;
   /** The master with which each node last synchronized, if that has changed since the start. */
@@ -38,6 +37,10 @@ export class SentinelTopology implements Topology {
   constructor(kit: Kit, shape: GroupShape) {
     this.#kit = kit;
     this.shape = shape;
+    this.roster = new Roster(kit, shape, this);
+    this.dataNodes = this.roster.dataNodes;
+    this.sentinels = this.roster.sentinels;
+    kit.nameTable.isBehindNat = (host, port) => kit.addresses.isMapped(host, port);
     this.heartbeats = new SentinelHeartbeats(kit);
     kit.log.onEvent((entry) => this.#onEvent(entry));
   }
@@ -63,39 +66,14 @@ export class SentinelTopology implements Topology {
 
   /** Creates and starts the nodes. */
   async form(): Promise<void> {
-    const { backend, pump } = this.#kit;
-    const dataCount = 1 + this.shape.replicas;
-    const ids = Array.from({ length: dataCount + this.shape.sentinels }, () =>
-      backend.random.hex(NODE_ID_LENGTH),
-    );
-    const instances = await backend.createNodes(ids.length, (addresses) => {
-      const all = addresses.map((address, index) => ({ ...address, id: ids[index] as string }));
-      const [data, sentinels] = [all.slice(0, dataCount), all.slice(dataCount)];
-      return [
-        ...data.map((_, index) => ({ firstMaster: index === 0 ? undefined : data[0] })),
-        ...sentinels.map((own) => ({
-          sentinel: sentinelMode,
-          monitoring: { id: own.id, name: this.shape.name },
-          config: sentinelDirectives(this.shape, data, sentinels, own),
-        })),
-      ];
-    });
-    for (const [index, instance] of instances.entries()) {
-      const isData = index < dataCount;
-      const node = this.#kit.addNode(instance, null, isData ? undefined : SentinelNode);
-      this.#ids.set(node, ids[index] as string);
-      if (node instanceof SentinelNode) this.sentinels.push(node);
-      else this.dataNodes.push(node);
-      // Real servers report no events that say when their roles change.
-      if (instance.builtIn === null)
-        instance.onPolled = () => pump.input(() => (isData ? this.#noteMaster(node) : this.#notePromotion()));
-    }
+    await this.roster.create();
+    this.roster.publishAddresses(this.#kit.members);
     await this.start();
   }
 
   /** What a Sentinel knows about the group; undefined if it is stopped or no longer monitors it. */
   viewOf(sentinel: TestNode): SentinelView | undefined {
-    return viewOf(sentinel.instance, this.shape.name);
+    return viewOf(sentinel.instance, this.shape.name, this.#kit.hostnames);
   }
 
   /** The data node that a Sentinel gives to clients. */
@@ -113,7 +91,8 @@ export class SentinelTopology implements Topology {
     return (condition !== 'ok' || this.primary.state === 'running') && this.#symptom(condition) === null;
   }
 
-  #symptom(condition: HealthCondition): string | null {
+  /** @param unreachable the nodes that the Sentinels are not expected to reach. */
+  #symptom(condition: HealthCondition, unreachable: readonly TestNode[] = []): string | null {
     if (condition === 'in-sync') return syncProblem(this.dataNodes);
     const { primary } = this;
     const { members } = this.#kit;
@@ -140,8 +119,12 @@ export class SentinelTopology implements Topology {
     if (primary.instance.builtIn?.node.loading === true)
       return `the primary ${primary.name} is loading its data`;
     for (const sentinel of watching) {
-      const unseen = [primary, ...replicas].find((node) => !this.reaches(sentinel, node));
-      if (unseen !== undefined) return `the Sentinel ${sentinel.name} has no contact with ${unseen.name}`;
+      const unseen = [primary, ...replicas].find(
+        (node) => !this.reaches(sentinel, node) && !unreachable.includes(node),
+      );
+      if (unseen !== undefined) return this.#noContact(sentinel, unseen);
+      if (this.#kit.network.hasLostConnection(sentinel.name))
+        return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
     if (this.#isCutOff(primary))
       return `the primary ${primary.name} is cut off from the Sentinels, which have not replaced it`;
@@ -155,6 +138,15 @@ export class SentinelTopology implements Topology {
     const running = this.sentinels.filter(({ state }) => state === 'running');
     const missing = running.filter((sentinel) => links.separates('replication', sentinel, node)).length;
     return missing > 0 && missing >= Math.min(this.shape.quorum, running.length);
+  }
+
+  #noContact(sentinel: TestNode, node: TestNode): string {
+    const symptom = `the Sentinel ${sentinel.name} has no contact with ${node.name}`;
+    const seen = this.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port);
+    if (seen?.refusal != null)
+      return `${symptom}, which refuses its login (${seen.refusal}). Set auth-user and auth-pass in sentinelConfig: { sentinel: [...] }.`;
+    const cause = node === this.primary ? null : this.roster.announcementProblem(node);
+    return cause === null ? symptom : `${symptom}: ${cause}`;
   }
 
   whatIsPending(): UnderWay | null {
@@ -172,12 +164,13 @@ export class SentinelTopology implements Topology {
   }
 
   remember(): void {
-    // The members never change, and the first one is the original primary.
+    this.#kit.addresses.remember();
   }
 
-  restore(): Promise<void> {
+  async restore(): Promise<void> {
     // The roles are in the configuration files, which go back with the disks.
-    return Promise.resolve();
+    await this.roster.restore();
+    this.roster.publishAddresses(this.#kit.members);
   }
 
   async start(): Promise<void> {
@@ -194,9 +187,20 @@ export class SentinelTopology implements Topology {
 
   async untilReady(): Promise<void> {
     const { time } = this.#kit;
-    await time.waitFor('ok', { timeout: FORMATION_LIMIT_MS });
+    // Real ones start with such a mistake too, and it shows only in a failover.
+    const unreachable = this.#kit.members.filter(
+      (node) => node !== this.primary && this.roster.announcementProblem(node) !== null,
+    );
+    if (unreachable.length === 0) await time.waitFor('ok', { timeout: FORMATION_LIMIT_MS });
+    else
+      await time.waitFor(() => this.#symptom('ok', unreachable) === null, {
+        timeout: FORMATION_LIMIT_MS,
+        what: 'the Sentinels to connect to the primary',
+      });
     const knowsOthers = (sentinel: TestNode): boolean =>
-      this.sentinels.every((other) => other === sentinel || this.reaches(sentinel, other));
+      this.sentinels.every(
+        (other) => other === sentinel || this.reaches(sentinel, other) || unreachable.includes(other),
+      );
     await time.waitFor(() => this.sentinels.every(knowsOthers), {
       timeout: FORMATION_LIMIT_MS,
       what: 'the Sentinels to connect to each other',
@@ -204,7 +208,16 @@ export class SentinelTopology implements Topology {
   }
 
   idOf(node: TestNode): string {
-    return this.#ids.get(node) ?? '';
+    return this.roster.idOf(node);
+  }
+
+  onFilesLost(node: TestNode): void {
+    if (node instanceof SentinelNode) this.roster.forgetState(node);
+  }
+
+  onPolled(node: TestNode): void {
+    if (node instanceof SentinelNode) this.#notePromotion();
+    else this.#noteMaster(node);
   }
 
   isReplica(node: TestNode): boolean {
@@ -214,7 +227,7 @@ export class SentinelTopology implements Topology {
   }
 
   masterIdOf(node: TestNode): string | undefined {
-    if (node.isRunning) return this.#nodeAt(node.instance.node.replication.masterAddress()?.port)?.id;
+    if (node.isRunning) return this.#kit.hostnames.masterOf(node)?.id;
     return this.isReplica(node) ? this.primary.id : undefined;
   }
 
@@ -256,9 +269,13 @@ export class SentinelTopology implements Topology {
   #onEvent({ node: name, event }: ClusterLogEntry): void {
     if (event.kind === 'sentinel' && ['+promoted-slave', '+switch-master'].includes(event.event))
       this.#notePromotion();
+    if (event.kind === 'sentinel' && ['+sentinel', '+sentinel-address-switch'].includes(event.event))
+      for (const sentinel of this.sentinels) this.roster.containAddress(sentinel);
     if (event.kind !== 'sync-started' && event.kind !== 'partial-resync') return;
     const node = this.dataNodes.find((one) => one.name === name);
-    if (node !== undefined) this.#noteMaster(node);
+    if (node === undefined) return;
+    this.roster.containAddress(node);
+    this.#noteMaster(node);
   }
 
   #noteMaster(node: TestNode): void {

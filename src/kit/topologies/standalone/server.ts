@@ -8,8 +8,8 @@ import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ServerFailoverOptions } from '../../testkit/types.js';
-import { Deployment, type Services } from '../deployment.js';
-import { answerLastCommands } from '../last-commands.js';
+import type { Services } from '../deployment.js';
+import { PrimaryDeployment } from '../primary-deployment.js';
 import { failOver } from './server-failover.js';
 import { StandaloneTopology } from './standalone-topology.js';
 
@@ -23,7 +23,7 @@ import { StandaloneTopology } from './standalone-topology.js';
  * await redis.set('session', 'open', 'EX', 1800);
  * await server.advance('31m');
  */
-export class Server extends Deployment {
+export class Server extends PrimaryDeployment {
   static {
     acrossBuilds(Server, 'Server');
     checkCalls(
@@ -36,8 +36,6 @@ export class Server extends Deployment {
 
   /** @internal */
   declare readonly parts: Kit<StandaloneTopology>;
-  /** Overlapping failovers run one after the other. */
-  #lastFailover: Promise<unknown> = Promise.resolve();
 
   /** @internal */
   constructor(foundation: Foundation, services: Services) {
@@ -59,11 +57,6 @@ export class Server extends Deployment {
     return this.primary.uri.replace(/\d+$/, String(this.port));
   }
 
-  /** The node that new connections to `url` reach, running or not. */
-  get primary(): TestNode {
-    return this.parts.topology.primary;
-  }
-
   /**
    * Promotes a replica and makes the other nodes replicate it. As on managed services, new connections to `url` reach the new
    * primary, while open ones stay with the old primary and get READONLY for writes. There is no automatic failover.
@@ -73,15 +66,7 @@ export class Server extends Deployment {
    * const { promoted } = await server.failover({ mode: 'crash' });
    */
   failover(options: ServerFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
-    const result = this.#lastFailover.then(() => failOver(this.parts, options));
-    this.#lastFailover = result.catch(() => undefined);
-    return result;
-  }
-
-  /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
-  override async stop(): Promise<void> {
-    await answerLastCommands(this.parts);
-    await super.stop();
+    return this.inTurn(() => failOver(this.parts, options));
   }
 
   /** Its URL and seed, and one line per node. */

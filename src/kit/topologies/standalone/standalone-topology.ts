@@ -166,11 +166,8 @@ export class StandaloneTopology implements Topology {
     return this.primary;
   }
 
-  #followedBy({ instance }: TestNode): TestNode | undefined {
-    const port = instance.isRunning ? instance.node.replication.masterAddress()?.port : undefined;
-    return port === undefined
-      ? undefined
-      : this.#kit.members.find((node) => node.instance.addressForNodes.port === port);
+  #followedBy(node: TestNode): TestNode | undefined {
+    return this.#kit.hostnames.masterOf(node);
   }
 
   #isCutOff(node: TestNode): boolean {

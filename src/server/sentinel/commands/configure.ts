@@ -60,7 +60,7 @@ export function monitor(state: SentinelState, args: Args): Reply {
   const port = parseInteger(portText);
   if (quorum === null) return error('Invalid quorum');
   if (port === null) return error('Invalid port');
-  if (quorum > 0 && resolveHost(state.settings, host) === null)
+  if (quorum > 0 && resolveHost(state, host) === null)
     return error('Invalid IP address or hostname specified');
   if (checksNames(state.node.version) && CONTROL_CHARACTER.test(name))
     return error('Master name must not contain control characters');

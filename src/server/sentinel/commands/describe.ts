@@ -1,16 +1,20 @@
 /** An instance as SENTINEL MASTER, REPLICAS and SENTINELS describe it. */
 import { MapReply } from '../../resp/reply.js';
+import { nameOf } from '../client-view.js';
 import type { Instance } from '../instances.js';
+import type { SentinelState } from '../state.js';
 
 /** Undefined leaves a field out. */
 type Fields = Record<string, string | number | undefined>;
 
-export function describeInstance(instance: Instance, nowMs: number): MapReply {
-  const { link, address } = instance;
+export function describeInstance(state: SentinelState, instance: Instance): MapReply {
+  const { nowMs, clientView } = state;
+  const { link } = instance;
+  const address = clientView(instance.address);
   const primary = instance.kind === 'master' ? instance : null;
   const age = (atMs: number): number => (atMs === 0 ? 0 : nowMs - atMs);
   const fields: Fields = {
-    name: instance.name,
+    name: nameOf(clientView, instance),
     ip: address.host,
     port: address.port,
     runid: instance.runId ?? '',
@@ -29,14 +33,14 @@ export function describeInstance(instance: Instance, nowMs: number): MapReply {
       'role-reported': instance.reportedRole ?? 'slave',
       'role-reported-time': age(instance.reportedRoleAtMs),
     }),
-    ...fieldsOfKind(instance, nowMs),
+    ...fieldsOfKind(state, instance),
   };
   return new MapReply(
     Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)])),
   );
 }
 
-function fieldsOfKind(instance: Instance, nowMs: number): Fields {
+function fieldsOfKind({ nowMs, clientView }: SentinelState, instance: Instance): Fields {
   switch (instance.kind) {
     case 'master':
       return {
@@ -47,16 +51,18 @@ function fieldsOfKind(instance: Instance, nowMs: number): Fields {
         'failover-timeout': instance.failoverTimeoutMs,
         'parallel-syncs': instance.parallelSyncs,
       };
-    case 'slave':
+    case 'slave': {
+      const master = clientView({ host: instance.masterHost ?? '?', port: instance.masterPort });
       return {
         'master-link-down-time': instance.masterLinkDownMs,
         'master-link-status': instance.isMasterLinkUp ? 'ok' : 'err',
-        'master-host': instance.masterHost ?? '?',
-        'master-port': instance.masterPort,
+        'master-host': master.host,
+        'master-port': master.port,
         'slave-priority': instance.priority,
         'slave-repl-offset': instance.offset,
         'replica-announced': Number(instance.isAnnounced),
       };
+    }
     case 'sentinel':
       return {
         'last-hello-message': nowMs - instance.helloAtMs,

@@ -41,7 +41,8 @@ function sentinelSection(state: SentinelState): string {
     `sentinel_simulate_failure_flags:${Number(state.crashesAfterElection) + 2 * Number(state.crashesAfterPromotion)}`,
     ...[...primaries.values()].map(({ name, isOdown, isSdown, address, replicas, sentinels }, index) => {
       const status = isOdown ? 'odown' : isSdown ? 'sdown' : 'ok';
-      return `master${index}:name=${name},status=${status},address=${address.host}:${address.port},slaves=${replicas.size},sentinels=${sentinels.size + 1}`;
+      const { host, port } = state.clientView(address);
+      return `master${index}:name=${name},status=${status},address=${host}:${port},slaves=${replicas.size},sentinels=${sentinels.size + 1}`;
     }),
   ];
   return `${lines.join('\r\n')}\r\n`;

@@ -73,10 +73,10 @@ function onPrimary(handler: (state: SentinelState, primary: Primary, args: Args)
   };
 }
 
-function describeAll({ nowMs }: SentinelState, instances: ReadonlyMap<string, Instance>): Reply {
+function describeAll(state: SentinelState, instances: ReadonlyMap<string, Instance>): Reply {
   return [...instances.values()]
     .filter((instance) => instance.kind !== 'slave' || instance.isAnnounced)
-    .map((instance) => describeInstance(instance, nowMs));
+    .map((instance) => describeInstance(state, instance));
 }
 
 const listReplicas = onPrimary((state, { replicas }) => describeAll(state, replicas));
@@ -90,7 +90,9 @@ const WITH_MASTER = [
     'Returns the host and port of a primary.',
     (state, [name = '']) => {
       const address = state.primaries.get(name)?.currentAddress;
-      return address === undefined ? NULL_ARRAY : [address.host, String(address.port)];
+      if (address === undefined) return NULL_ARRAY;
+      const { host, port } = state.clientView(address);
+      return [host, String(port)];
     },
   ),
   subcommand(
@@ -100,13 +102,7 @@ const WITH_MASTER = [
     'Says whether a primary is down, and votes for a leader.',
     isPrimaryDown,
   ),
-  subcommand(
-    'MASTER <name>',
-    3,
-    '2.8.4',
-    'Describes a primary.',
-    onPrimary((state, primary) => describeInstance(primary, state.nowMs)),
-  ),
+  subcommand('MASTER <name>', 3, '2.8.4', 'Describes a primary.', onPrimary(describeInstance)),
   subcommand('MASTERS', 2, '2.8.4', 'Describes all monitored primaries.', (state) =>
     describeAll(state, state.primaries),
   ),
@@ -242,7 +238,8 @@ function isPrimaryDown(
   const port = parseInteger(portText);
   const epoch = parseInteger(epochText);
   if (port === null || epoch === null) return NOT_AN_INTEGER;
-  const primary = [...state.primaries.values()].find(({ address }) => address.is(host, Number(port)));
+  const asked = state.addressOf(host, Number(port));
+  const primary = [...state.primaries.values()].find(({ address }) => address.equals(asked));
   const isDown = Number(primary?.isSdown === true && !state.isTilted);
   if (primary === undefined || candidate === '*') return [isDown, '*', 0];
   vote(state, primary, Number(epoch), candidate);

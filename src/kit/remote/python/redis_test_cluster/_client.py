@@ -7,6 +7,7 @@ import datetime
 import functools
 import http.client
 import inspect
+import ipaddress
 import json
 import os
 import re
@@ -53,7 +54,7 @@ class Client:
 
     def call(self, verb: str, **params: Any) -> Any:
         """Calls an endpoint of the HTTP API and returns its JSON result. Raises ClusterError."""
-        named = {_camel_case(name): value for name, value in params.items()}
+        named = {_camel_case(name): _with_node_names(value) for name, value in params.items()}
         body = json.dumps(named, default=to_json, separators=(",", ":"))
         connection = http.client.HTTPConnection(self._host)
         try:
@@ -153,6 +154,25 @@ def to_json(value: object) -> object:
                 "INVALID_ARGUMENT", f"cannot use the pattern {value.pattern!r}: it has {error}"
             ) from None
     raise TypeError(f"a {type(value).__name__} cannot be sent to the cluster")
+
+
+def _with_node_names(value: Any) -> Any:
+    """Replaces each (host, port), such as an element of group.sentinels, with the name of that node."""
+    if isinstance(value, tuple) and len(value) == 2 and isinstance(value[1], int) and _is_ip(value[0]):
+        return f"{value[0]}:{value[1]}"
+    if isinstance(value, (list, tuple)):
+        return [_with_node_names(item) for item in value]
+    if isinstance(value, dict):
+        return {name: _with_node_names(item) for name, item in value.items()}
+    return value
+
+
+def _is_ip(value: object) -> bool:
+    try:
+        ipaddress.ip_address(value if isinstance(value, str) else "")
+    except ValueError:
+        return False
+    return True
 
 
 def _camel_case(name: str) -> str:

@@ -1,0 +1,59 @@
+/** Methods for the deployment's table of names. */
+import * as v from 'valibot';
+import type { Methods } from '../method.js';
+import { duration, node, noted, oneOf, optional } from '../schema.js';
+import { NODE_METHODS } from './nodes.js';
+import { fault } from './results.js';
+
+/** Labels of at most 63 characters. The last one is no number, which rules out IP addresses. */
+const HOSTNAME = /^(?!localhost\.?$)(?:[\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/i;
+
+export const hostname = (maxLength = 253) =>
+  noted(
+    v.pipe(
+      v.string(),
+      v.maxLength(maxLength),
+      v.check((text) => HOSTNAME.test(text)),
+    ),
+    {
+      expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test'`,
+    },
+  );
+
+const delay = () => optional(duration(), 'Virtual time for which lookups still get the former answer.');
+const needs = ['virtual-time'] as const;
+
+export const HOSTNAME_METHODS = {
+  pointHostname: {
+    summary: 'Points a hostname at a node, for the nodes, the Sentinels and clients in virtual time.',
+    params: () => ({ hostname: hostname(), node: node() }),
+    options: () => ({ delay: delay() }),
+    form: 'sync',
+    needs,
+  },
+  followPrimary: {
+    summary: 'Points a hostname at the primary, and moves it after each failover.',
+    params: () => ({ hostname: hostname() }),
+    options: () => ({ delay: delay() }),
+    form: 'sync',
+    topology: 'standalone',
+    needs,
+  },
+  failHostname: {
+    summary: 'Makes the lookups of a hostname fail or hang.',
+    params: () => ({ hostname: hostname() }),
+    options: () => ({ how: optional(oneOf('ENOTFOUND', 'EAI_AGAIN', 'hang'), 'Default ENOTFOUND.') }),
+    result: fault,
+    form: 'sync',
+    needs,
+  },
+  reschedule: {
+    summary: 'Restarts a node with a new IP address for its hostnames. The old address swallows packets.',
+    params: () => ({ node: node() }),
+    options: () => {
+      const { data, loadingFor } = NODE_METHODS['node.restart'].options();
+      return { data, loadingFor, delay: delay() };
+    },
+    needs,
+  },
+} as const satisfies Methods;

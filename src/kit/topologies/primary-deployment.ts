@@ -1,0 +1,54 @@
+/** What a standalone server and a Sentinel group share: one primary at a time. */
+import { checkCalls } from '../../api/check-calls.js';
+import type { HostnameOptions } from '../../api/types/hostnames.js';
+import type { Kit } from '../testkit/kit.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Topology } from '../testkit/topology.js';
+import { Deployment } from './deployment.js';
+
+/** The base class of `Server` and `SentinelGroup`. */
+export abstract class PrimaryDeployment extends Deployment {
+  static {
+    checkCalls(
+      PrimaryDeployment,
+      '',
+      ({ parts }) => parts.calls,
+      ({ parts }) => parts,
+    );
+  }
+
+  /** @internal */
+  declare readonly parts: Kit<Topology & { readonly primary: TestNode }>;
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  /** The current primary, running or not: the node that a server's `url` leads to, or that the Sentinels promoted last. */
+  get primary(): TestNode {
+    return this.parts.topology.primary;
+  }
+
+  /**
+   * Points a hostname at the primary, and moves it `delay` after each failover, like the primary endpoint of ElastiCache. Open
+   * connections stay where they are. See pointHostname().
+   * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
+   * @example
+   * server.followPrimary('cache.example.test', { delay: '30s' });
+   */
+  followPrimary(hostname: string, options: HostnameOptions = {}): void {
+    this.parts.hostnames.follow(hostname, () => this.primary, options);
+  }
+
+  /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
+  override async stop(): Promise<void> {
+    // Suites written for a separate server process often leave their last FLUSHALL or QUIT unawaited.
+    if (this.nodes.some(({ connectionCount }) => connectionCount > 0))
+      await Promise.allSettled([this.parts.time.settle()]);
+    await super.stop();
+  }
+
+  /** @internal Overlapping changes of roles or members run one after the other. */
+  protected inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => undefined);
+    return result;
+  }
+}

@@ -1,0 +1,113 @@
+/** Adds and removes replicas and Sentinels, by the procedures of the Sentinel manual. */
+import { assertNotCancelled, uninterrupted } from '../../../api/calls/cancellation.js';
+import { MAX_REPLICAS, MAX_SENTINELS } from '../../../api/start-options.js';
+import type { AddReplicaOptions } from '../../../api/types/topology.js';
+import { invalid } from '../../../base/arguments.js';
+import { ConfigError } from '../../../server/config/config-error.js';
+import { readVersion } from '../../../server/releases/read-version.js';
+import type { Kit } from '../../testkit/kit.js';
+import { runOn } from '../../testkit/nodes/operator.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { createInstance, planNewNode } from '../cluster/new-node.js';
+import { syncProblem } from '../replication.js';
+import type { SentinelNode } from './sentinel-node.js';
+import type { SentinelTopology } from './sentinel-topology.js';
+
+/** A first synchronization, and several of the ten seconds between a Sentinel's INFO commands. */
+const DISCOVERY_MS = 60_000;
+
+type GroupKit = Kit<SentinelTopology>;
+
+export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Promise<TestNode> {
+  const call = 'addNode()';
+  const { topology } = kit;
+  const master = await runningPrimary(kit, call);
+  if (topology.dataNodes.length > MAX_REPLICAS) invalid(call, `a group has at most ${MAX_REPLICAS} replicas`);
+  const version = readVersion(options.version) ?? kit.backend.version;
+  const release = planNewNode({ version, master, zone: undefined }, [], []);
+  const node = await topology.roster.add('redis', (plan) => createInstance(kit, { ...release, ...plan }));
+  await start(kit, call, node);
+  const isFound = (): boolean =>
+    node.master !== null &&
+    syncProblem([node]) === null &&
+    topology.sentinels.every((sentinel) => hasFound(kit, sentinel, node));
+  await kit.time.waitFor(isFound, { timeout: DISCOVERY_MS, what: `${node.name} to sync and be discovered` });
+  return node;
+}
+
+export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {
+  const call = 'addSentinel()';
+  const { topology, members } = kit;
+  await runningPrimary(kit, call);
+  if (topology.sentinels.length >= MAX_SENTINELS)
+    invalid(call, `a group has at most ${MAX_SENTINELS} Sentinels`);
+  const node = await topology.roster.add('sentinel', (plan) => createInstance(kit, plan));
+  await start(kit, call, node);
+  const isFound = (): boolean =>
+    members.every((other) => hasFound(kit, node, other)) &&
+    topology.sentinels.every((other) => hasFound(kit, other, node));
+  await kit.time.waitFor(isFound, {
+    timeout: DISCOVERY_MS,
+    what: `the Sentinel ${node.name} to be discovered`,
+  });
+  return node as SentinelNode;
+}
+
+export async function removeMember(kit: GroupKit, node: TestNode): Promise<void> {
+  const call = 'removeNode()';
+  const { topology, members, time } = kit;
+  // An overlapping call may have removed it.
+  if (!members.includes(node)) return;
+  if (node === topology.primary) invalid(call, `${node.name} is the primary. Call failover() first.`);
+  if (topology.sentinels.every((one) => one === node))
+    invalid(call, `${node.name} is the last Sentinel. Call addSentinel() first.`);
+  await runningPrimary(kit, call);
+  await node.kill();
+  topology.roster.remove(node);
+  // One at a time: a Sentinel that knows no others could elect itself.
+  for (const sentinel of topology.sentinels) {
+    if (sentinel.state !== 'running') continue;
+    await runOn(sentinel, kit.pump, 'SENTINEL', 'RESET', topology.shape.name);
+    await time.settle();
+    await time.runUntil(() => members.every((other) => hasFound(kit, sentinel, other)), {
+      timeout: DISCOVERY_MS,
+    });
+  }
+}
+
+/** Sentinels discover replicas and each other through the primary. */
+async function runningPrimary({ topology, time }: GroupKit, call: string): Promise<TestNode> {
+  await time.settle();
+  assertNotCancelled();
+  const { primary } = topology;
+  if (primary.state === 'running') return primary;
+  return invalid(call, `the primary ${primary.name} is ${primary.state}. Call waitFor('ok') first.`);
+}
+
+async function start(kit: GroupKit, call: string, node: TestNode): Promise<void> {
+  try {
+    kit.pump.input(() => node.instance.start());
+    await node.instance.settled?.();
+    kit.addresses.assign(node);
+  } catch (error) {
+    await uninterrupted(() => node.kill());
+    kit.topology.roster.remove(node);
+    if (error instanceof ConfigError)
+      invalid(call, `release ${node.version} does not start with this group's config: ${error.message}`);
+    throw error;
+  }
+}
+
+/** Also true if a fault or a wrong address keeps the Sentinel from ever finding the other member. */
+function hasFound({ topology, links }: GroupKit, sentinel: TestNode, other: TestNode): boolean {
+  const { primary, roster } = topology;
+  const isCutOff = (node: TestNode): boolean =>
+    node.state !== 'running' || links.separates('replication', node, primary);
+  return (
+    other === sentinel ||
+    topology.reaches(sentinel, other) ||
+    [sentinel, other].some(isCutOff) ||
+    links.separates('replication', sentinel, other) ||
+    (other !== primary && roster.announcementProblem(other) !== null)
+  );
+}

@@ -1,0 +1,254 @@
+/** The members of a Sentinel group: it creates them, and knows their ids, their hostnames and the addresses that they announce. */
+import { isIP } from 'node:net';
+import type { AddressMap } from '../../../api/types/nodes.js';
+import { show } from '../../../base/arguments.js';
+import { NODE_ID_LENGTH } from '../../../server/cluster/constants.js';
+import { sentinelMode, sentinelOf } from '../../../server/sentinel/index.js';
+import { directive, type Instance, type NodeAddress, type NodePlan } from '../../backends/backend.js';
+import type { Kit } from '../../testkit/kit.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { type GroupShape, type Place, sentinelLines, sentinelSetting } from './sentinel-config.js';
+import { SentinelNode } from './sentinel-node.js';
+
+interface Member {
+  /** A Sentinel that loses its state gets a new one. */
+  id: string;
+  readonly firstId: string;
+  readonly hostname: string | null;
+}
+
+/** What the roster needs of the topology. */
+interface Owner {
+  readonly primary: TestNode;
+  onPolled(node: TestNode): void;
+}
+
+export class Roster {
+  /** Both arrays are changed in place. */
+  readonly dataNodes: TestNode[] = [];
+  readonly sentinels: SentinelNode[] = [];
+  readonly #kit: Kit;
+  readonly #shape: GroupShape;
+  readonly #owner: Owner;
+  readonly #members = new WeakMap<TestNode, Member>();
+  /** The members after the start, which reset() brings back. */
+  #first: readonly TestNode[] = [];
+  /** How many hostnames of each kind have been given out. */
+  #counts = { redis: 0, sentinel: 0 };
+
+  constructor(kit: Kit, shape: GroupShape, owner: Owner) {
+    this.#kit = kit;
+    this.#shape = shape;
+    this.#owner = owner;
+  }
+
+  /** Creates the first members, stopped. */
+  async create(): Promise<void> {
+    const { backend } = this.#kit;
+    const { replicas, sentinels, sentinelPort } = this.#shape;
+    const data = Array.from({ length: 1 + replicas }, () => this.#newMember('redis'));
+    const watchers = Array.from({ length: sentinels }, () => this.#newMember('sentinel'));
+    const dataInstances = await backend.createNodes(data.length, ([first]) =>
+      data.map((member, index) =>
+        this.#dataPlan(
+          member,
+          index === 0 ? undefined : this.#placeOf(data[0] as Member, first as NodeAddress),
+        ),
+      ),
+    );
+    for (const [index, instance] of dataInstances.entries())
+      this.#add(instance, data[index] as Member, false);
+    const plans = watchers.map((member) => this.#sentinelPlan(member, true));
+    const instances = await backend.createNodes(sentinels, () => plans, sentinelPort ?? undefined);
+    for (const [index, instance] of instances.entries()) this.#add(instance, watchers[index] as Member, true);
+    this.#first = [...this.#kit.members];
+  }
+
+  /** Creates one more member, stopped. */
+  async add(kind: 'redis' | 'sentinel', create: (plan: NodePlan) => Promise<Instance>): Promise<TestNode> {
+    const member = this.#newMember(kind);
+    const instance = await create(
+      kind === 'redis'
+        ? this.#dataPlan(member, this.#addressOf(this.#owner.primary))
+        : this.#sentinelPlan(member, false),
+    );
+    this.#kit.assertRunning();
+    const node = this.#add(instance, member, kind === 'sentinel');
+    this.publishAddresses([node]);
+    return node;
+  }
+
+  remove(node: TestNode): void {
+    this.#setMembers(this.#kit.members.filter((member) => member !== node));
+  }
+
+  /** Returns to the first members. Those that come back are stopped. */
+  async restore(): Promise<void> {
+    for (const node of [...this.#kit.members]) if (!this.#first.includes(node)) await node.kill();
+    this.#setMembers(this.#first);
+    for (const member of this.#first.map((node) => this.#of(node))) member.id = member.firstId;
+    this.#counts = { redis: this.dataNodes.length, sentinel: this.sentinels.length };
+  }
+
+  idOf(node: TestNode): string {
+    return this.#members.get(node)?.id ?? '';
+  }
+
+  /** The stopped Sentinel will start as a new one that knows only a primary. */
+  forgetState(sentinel: TestNode): void {
+    this.#of(sentinel).id = this.#newId();
+    sentinel.instance.loseIdentity();
+  }
+
+  /** The real addresses, by the hostnames of the option `domain`. */
+  get hostnameMap(): AddressMap {
+    return Object.fromEntries(
+      this.#kit.members.flatMap((node) => {
+        const { hostname } = this.#of(node);
+        return hostname === null ? [] : [[`${hostname}:${node.port}`, node.address]];
+      }),
+    );
+  }
+
+  /** Enters the hostnames of members into the table of names. */
+  publishAddresses(nodes: readonly TestNode[]): void {
+    for (const node of nodes) {
+      const { hostname } = this.#of(node);
+      if (hostname !== null) this.#kit.hostnames.assign(hostname, node);
+      this.containAddress(node);
+    }
+  }
+
+  /** Keeps built-in Sentinels from trying a wrong announced host on the real network, where a stranger might obey them. */
+  containAddress(node: TestNode): void {
+    const { hostnames, network } = this.#kit;
+    const { host, port } = this.#announcedBy(node);
+    if (node.instance.builtIn === null || host === node.host || host === 'localhost') return;
+    if (isIP(host) === 0) hostnames.reserve(host);
+    else if (!network.isOwn(host, port)) network.reserve(host, port, `${host}:${port}`);
+  }
+
+  /** Why the Sentinels cannot find a replica or a Sentinel by the address that it announces; null if they can. */
+  announcementProblem(node: TestNode): string | null {
+    const { host, port } = this.#announcedBy(node);
+    const setting = node instanceof SentinelNode ? 'announce' : 'replica-announce';
+    if (isIP(host) === 0 && !this.#resolvesHostnames)
+      return `${node.name} announces the hostname ${show(host)}, which needs sentinelConfig: { sentinel: ['resolve-hostnames yes'] }`;
+    return this.#kit.hostnames.nodeAt(host, port) === node
+      ? null
+      : `${node.name} announces ${show(`${host}:${port}`)} (${setting}-ip and ${setting}-port), which does not lead to it`;
+  }
+
+  get #resolvesHostnames(): boolean {
+    const given = sentinelSetting(this.#shape, 'resolve-hostnames');
+    return given === undefined ? this.#shape.domain !== null : given.toLowerCase() === 'yes';
+  }
+
+  #announcedBy(node: TestNode): Place {
+    const [host, port] = this.#announceSettings(node);
+    const { ip, port: ownPort } = node.instance.addressForNodes;
+    return { host: host || ip, port: Number(port) || ownPort };
+  }
+
+  /** A running built-in node has the current values. Otherwise they are those that it starts with. */
+  #announceSettings(node: TestNode): [host: string | null, port: string | number | undefined] {
+    const running = node.isRunning ? node.instance.builtIn?.node : undefined;
+    const { hostname } = this.#of(node);
+    const shape = this.#shape;
+    if (node instanceof SentinelNode) {
+      const settings = running && sentinelOf(running).settings;
+      return settings === undefined
+        ? [sentinelSetting(shape, 'announce-ip') ?? hostname, sentinelSetting(shape, 'announce-port')]
+        : [settings.announceIp, settings.announcePort];
+    }
+    const given = (part: string): string =>
+      directive(shape.config, `replica-announce-${part}`) ||
+      directive(shape.config, `slave-announce-${part}`);
+    const values = running?.config.values;
+    return values === undefined
+      ? [given('ip') || hostname, given('port')]
+      : [values['replica-announce-ip'], values['replica-announce-port']];
+  }
+
+  #of(node: TestNode): Member {
+    return this.#members.get(node) as Member;
+  }
+
+  #newId(): string {
+    return this.#kit.backend.random.hex(NODE_ID_LENGTH);
+  }
+
+  #newMember(kind: 'redis' | 'sentinel'): Member {
+    const { domain } = this.#shape;
+    const id = this.#newId();
+    return {
+      id,
+      firstId: id,
+      hostname: domain === null ? null : `${kind}-${this.#counts[kind]++}.${domain}`,
+    };
+  }
+
+  #add(instance: Instance, member: Member, isSentinel: boolean): TestNode {
+    const node = this.#kit.addNode(instance, null, isSentinel ? SentinelNode : undefined);
+    this.#members.set(node, member);
+    this.#setMembers([...this.#kit.members]);
+    // Real servers report no events that say when their roles change.
+    if (instance.builtIn === null)
+      instance.onPolled = () => this.#kit.pump.input(() => this.#owner.onPolled(node));
+    return node;
+  }
+
+  /** The data nodes come first. */
+  #setMembers(nodes: readonly TestNode[]): void {
+    const { dataNodes, sentinels } = this;
+    const { members } = this.#kit;
+    dataNodes.splice(0, dataNodes.length, ...nodes.filter((node) => !(node instanceof SentinelNode)));
+    sentinels.splice(0, sentinels.length, ...nodes.filter((node) => node instanceof SentinelNode));
+    members.splice(0, members.length, ...dataNodes, ...sentinels);
+  }
+
+  /** What an operator would write for it in `replicaof` and `sentinel monitor`. */
+  #placeOf({ hostname }: Member, address: NodeAddress): NodeAddress {
+    return { ...address, ip: hostname ?? address.ip };
+  }
+
+  #addressOf(node: TestNode): NodeAddress {
+    return this.#placeOf(this.#of(node), node.instance.addressForNodes);
+  }
+
+  #dataPlan({ hostname }: Member, firstMaster: NodeAddress | undefined): NodePlan {
+    return { firstMaster, ...(hostname !== null && { config: { 'replica-announce-ip': hostname } }) };
+  }
+
+  /** @param isFirst its file lists the other members, which saves the seconds that discovering them takes. */
+  #sentinelPlan(member: Member, isFirst: boolean): NodePlan {
+    const shape = this.#shape;
+    const firstPrimary = this.#owner.primary;
+    const directives = (): string[] => {
+      const primary = this.dataNodes.includes(firstPrimary) ? firstPrimary : this.#owner.primary;
+      const { ip, port } = this.#addressOf(primary);
+      // Those with a wrong address are left to the discovery, so that they are treated as by a real Sentinel.
+      const listed = (nodes: readonly TestNode[]) =>
+        (isFirst && member.id === member.firstId ? nodes : [])
+          .filter((node) => node !== primary && this.#of(node) !== member && !this.announcementProblem(node))
+          .map((node) => ({ ...this.#announcedBy(node), id: this.idOf(node) }));
+      return sentinelLines(shape, {
+        ...member,
+        primary: { host: this.#resolvesHostnames ? ip : primary.instance.addressForNodes.ip, port },
+        replicas: listed(this.dataNodes),
+        sentinels: listed(this.sentinels),
+      });
+    };
+    return {
+      sentinel: sentinelMode,
+      config: shape.sentinelConfig,
+      monitoring: {
+        name: shape.name,
+        directives,
+        get id() {
+          return member.id;
+        },
+      },
+    };
+  }
+}

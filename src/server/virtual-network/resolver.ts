@@ -1,0 +1,18 @@
+/** The hostnames of a deployment and their made-up IP addresses, as its nodes see them. */
+
+/** How long a lookup waits for a DNS server that does not answer. By default glibc tries twice, for five seconds each. */
+export const LOOKUP_TIMEOUT_MS = 10_000;
+
+export interface Resolver {
+  /** Lookups of some name fail or hang. */
+  readonly isFailing: boolean;
+  /**
+   * @param counts it is a node's lookup, and so a hit of the fault that makes it fail.
+   * @returns undefined for a name that is left to the real resolver.
+   */
+  lookUp(name: string, counts: boolean): { readonly address: string } | 'fails' | 'hangs' | undefined;
+  /** The real address of the node that has a made-up one; undefined for any other address. */
+  route(
+    ip: string,
+  ): { readonly ip: string; readonly port: number; readonly busPort: number } | 'swallowed' | undefined;
+}

@@ -1,0 +1,139 @@
+/** Announced addresses and hostnames. scripts/hostnames runs most of these situations on real servers too. */
+import { createSentinel } from 'redis';
+import { describe, expect, it } from 'vitest';
+import {
+  type SentinelGroup,
+  type SentinelOptions,
+  startSentinel,
+  type TestNode,
+} from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
+
+const start = (options: SentinelOptions = {}) =>
+  startSentinel({ clock: 'manual', seed: 1, downAfter: '5s', failoverTimeout: '10s', ...options });
+const ask = ({ sentinels, name }: SentinelGroup, subcommand: string) =>
+  sentinels[0]!.command('SENTINEL', subcommand, name) as Promise<string[]>;
+const published = ({ events }: SentinelGroup): string[] =>
+  events.flatMap(({ event }) => (event.kind === 'sentinel' ? event.event : []));
+const domain = 'redis.test';
+
+describe('announced addresses', () => {
+  it.each([
+    ['127.0.0.9', [], 'which does not lead to it'],
+    ['localhost', [], "needs sentinelConfig: { sentinel: ['resolve-hostnames yes'] }"],
+    ['nowhere.test', ['resolve-hostnames yes'], 'which does not lead to it'],
+  ])('finds no replica to promote behind replica-announce-ip %s', async (host, sentinel, cause) => {
+    await using group = await start({
+      config: { 'replica-announce-ip': host },
+      sentinelConfig: { sentinel },
+    });
+    await expect(ask(group, 'FAILOVER')).rejects.toThrow('NOGOODSLAVE');
+    await expect(group.failover({ mode: 'crash' })).rejects.toThrow(cause);
+    expect(group.primary.state).toBe('running');
+    expect(group.problem('ok')).toContain(cause);
+    await group.primary.kill();
+    await group.advance('15s');
+    expect(published(group)).toContain('-failover-abort-no-good-slave');
+    expect(group.problem('ok')).toContain(cause);
+  });
+
+  it.each([
+    ['yes', 'localhost'],
+    ['no', '127.0.0.1'],
+  ])('fails over to a resolved hostname with announce-hostnames %s', async (announces, host) => {
+    await using group = await start({
+      config: { 'replica-announce-ip': 'localhost' },
+      sentinelConfig: { sentinel: ['resolve-hostnames yes', `announce-hostnames ${announces}`] },
+    });
+    const { promoted } = await group.failover();
+    await group.waitFor('ok');
+    expect(await ask(group, 'GET-MASTER-ADDR-BY-NAME')).toEqual([host, String(promoted.port)]);
+  });
+
+  it('reaches no quorum if the Sentinels announce a wrong address', async () => {
+    await using group = await start({ sentinelConfig: { sentinel: ['announce-ip 127.0.0.9'] } });
+    await group.advance('5s');
+    await group.primary.kill();
+    await group.advance('20s');
+    expect(published(group)).not.toContain('+odown');
+    expect(group.problem('ok')).toContain('(announce-ip and announce-port), which does not lead to it');
+  });
+});
+
+describe('mapAddresses() of a group', () => {
+  it('takes node-redis through a failover with nodeAddressMap', async () => {
+    await using group = await start({ mapAddresses: (_node, index) => `10.0.0.${index + 1}:6379` });
+    await group.inVirtualTime(async () => {
+      const { name, sentinels, natMap } = group;
+      const client = createSentinel({ name, sentinelRootNodes: sentinels, nodeAddressMap: natMap });
+      await client.on('error', () => undefined).connect();
+      const { promoted } = await group.failover({ mode: 'crash' });
+      await client.set('order', 'paid');
+      expect(await promoted.command('GET', 'order')).toBe('paid');
+      await client.destroy();
+    });
+  });
+
+  it('needs an address for each Sentinel too, and ends with reset()', async () => {
+    await using group = await start({ replicas: 0, sentinels: 1 });
+    expect(() => group.mapAddresses(['a.test:1'])).toThrow('each of the 2 nodes and Sentinels');
+    group.mapAddresses(['a.test:1', 'b.test:2']);
+    expect(await group.sentinels[0]?.command('INFO', 'sentinel')).toContain('address=a.test:1,');
+    await group.reset();
+    expect([group.natMap, await ask(group, 'GET-MASTER-ADDR-BY-NAME')]).toEqual([
+      {},
+      ['127.0.0.1', String(group.primary.port)],
+    ]);
+  });
+});
+
+describe('the option domain', () => {
+  it('names the members, also added ones and after reset()', async () => {
+    await using group = await start({ domain, replicas: 1, startTime: 1e12 });
+    expect(group.now()).toBe(1e12);
+    const added = await group.addNode();
+    await group.failover({ to: added });
+    expect(await ask(group, 'GET-MASTER-ADDR-BY-NAME')).toEqual(['redis-2.redis.test', String(added.port)]);
+    expect(group.natMap[`redis-2.redis.test:${added.port}`]).toEqual(added.address);
+    await group.reset();
+    expect(await group.replicas[0]?.command('ROLE')).toContain('redis-0.redis.test');
+    expect(Object.keys(group.natMap)).toHaveLength(5);
+  });
+
+  it('finds a rescheduled replica again once its name has moved', async () => {
+    await using group = await start({ domain, replicas: 1 });
+    const [replica] = group.replicas as [TestNode];
+    await group.reschedule(replica, { delay: '20s' });
+    expect(await group.waitFor('ok')).toBeGreaterThan(20_000);
+    expect((await group.failover()).promoted).toBe(replica);
+  });
+
+  it('enters TILT instead of failing over while lookups of the primary hang', async () => {
+    await using group = await start({ domain, downAfter: '15s' });
+    const outage = group.failHostname('redis-0.redis.test', { how: 'hang' });
+    await group.primary.kill();
+    await group.advance('1m');
+    expect(published(group)).toContain('+tilt');
+    expect(published(group)).not.toContain('+odown');
+    outage.dispose();
+    await group.waitFor('ok');
+    expect(group.primary).not.toBe(group.nodes[0]);
+  });
+
+  it.each([true, false])('recovers from a late DNS record (skipIdle: %s)', SLOW, async (skipIdle) => {
+    await using group = await start({ domain });
+    const old = group.primary;
+    await group.reschedule(old, { data: 'kept', delay: '5m' });
+    await group.advance('299s', { skipIdle });
+    expect(old.role).toBe('master');
+    await group.advance('1m', { skipIdle });
+    expect([old.master, group.problem('ok')]).toEqual([group.primary, null]);
+  });
+
+  it.each([
+    [{ domain: 'no spaces' }, 'domain must be a hostname'],
+    [{ domain, engine: 'redis-server' }, 'not supported on real servers'],
+  ])('refuses %j', async (options, message) => {
+    await expect(start(options)).rejects.toThrow(message);
+  });
+});

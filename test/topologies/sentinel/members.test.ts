@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import { connectSentinel, type SentinelOptions, shareCluster, startSentinel } from '../../../src/index.js';
+
+const start = (options: SentinelOptions = {}) =>
+  startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...options });
+
+describe('the members of a Sentinel group', () => {
+  it('keeps the primary and the last Sentinel, and changes nothing while the primary is down', async () => {
+    await using group = await start({ replicas: 1, sentinels: 1 });
+    await expect(group.removeNode(group.primary)).rejects.toThrow('is the primary. Call failover() first.');
+    await expect(group.removeNode(group.sentinels[0]!)).rejects.toThrow('is the last Sentinel');
+    await group.primary.kill();
+    for (const change of [group.addNode(), group.addSentinel(), group.removeNode(group.nodes[1]!)])
+      await expect(change).rejects.toThrow("is stopped. Call waitFor('ok') first.");
+    expect([group.nodes.length, group.sentinels.length]).toEqual([2, 1]);
+  });
+
+  it('counts an added Sentinel for the majority', async () => {
+    await using group = await start({ replicas: 1 });
+    const [added] = await Promise.all([group.addSentinel(), group.addNode({ version: '7.4' })]);
+    expect(group.nodes[2]?.version).toBe('7.4');
+    await Promise.all([added.kill(), group.sentinels[0]?.kill(), group.primary.kill()]);
+    expect(await group.runUntil('ok', { timeout: '20s' })).toBe(false);
+    expect(group.problem('ok')).toContain('needs the votes of 3 Sentinels');
+  });
+
+  it('changes and maps members from another process', async () => {
+    await using group = await start({ replicas: 0, sentinels: 1 });
+    await using shared = await connectSentinel((await shareCluster(group)).address);
+    const [replica, sentinel] = [await shared.addNode(), await shared.addSentinel()];
+    expect([shared.nodes[1], shared.sentinels[1]]).toEqual([replica, sentinel]);
+    await shared.removeNode(replica);
+    await shared.mapAddresses((_node, index) => `host-${index}.test:1`);
+    expect((await shared.natMap)['host-2.test:1']).toEqual(sentinel.address);
+    await shared.followPrimary('primary.test');
+    expect(group.eventsWith({ kind: 'hostname' })).toHaveLength(1);
+  });
+
+  it('listens on sentinelPort', async () => {
+    const probe = await start({ replicas: 0, sentinels: 1 });
+    const [port, sentinelPort] = [probe.sentinels[0]!.port, probe.primary.port];
+    await probe.stop();
+    await using group = await start({ replicas: 0, sentinels: 1, port, sentinelPort });
+    expect([group.primary.port, group.sentinels[0]?.port]).toEqual([port, sentinelPort]);
+    await expect(start({ port: 7000, sentinelPort: 7002 })).rejects.toThrow('need different ports');
+    await expect(start({ sentinelPort: 65_534 })).rejects.toThrow('sentinelPort must be at most 65533');
+  });
+});
+
+describe('the messages of a Sentinel group', () => {
+  it('names a refused login', async () => {
+    const user = ['default off', 'copy on >secret +psync +replconf +ping'];
+    await expect(start({ config: { user, masteruser: 'copy', masterauth: 'secret' } })).rejects.toThrow(
+      /refuses its login \(NOPERM .*auth-user and auth-pass/,
+    );
+  });
+
+  it('names a replica that is not ready yet', async () => {
+    await using group = await start({ replicas: 1 });
+    const { demoted } = await group.failover();
+    for (const options of [{}, { to: demoted }])
+      await expect(group.failover(options)).rejects.toThrow(`${demoted.name} is not ready`);
+    await group.waitFor('ok');
+    expect((await group.failover()).promoted).toBe(demoted);
+  });
+
+  it.each([{ 'parallel-syncs': 2 }, { sentinel: ['parallel-syncs other 2'] }, { maxclients: 'many' }])(
+    'blames sentinelConfig for %j',
+    async (sentinelConfig) => {
+      await expect(start({ sentinelConfig })).rejects.toThrow(/^(startSentinel\(\): )?sentinelConfig: /);
+    },
+  );
+
+  it('speaks of a group, not of a cluster', async () => {
+    await using group = await start({ replicas: 0 });
+    await group.primary.kill();
+    expect(() => group.node(1)).toThrow('this group has no node 1');
+    expect(() => group.isolate('a' as never)).toThrow('must be a node of this group');
+    expect(() => group.eventsWith({ node: 1 })).toThrow('must be a node of this group');
+    await expect(group.waitFor('ok', { timeout: '1s' })).rejects.toThrow('for the group to be ok');
+    await group.stop();
+    await expect(group.advance(1)).rejects.toThrow('this group was stopped');
+  });
+});
