@@ -285,7 +285,10 @@ async function members(call, cluster, local) {
     oldMaster: 'partitioned',
   });
   expect([nameOf(demoted), partition.description]).toEqual([a.name, expect.stringContaining(a.name)]);
-  await call('reset', { rewind: true });
+  const waiting = expect(call('whenCommand', { command: 'PEXPIRE' })).rejects.toThrow('cancelled');
+  await call('advance', { duration: 0 });
+  await call('reset', { rewind: true, cancel: true });
+  await waiting;
   expect(await call('rollingReplace', local({ onStep: () => undefined }))).toHaveLength(6);
 }
 

@@ -1,7 +1,8 @@
 /** What the package is tried with: runners and runtimes of several releases, and package managers. */
+
 import { lifeCycle } from '../package/life-cycle-runners.js';
 import { body, cjs, esm, type Runner, runners, VITEST } from '../package/runners.js';
-import { leastIsolated, otherModes, runnerSpecific } from '../package/scenario-runners.js';
+import { leastIsolated, otherModes, runnerSpecific, SCENARIO_FILES } from '../package/scenario-runners.js';
 import { inVirtualTime, refusesVirtualTime, VIRTUAL_TIME_PACKAGES } from './virtual-time.js';
 
 /** Packages that are installed together, beside ours, and what is run with them. */
@@ -78,6 +79,15 @@ const bun: Runner = {
   success: /2 pass\b/,
 };
 
+const userHooksInBun: Runner = {
+  name: "the user's hooks in bun test",
+  needs: [],
+  files: SCENARIO_FILES,
+  program: 'node_modules/.bin/bun',
+  command: ['test', './user-hooks.life.cjs'],
+  success: /(hook of the \w+: \+PONG[^]*){6}2 pass\b/,
+};
+
 const deno: Runner = {
   name: 'deno test',
   needs: [],
@@ -138,7 +148,11 @@ export const rows: readonly Row[] = [
     packages: [...VIRTUAL_TIME_PACKAGES, `${NODE}@${version}`],
     runners: onNewerNode(inVirtualTime),
   })),
-  { name: 'Bun', packages: ['bun@1'], runners: [bun, refusesVirtualTime('Bun', 'node_modules/.bin/bun')] },
+  {
+    name: 'Bun',
+    packages: ['bun@1'],
+    runners: [bun, userHooksInBun, refusesVirtualTime('Bun', 'node_modules/.bin/bun')],
+  },
   {
     name: 'Deno',
     packages: ['deno@2', '@types/node@24'],

@@ -38,20 +38,26 @@ export interface FoundHooks {
 export function registrationOf(hooks: RunnerHooks): FoundHooks {
   const isJest = hooks.isLikeJest && followJest();
   ownFunctionsOfGlobalVitest();
-  let moveEndBehindOthers = (): void => undefined;
+  const isBun =
+    hooks.isLikeJest && !isJest && 'bun' in process.versions && !('__vitest_worker__' in globalThis);
+  // Bun runs after-hooks in the order of their definition, and the microtasks of a block before it leaves the block.
+  const defineLast = (define: () => void): void => (isBun ? void Promise.resolve().then(define) : define());
+  const afterHooks: (() => void)[] = [];
   return {
     around: (begin, end, timeoutMs) => {
-      moveEndBehindOthers = registerAround(hooks, begin, end, timeoutMs);
+      const defineAgain = registerAround(hooks, begin, end, timeoutMs);
+      afterHooks.push(defineAgain);
+      if (isBun) defineLast(defineAgain);
     },
     beforeEach: (run) => {
       const { beforeEach } = hooks;
       if (beforeEach === undefined) return;
-      const counted = countedTests(isJest ? undefined : hooks);
+      const counted = countedTests(isJest ? undefined : hooks, defineLast);
       let isFirst = true;
       if (isJest) onConcurrentJestTest.add((test) => run(test, false));
       beforeEach(function (this: unknown) {
         // A file with a top-level await may have defined hooks after the start.
-        if (isFirst && isInNodeTestHook()) moveEndBehindOthers();
+        if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
         isFirst = false;
         // biome-ignore lint/complexity/noArguments: see above.
         return run(testOf(this, arguments[0]) ?? counted(), true);
@@ -60,7 +66,7 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
   };
 }
 
-/** @returns a function that defines the after-hook again, for node:test, which runs them in the order of their definition. */
+/** @returns a function that defines the after-hook again, for runners that run them in the order of their definition. */
 function registerAround(
   hooks: RunnerHooks,
   begin: Work,
@@ -107,12 +113,15 @@ function testOf(self: unknown, context: unknown): RunningTest | undefined {
 }
 
 /** Bun does not tell a hook which test it runs for, so beginnings and ends are only counted. */
-function countedTests(hooks: RunnerHooks | undefined): () => RunningTest {
+function countedTests(
+  hooks: RunnerHooks | undefined,
+  defineLast: (define: () => void) => void,
+): () => RunningTest {
   const afterEach = hooks?.isLikeJest === true ? hooks.afterEach : undefined;
   if (afterEach === undefined) return () => Object.assign(new RunningTest(), { willEnd: false });
   const running: RunningTest[] = [];
   let ended: RunningTest[] = [];
-  afterEach(async () => {
+  const endOne = async (): Promise<void> => {
     const test = running.pop();
     if (test === undefined) return;
     test.release();
@@ -122,7 +131,8 @@ function countedTests(hooks: RunnerHooks | undefined): () => RunningTest {
     const all = ended;
     ended = [];
     for (const one of all) await one.end();
-  });
+  };
+  defineLast(() => afterEach(endOne));
   return () => {
     // Every hook of one test finds the same number of other tests running.
     const test = new RunningTest(running.length);

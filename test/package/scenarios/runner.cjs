@@ -1,13 +1,14 @@
 // @ts-nocheck: it runs in a project that has the installed package.
-/** What differs between vitest (with globals), Jest, Mocha and node:test. The scenario files use only this. */
+/** What differs between vitest (with globals), Jest, Mocha, node:test and Bun. The scenario files use only this. */
 // biome-ignore-all lint/correctness/noUndeclaredVariables: the runners define `jest`, `vi` and `it`.
 const { Socket } = require('node:net');
 
-const isJest = typeof jest !== 'undefined';
+const isBun = 'bun' in process.versions;
+const isJest = isBun || typeof jest !== 'undefined';
 const isVitest = typeof vi !== 'undefined';
-const isNodeTest = typeof it === 'undefined';
+const isNodeTest = !isBun && typeof it === 'undefined';
 const isMocha = !(isJest || isVitest || isNodeTest);
-const hooks = isNodeTest ? require('node:test') : globalThis;
+const hooks = isNodeTest || isBun ? require(isBun ? 'bun:test' : 'node:test') : globalThis;
 
 function resetModules() {
   if (isJest) return jest.resetModules();
