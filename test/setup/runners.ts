@@ -117,6 +117,37 @@ export const defaults: Project = {
   passes: 6,
 };
 
+function explored(topology?: 'cluster' | 'sentinel'): Project {
+  const options = JSON.stringify(topology === 'sentinel' ? { sentinel: { name: 'shop' } } : { cluster: {} });
+  return {
+    name: `explore() with a module-level client of a ${topology ?? 'server'}`,
+    files: filesOf('explore.scenario.cjs'),
+    tests: ['explore.scenario.cjs'],
+    passes: topology === undefined ? 4 : 2,
+    env: topology === undefined ? {} : { TOPOLOGY: topology, REDIS_TEST_CLUSTER_SETUP: options },
+  };
+}
+
+function exploresTooLong(): Runner {
+  const code = `${HEAD}
+    const redis = new Redis().on('error', () => {});
+    it('times out', { timeout: 500 }, async () => {
+      await redis.set('owner', 'file');
+      await require('redis-test-cluster').explore({ faults: 'latest' }, ({ withFaults }) =>
+        withFaults(async () => { for (let id = 0; id < 100; id++) await redis.set('item:' + id, 1).catch(() => {}); }));
+    });
+    it('has the nodes of the file again', async () => {
+      assert.equal(await redis.get('owner').finally(() => redis.disconnect()), 'file');
+    });`;
+  const project = {
+    name: 'an exploration that outlasts its test',
+    files: { 'a.cjs': code },
+    tests: ['a.cjs'],
+    passes: 1,
+  };
+  return failing(nodeTest(project), /timed out.*# pass 1\b/s);
+}
+
 function twice(project: Project): Project {
   const { files, tests, passes } = project;
   const again = files[tests[0] ?? ''] ?? '';
@@ -198,6 +229,10 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 /** For the runners of this repository. The matrix has the other releases and modes. */
 export const setupEntry: readonly Runner[] = [
   ...[vitest, jest, nodeTest].map((run) => run(defaults)),
+  vitest(explored()),
+  nodeTest(explored('cluster')),
+  nodeTest(explored('sentinel')),
+  exploresTooLong(),
   // Mocha is only linked into the project, so it cannot find the package by itself.
   mocha({
     ...defaults,

@@ -8,6 +8,7 @@ import { AddressBook, NOWHERE, nodeAt, SENTINELS, USUAL } from './address-book.j
 import { type Address, isSame } from './environment.js';
 import { Logins } from './logins.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
+import { StandIns } from './stand-ins.js';
 
 export type Nodes = () => readonly TestNode[];
 
@@ -16,6 +17,8 @@ export class Deployments implements Redirects {
   readonly book = new AddressBook();
   /** The lists that the book names. They are read at each connection, because roles and members change. */
   readonly lists = new Map<string, Nodes>();
+  readonly startOptions = new Map<Deployment, object>();
+  readonly standIns = new StandIns();
   readonly #logins = new Logins();
 
   /** If it fails, `handles` has those that did start. */
@@ -53,7 +56,12 @@ export class Deployments implements Redirects {
   }
 
   routeOf(host: string, port: number): TestNode | 'refused' | undefined {
-    const node = this.#nodeFor({ host, port });
+    const isListening = this.book.data.ownPorts[port] === true;
+    const found = this.#nodeFor({ host, port });
+    const node =
+      typeof found === 'object'
+        ? this.standIns.inPlaceOf(found)
+        : (found ?? (host === 'localhost' ? this.standIns.atPort(port, isListening) : undefined));
     if (typeof node === 'object') this.#logins.allow(this.handleOf(node), { host, port });
     return node;
   }
@@ -63,7 +71,7 @@ export class Deployments implements Redirects {
   }
 
   tlsAt(host: string, port: number): ReturnType<Redirects['tlsAt']> {
-    const handle = this.handles.find(({ parts }) =>
+    const handle = this.#withStandIn.find(({ parts }) =>
       parts.members.some((node) => isSame(node, { host, port })),
     );
     if (handle === undefined) return undefined;
@@ -71,7 +79,7 @@ export class Deployments implements Redirects {
   }
 
   handleOf(node: TestNode): Deployment {
-    return this.handles.find(({ parts }) => parts.members.includes(node)) as Deployment;
+    return this.#withStandIn.find(({ parts }) => parts.members.includes(node)) as Deployment;
   }
 
   /** The addresses of `mapAddresses`, which clients learn from the nodes. */
@@ -85,6 +93,11 @@ export class Deployments implements Redirects {
     );
   }
 
+  get #withStandIn(): Deployment[] {
+    const { handle } = this.standIns;
+    return handle === null ? this.handles : [...this.handles, handle];
+  }
+
   #nodeFor(address: Address): TestNode | 'refused' | undefined {
     const [, announced] = this.announced().find(([one]) => isSame(one, address)) ?? [];
     if (announced !== undefined) return announced;
@@ -95,6 +108,7 @@ export class Deployments implements Redirects {
   #add(handle: Deployment, own: SetupAddresses, nodes: Nodes, list = `nodes ${this.handles.length}`): void {
     const replicas = `replicas ${this.handles.length}`;
     this.handles.push(handle);
+    this.startOptions.set(handle, own);
     this.lists.set(list, nodes).set(replicas, () => handle.replicas);
     this.book.list(own.addresses, list);
     this.book.list(own.replicaAddresses, replicas);

@@ -49,6 +49,11 @@ export class FileTime {
     this.#options = options;
   }
 
+  /** Null while it is not open. */
+  get scope(): FileScope | null {
+    return this.#scope;
+  }
+
   /** @param handles of this process. */
   async open(handles: readonly WithCalls[]): Promise<void> {
     const { FileScope } = await import('../../kit/virtual-time/file-scope.js');

@@ -1,7 +1,7 @@
 /** What the setup entry puts in place for a file: the deployments, their addresses, and the clock. */
 import { existsSync } from 'node:fs';
 import type { Deployment } from '../../index.js';
-import { setUpDeployments } from '../../kit/start/current-deployment.js';
+import { setUpDeployments, setUpFile } from '../../kit/start/current-deployment.js';
 import { applyEverywhere } from '../../kit/virtual-time/named-sockets.js';
 import { Patches } from '../../kit/virtual-time/patches.js';
 import { ResetGuard } from '../reset-guard.js';
@@ -9,6 +9,7 @@ import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { patchChildren } from './children.js';
 import { Deployments } from './deployments.js';
 import { FileTime } from './file-time.js';
+import { AddressLender } from './lender.js';
 import { ENTRY, type SetupOptions } from './options.js';
 import { repairerOf } from './repair.js';
 
@@ -17,6 +18,7 @@ export class Installation {
   /** It does nothing without virtual time. */
   readonly time: FileTime;
   readonly #deployments = new Deployments();
+  readonly #lender: AddressLender;
   readonly #patches = new Patches();
   /** Faults are undone when the last of them ends, so that no running test loses its own. */
   #runningTests = 0;
@@ -37,6 +39,7 @@ export class Installation {
   private constructor(options: SetupOptions) {
     this.options = options;
     this.time = new FileTime(options);
+    this.#lender = new AddressLender(this.#deployments, this.time);
   }
 
   async #start(): Promise<void> {
@@ -51,7 +54,11 @@ export class Installation {
     this.#patches.onUndo(applyEverywhere(nameTable));
     patchChildren(this.#patches, deployments, preloadFile());
     setUpDeployments.push(...handles);
-    this.#patches.onUndo(() => void setUpDeployments.splice(0));
+    setUpFile.lender = this.#lender;
+    this.#patches.onUndo(() => {
+      setUpDeployments.splice(0);
+      setUpFile.lender = null;
+    });
   }
 
   /** @param isInHook false for a concurrent test of Jest. */
@@ -60,21 +67,23 @@ export class Installation {
     const handles = this.#deployments.handles.filter(({ parts }) => !parts.isStopped);
     this.time.beginTest(test);
     for (const handle of handles) await test.use(handle);
-    if (betweenTests === 'nothing') return;
-    if (betweenTests !== 'repair' && isInHook)
+    if (betweenTests !== 'repair' && betweenTests !== 'nothing' && isInHook)
       await ResetGuard.of(this).begin(ENTRY, test, async () => {
         // The first test keeps what the import and the hooks have stored. The date never goes back, as the application lives on.
         if (this.#hasHadTests) for (const handle of handles) await handle[betweenTests]();
         this.#hasHadTests = true;
       });
     if (!test.willEnd) return;
-    if (this.#runningTests++ === 0) this.#repairers = handles.map(repairerOf);
+    if (this.#runningTests++ === 0 && betweenTests !== 'nothing') this.#repairers = handles.map(repairerOf);
     test.afterEnd(async () => {
-      if (--this.#runningTests === 0) for (const repair of this.#repairers.splice(0)) await repair();
+      if (--this.#runningTests > 0) return;
+      await this.#lender.recall();
+      for (const repair of this.#repairers.splice(0)) await repair();
     });
   }
 
   async close(): Promise<void> {
+    await this.#lender.recall();
     this.#patches.undo();
     await this.time.close();
     await Promise.all(this.#deployments.handles.map(stopAfterCalls));

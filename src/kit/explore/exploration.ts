@@ -5,7 +5,7 @@ import { holdProcessFor, realNowMs } from '../../server/io/natives.js';
 import { isAccepted } from './accept.js';
 import { diagnose } from './diagnosis/diagnose.js';
 import { commandCountOf, targetsOf } from './generate.js';
-import { type Plan, planOf } from './plan.js';
+import type { Plan } from './plan.js';
 import { Progress } from './report/progress.js';
 import { Reporter } from './report/reporter.js';
 import type { Status } from './report/summary.js';
@@ -19,6 +19,7 @@ import { Failures, type Group, repeats, shrink } from './shrink.js';
 import type { Run } from './trace.js';
 import { Traffic } from './traffic.js';
 import type { ExploreResult } from './types.js';
+import { exploreInFile } from './under-setup.js';
 
 /** Runs without faults that look for flakiness once a failure has not repeated. */
 const CONTROL_RUNS = 20;
@@ -36,11 +37,17 @@ function isVague(run: Run): boolean {
 export function exploreScenario(options: unknown, scenario: unknown): Promise<ExploreResult> {
   if (typeof scenario !== 'function')
     invalid('explore()', `needs a scenario function after the options, got ${show(scenario)}`);
-  const plan = planOf(options);
-  return exploreSubject(plan, {
-    isProgram: false,
-    run: (handle, tools) => scenario({ [plan.topology.handleName]: handle, ...tools }),
-  });
+  return exploreInFile(options, (plan, onCluster) =>
+    exploreSubject(plan, {
+      isProgram: false,
+      run: (handle, tools) => {
+        const context = { [plan.topology.handleName]: handle, ...tools };
+        return scenario(
+          onCluster === null ? context : Object.defineProperty(context, 'cluster', { get: onCluster }),
+        );
+      },
+    }),
+  );
 }
 
 export function exploreSubject(plan: Plan, subject: Subject): Promise<ExploreResult> {
@@ -59,6 +66,8 @@ class Exploration {
   readonly #runner: Runner;
   #commands = 0;
   #hasConflicts = false;
+  /** A fault has made a client of the application give up for good, so nothing more can be tried or confirmed. */
+  #hasLostClient = false;
   #located: Run | null = null;
   #stoppedBy: string | null = null;
 
@@ -93,6 +102,7 @@ class Exploration {
     const { replay, requireComplete } = this.#plan;
     const found = await this.#runner
       .keepingClients(() => (replay === null ? this.#explore() : this.#replay(replay)))
+      .catch((error: unknown) => (this.#hasLostClient ? this.#failures.groups : Promise.reject(error)))
       .finally(() => this.#progress.clear());
     if (found.length > 0) throw this.#reporter.findings(found);
     const result = this.#reporter.result();
@@ -215,7 +225,8 @@ class Exploration {
       (isAccepted(this.#plan.accept, run) ? this.#accepted : this.#failures).add(run);
       return;
     }
-    this.#stoppedBy = 'a failure without faults';
+    this.#hasLostClient = run.lacksClients && this.#failures.size > 0;
+    this.#stoppedBy = this.#hasLostClient ? 'a client that never reconnected' : 'a failure without faults';
     throw this.#reporter.failsWithoutFaults(run);
   }
 

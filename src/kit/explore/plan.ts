@@ -21,6 +21,7 @@ import { TimersInStep } from '../../server/io/fake-timers.js';
 import { currentNowMs, currentTimers } from '../../server/io/natives.js';
 import { EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
 import { type ClusterOptions, resolveClusterOptions } from '../start/cluster-options.js';
+import type { Loan } from '../start/current-deployment.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFinding } from './accept.js';
@@ -36,7 +37,9 @@ const CALL = 'explore()';
 export interface Plan extends SearchLimits {
   readonly topology: ExploredTopology;
   /** Every run has the same address, so clients can live across runs. */
-  readonly hasFixedPort: boolean;
+  readonly sharesClients: boolean;
+  /** Under the setup entry. */
+  readonly loan: Loan | null;
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;
   readonly seed: number;
@@ -52,7 +55,7 @@ export interface Plan extends SearchLimits {
   readonly signal: AbortSignal | undefined;
   readonly reportFolder: string | null;
   readonly secrets: Secrets;
-  start(seed: number): Promise<Deployment>;
+  start(seed: number, defaults?: ClusterOptions): Promise<Deployment>;
 }
 
 /** The command line derives its flags from these. */
@@ -150,7 +153,8 @@ export function planOf(options: unknown, isProgram = false): Plan {
   });
   return {
     topology,
-    hasFixedPort: given.port !== undefined,
+    sharesClients: given.port !== undefined,
+    loan: null,
     accept: given.accept ?? [],
     requireComplete: given.requireComplete,
     seed: replay?.seed ?? seed,
@@ -171,12 +175,13 @@ export function planOf(options: unknown, isProgram = false): Plan {
     signal: given.signal,
     reportFolder: report,
     secrets: new Secrets(config, given.sentinelConfig ?? {}),
-    start: (runSeed) => {
+    start: (runSeed, defaults = {}) => {
       const complete: ClusterOptions = {
         ...(timers !== undefined && {
           clock: 'manual',
           startTime: Math.max(EARLIEST_START_MS, currentNowMs()),
         }),
+        ...defaults,
         ...forStart,
         seed: runSeed,
         // Otherwise every crash would age all TTLs by five more seconds.

@@ -20,7 +20,7 @@ export class Runner {
   readonly #plan: Plan;
   readonly #subject: Subject;
   readonly #onStart: () => void;
-  /** With a fixed port and virtual time: it has the timers and connections of the clients that live across runs. */
+  /** With shared clients and virtual time: it has the timers and connections of the clients that live across runs. */
   readonly #application: Application | undefined;
   #baseline: Run | null = null;
   #timeoutMs: number;
@@ -30,8 +30,8 @@ export class Runner {
     this.#subject = subject;
     this.#onStart = onStart;
     this.#timeoutMs = FIRST_RUN_MS[subject.isProgram ? 'program' : plan.virtualTime ? 'virtual' : 'scenario'];
-    if (plan.virtualTime && plan.hasFixedPort)
-      this.#application = new Application({ adoptsConnections: true });
+    if (plan.virtualTime && plan.sharesClients)
+      this.#application = plan.loan?.clock?.application ?? new Application({ adoptsConnections: true });
   }
 
   /** The real time to spend on runs that only look for flakiness. */
@@ -85,8 +85,8 @@ export class Runner {
 
   /** Repeats in virtual time a run that ran out of real time, to tell a slow recovery from a hang. */
   async #explainHang(run: Run): Promise<Run> {
-    const { virtualTime, timers, hasFixedPort, runTimeoutMs, signal } = this.#plan;
-    if (virtualTime || timers !== null || hasFixedPort || this.#subject.isProgram) return run;
+    const { virtualTime, timers, sharesClients, runTimeoutMs, signal } = this.#plan;
+    if (virtualTime || timers !== null || sharesClients || this.#subject.isProgram) return run;
     this.runs++;
     const options = { isVirtual: true, realTimeoutMs: LATER_RUN_MS };
     // Some scenarios cannot run in virtual time.

@@ -139,6 +139,8 @@ export interface Run {
   /** The scenario went on for long enough after its faults for any client to reconnect. */
   readonly hadTimeToReconnect: boolean;
   readonly failure: RunFailure | null;
+  /** A client that lives across runs had not connected when the scenario began. */
+  readonly lacksClients: boolean;
   /** Describes a function passed to defer() that did not end after the failure. */
   readonly stuckCleanup: string | null;
   /** The run without faults. Null in a replay. */

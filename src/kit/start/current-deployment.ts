@@ -6,6 +6,7 @@ import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { Server } from '../topologies/standalone/server.js';
+import type { LentClock } from '../virtual-time/file-scope.js';
 
 const CALL = 'currentDeployment()';
 const KINDS = new Map<unknown, TopologyKind>([
@@ -16,6 +17,30 @@ const KINDS = new Map<unknown, TopologyKind>([
 
 /** In the order of their start. The setup entry fills it. */
 export const setUpDeployments: Deployment[] = [];
+
+/** The application's addresses of one deployment, while they lead to the runs of an exploration. @internal */
+export interface Loan {
+  /** Aborts when the test has ended. */
+  readonly signal: AbortSignal;
+  /** Null: the file is not in virtual time, or keeps its clock. */
+  readonly clock: LentClock | null;
+  /** How many connections the application has to the nodes. */
+  connections: number;
+  /** Null: they are refused. */
+  use(handle: Deployment | null): void;
+  end(): Promise<void>;
+}
+
+/** @internal */
+export interface Lender {
+  /** The options of explore() that fit the file's first deployment of this kind; null if it has none. */
+  optionsOf(kind: TopologyKind): object | null;
+  /** Waits for the end of any earlier loan. */
+  lend(kind: TopologyKind, withClock: boolean): Promise<Loan>;
+}
+
+/** The setup entry sets it. @internal */
+export const setUpFile: { lender: Lender | null } = { lender: null };
 
 /**
  * The handle of what `redis-test-cluster/setup` has started for this file.

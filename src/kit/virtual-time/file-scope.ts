@@ -8,7 +8,7 @@ import { Application } from './application.js';
 import { ambients } from './context.js';
 import { RunningTimeout } from './node-internals.js';
 import { assertCalledByRunner, type RunnerTimer } from './runners.js';
-import { type Background, Scope, SPARE_MS } from './scope.js';
+import { type Background, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
 
 /** Long enough for two timestamps around a command to differ, which suites assume. */
@@ -20,6 +20,12 @@ const WARN_AFTER_MS = 10_000;
 export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
   /** `'both'`: the runner's timeouts also fire when that much virtual time has passed. */
   readonly timeouts?: 'real' | 'both';
+}
+
+/** The application of a file, which is on no clock until it enters a scope with these options, or until end(). */
+export interface LentClock extends ScopeOptions {
+  readonly application: Application;
+  end(): Promise<void>;
 }
 
 interface Deadline {
@@ -34,6 +40,7 @@ export class FileScope implements Background {
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
   #scope: Scope | undefined;
+  #scopeOptions: ScopeOptions = {};
   #areTestsRunning = false;
   /** The time that has passed without the test asking for it with advance(), waitFor() or inVirtualTime(). */
   #passedMs = 0;
@@ -62,7 +69,8 @@ export class FileScope implements Background {
     const file = new FileScope(kit, options);
     const { application } = file;
     const roundTrip = options.roundTrip ?? ROUND_TRIP_MS;
-    file.#scope = await Scope.open(kit, { ...options, roundTrip, application, others, background: file });
+    file.#scopeOptions = { ...options, roundTrip, application, others, background: file };
+    file.#scope = await Scope.open(kit, file.#scopeOptions);
     application.clock.followRealTime();
     ambients.push(application);
     return file;
@@ -111,6 +119,37 @@ export class FileScope implements Background {
     return [this.#hang, this.application.sockets.noteOnFailure(), repeat]
       .filter((line) => line !== null)
       .join('\n');
+  }
+
+  /**
+   * Lets other nodes take the place of `replaced` on the application's clock.
+   * @returns null inside inVirtualTime(), which needs the clock.
+   */
+  lend(replaced: Kit): LentClock | null {
+    const scope = this.#scope;
+    if (scope?.isOutermostCall !== true) return null;
+    const { application } = this;
+    const { random } = application;
+    const { others = [], maxHold, outsidePeers } = this.#scopeOptions;
+    const kits = [this.#kit, ...others];
+    const kept = application.keep();
+    this.#scope = undefined;
+    scope.close();
+    return {
+      application,
+      others: kits.filter((kit) => kit !== replaced && !kit.isStopped),
+      ...(maxHold !== undefined && { maxHold }),
+      ...(outsidePeers !== undefined && { outsidePeers }),
+      end: async () => {
+        for (const { pump } of kits) pump.shift(Math.max(0, application.clock.dateMs - pump.clock.nowMs()));
+        try {
+          this.#scope = await Scope.open(this.#kit, this.#scopeOptions);
+          application.random = random;
+        } finally {
+          kept[Symbol.dispose]();
+        }
+      },
+    };
   }
 
   /** Pending timers run out in real time. The deployments keep running. */

@@ -14,7 +14,9 @@ export const CONNECTIONS: Program[] = [
       const script = `return redis.call('SET', KEYS[1], 'on')`;
       const sha = String(await redis.script('LOAD', script));
       await context.withFaults(() =>
-        redis.evalsha(sha, 1, 'flag').catch((error) => (isCorrected ? redis.eval(script, 1, 'flag') : Promise.reject(error))),
+        redis
+          .evalsha(sha, 1, 'flag')
+          .catch((error) => (isCorrected ? redis.eval(script, 1, 'flag') : Promise.reject(error))),
       );
     },
   },
@@ -47,7 +49,10 @@ export const CONNECTIONS: Program[] = [
     cause: 'no-reconnect',
     remedy: /without a limit/,
     async run(context, isCorrected) {
-      const redis = await connect(context, { commandTimeout: 60_000, retryStrategy: (attempt) => (isCorrected || attempt < 4 ? 1000 : null) });
+      const redis = await connect(context, {
+        commandTimeout: 60_000,
+        retryStrategy: (attempt) => (isCorrected || attempt < 4 ? 1000 : null),
+      });
       await context.withFaults(() => redis.set('seen', 1).catch(() => undefined));
       await redis.set('seen', 2);
     },

@@ -21,7 +21,9 @@ export const RACES: Program[] = [
     remedy: /atomic/,
     async run(context, isCorrected) {
       const [one, other] = [await connect(context), await connect(context)];
-      await context.withFaults(() => Promise.all([addTag(one, 'a', isCorrected), addTag(other, 'b', isCorrected)]));
+      await context.withFaults(() =>
+        Promise.all([addTag(one, 'a', isCorrected), addTag(other, 'b', isCorrected)]),
+      );
       assert.equal(await tagCount(one, isCorrected), 2);
     },
   },
@@ -64,12 +66,15 @@ export const RACES: Program[] = [
     remedy: /atomic/,
     async run(context, isCorrected) {
       const register = async (redis: Redis, user: string) => {
-        if (!isCorrected) return (await redis.exists('name:ada')) === 0 && (await redis.set('name:ada', user)) === 'OK';
+        if (!isCorrected)
+          return (await redis.exists('name:ada')) === 0 && (await redis.set('name:ada', user)) === 'OK';
         await redis.set('name:ada', user, 'NX');
         return (await redis.get('name:ada')) === user;
       };
       const [one, other] = [await connect(context), await connect(context)];
-      const outcomes = await context.withFaults(() => Promise.all([register(one, 'a'), register(other, 'b')]));
+      const outcomes = await context.withFaults(() =>
+        Promise.all([register(one, 'a'), register(other, 'b')]),
+      );
       assert.equal(outcomes.filter(Boolean).length, 1);
     },
   },
@@ -84,7 +89,9 @@ export const RACES: Program[] = [
       if (!isCorrected) await redis.watch('seat');
       await context.server.primary.command('SET', 'seat', 'grace');
       await context.withFaults(() =>
-        isCorrected ? redis.eval(swap, 1, 'seat', 'free', 'ada') : retrying(() => redis.multi().set('seat', 'ada').exec()),
+        isCorrected
+          ? redis.eval(swap, 1, 'seat', 'free', 'ada')
+          : retrying(() => redis.multi().set('seat', 'ada').exec()),
       );
       assert.equal(await redis.get('seat'), 'grace');
     },

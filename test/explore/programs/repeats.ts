@@ -15,7 +15,9 @@ export const REPEATS: Program[] = [
     async run(context, isCorrected) {
       const redis = await connect(context);
       await context.withFaults(() =>
-        isCorrected ? redis.eval(once(`redis.call('INCR', KEYS[1])`), 2, 'sold', 'orders', 7) : redis.incr('sold'),
+        isCorrected
+          ? redis.eval(once(`redis.call('INCR', KEYS[1])`), 2, 'sold', 'orders', 7)
+          : redis.incr('sold'),
       );
       assert.equal(await redis.get('sold'), '1');
     },
@@ -28,7 +30,8 @@ export const REPEATS: Program[] = [
       const redis = await connect(context);
       const pay = () => {
         const transaction = redis.multi().set('state', 'paid');
-        if (isCorrected) transaction.eval(once(`redis.call('RPUSH', KEYS[1], 'paid')`), 2, 'log', 'logged', 7);
+        if (isCorrected)
+          transaction.eval(once(`redis.call('RPUSH', KEYS[1], 'paid')`), 2, 'log', 'logged', 7);
         else transaction.rpush('log', 'paid');
         return transaction.exec();
       };
@@ -42,7 +45,9 @@ export const REPEATS: Program[] = [
     remedy: /idempotent/,
     async run(context, isCorrected) {
       const redis = await connect(context);
-      await context.withFaults(() => redis.eval(isCorrected ? once(ADD_FIVE) : ADD_FIVE, 2, 'balance', 'paid', 7));
+      await context.withFaults(() =>
+        redis.eval(isCorrected ? once(ADD_FIVE) : ADD_FIVE, 2, 'balance', 'paid', 7),
+      );
       assert.equal(await redis.get('balance'), '5');
     },
   },
@@ -110,8 +115,11 @@ export const REPEATS: Program[] = [
       const redis = await connect(context);
       await redis.xgroup('CREATE', 'orders', 'billing', '$', 'MKSTREAM');
       await redis.xadd('orders', '1-1', 'item', 'book');
-      const read = (from: string) => redis.xreadgroup('GROUP', 'billing', 'worker', 'STREAMS', 'orders', from);
-      const streams = await context.withFaults(async () => (await read('>')) ?? (isCorrected ? read('0') : null));
+      const read = (from: string) =>
+        redis.xreadgroup('GROUP', 'billing', 'worker', 'STREAMS', 'orders', from);
+      const streams = await context.withFaults(
+        async () => (await read('>')) ?? (isCorrected ? read('0') : null),
+      );
       assert.ok(JSON.stringify(streams).includes('book'), 'the order was not billed');
     },
   },

@@ -6,6 +6,7 @@ import { counted } from '../../../base/words.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import { writePageFile } from '../../report/page-file.js';
 import { reportFolderOf } from '../../report/reported.js';
+import { setUpFile } from '../../start/current-deployment.js';
 import { acceptText } from '../accept.js';
 import { diagnose } from '../diagnosis/diagnose.js';
 import { ExplorationFailure } from '../exploration-failure.js';
@@ -111,11 +112,15 @@ export class Reporter {
             `It passed at first and failed in run ${result.runs}, so it is flaky or shares state between runs.`,
           ]
         : []),
-      ...(failure.source === 'hang' && this.#plan.virtualTime && this.#plan.hasFixedPort
+      ...(failure.source === 'hang' &&
+      this.#plan.virtualTime &&
+      this.#plan.sharesClients &&
+      !this.#plan.loan?.clock
         ? [
             'A client from outside waits in real time. With virtualTime, connect it in the scenario and disconnect it in defer().',
           ]
         : []),
+      ...(run.lacksClients ? ['A client of the application has not reconnected since an earlier run.'] : []),
       ...(failure.source.startsWith('un') ? [`It caused an ${failure.source}.`] : []),
       ...storyLines(stepsOf(run, null, STORY_STEPS), false).map((line) => `    ${line}`),
       ...errorLines(failure, this.#plan.secrets).map((line) => `  ${line}`),
@@ -152,7 +157,7 @@ export class Reporter {
         ]
       : [
           'the scenario sent no command inside withFaults()',
-          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.`,
+          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setUpFile.lender !== null && this.#plan.loan === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
           'Wrap the code under test: await withFaults(() => ...).',
         ];
     const advice =

@@ -48,7 +48,7 @@ const FAKE_STEP_MS = 50;
 const CLEANUP_AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
 const REAL_TIMEOUT_MS = 60_000;
 
-/** With a fixed port, a client or worker that an earlier run started takes part in the latest one. */
+/** With shared clients, a client or worker that an earlier run started takes part in the latest one. */
 const latestRuns = new WeakMap<Plan, ScenarioRun>();
 
 export async function runSchedule(
@@ -62,9 +62,13 @@ export async function runSchedule(
   let scope: Scope | null = null;
   try {
     if (options.isVirtual ?? plan.virtualTime)
-      scope = await Scope.open(handle.parts, { application: options.application ?? new Application() });
+      scope = await Scope.open(handle.parts, {
+        ...plan.loan?.clock,
+        application: options.application ?? new Application(),
+      });
     return await new ScenarioRun(plan, subject, schedule, handle, scope).run(timeoutMs, options);
   } finally {
+    plan.loan?.use(null);
     scope?.close();
     await handle.stop();
   }
@@ -127,7 +131,7 @@ class ScenarioRun {
   }
 
   async run(timeoutMs: number, { locatesCommands, realTimeoutMs }: RunOptions): Promise<Run> {
-    if (this.#plan.hasFixedPort) await this.#takeOverClients();
+    if (this.#plan.sharesClients) await this.#takeOverClients();
     this.#realTimeoutMs = realTimeoutMs ?? Math.max(REAL_TIMEOUT_MS, this.#plan.runTimeoutMs ?? 0);
     const sourceLines = locatesCommands === true ? this.#locateCommands() : null;
     const stopSlowTasks = this.#allowSlowTasks();
@@ -155,13 +159,24 @@ class ScenarioRun {
   /** A client that connected while the nodes were starting is not intercepted, so it has to connect again. */
   async #takeOverClients(): Promise<void> {
     latestRuns.set(this.#plan, this);
+    this.#plan.loan?.use(this.#handle);
     this.#handle.resetConnections();
     await this.#dispatcher.settle();
   }
 
-  /** With a fixed port, clients from outside the scenario take part. */
+  /** Every run begins with the application's clients connected, and leaves them nothing to send to the next one. */
+  async #untilClientsAreBack(): Promise<boolean> {
+    const { loan } = this.#plan;
+    if (loan === null) return true;
+    const areBack = (): boolean => this.#dispatcher.connections.size >= loan.connections;
+    await this.#dispatcher.until(areBack, this.#clock.reconnectMs);
+    await this.#dispatcher.settle();
+    return areBack();
+  }
+
+  /** Clients from outside the scenario can take part. */
   get #isOwnCode(): boolean {
-    return this.#plan.hasFixedPort || this.#owner.isCurrent;
+    return this.#plan.sharesClients || this.#owner.isCurrent;
   }
 
   /** @returns a function that ends it. */
@@ -194,6 +209,7 @@ class ScenarioRun {
   }
 
   async #run(timeoutMs: number): Promise<Run> {
+    const lacksClients = !(await this.#untilClientsAreBack());
     const nowMs = this.#scope === null ? realNowMs : this.#clock.nowMs;
     const startedAtMs = nowMs();
     const { timers, signal } = this.#plan;
@@ -216,6 +232,10 @@ class ScenarioRun {
     const keysWithoutTtl = new Set(keys.keysWithoutTtl);
     const stuckCleanup = await this.#cleanUp(timeoutMs);
     await this.#dispatcher.settle();
+    const durationMs = nowMs() - startedAtMs;
+    if (this.#schedule.faults.length > 0) await this.#untilClientsAreBack();
+    else if (this.#plan.loan !== null && this.#failure === null)
+      this.#plan.loan.connections = this.#dispatcher.connections.size;
     this.#state = 'over';
     await driving;
     await this.#dispatcher.stop();
@@ -241,12 +261,13 @@ class ScenarioRun {
       keysWithoutTtl,
       hadTimeToReconnect,
       failure: this.#obstacle === null ? this.#failure : null,
+      lacksClients,
       stuckCleanup,
       baseline: null,
       obstacle: this.#obstacle ?? (this.#failure === null ? gap : null),
       isAmbiguous: this.#dispatcher.isAmbiguous,
       hasUnseenCommands: this.#dispatcher.hasUnseenCommands,
-      durationMs: nowMs() - startedAtMs,
+      durationMs,
     };
   }
 
@@ -270,8 +291,8 @@ class ScenarioRun {
       stuck ??= `The cleanup passed to defer()${site === undefined ? '' : ` at ${escaped(placeOf(site))}`} did not finish within ${secondsText(limitMs)}, so its timers were dropped.`;
     }
     if (hasCrashed) this.#failure = failure;
-    // Code that never ends would go on in real time, and keep the process alive. Clients on a fixed port are needed again.
-    if (failure?.source === 'hang' && !this.#plan.hasFixedPort) this.#owner.stopLater();
+    // Code that never ends would go on in real time, and keep the process alive. Shared clients are needed again.
+    if (failure?.source === 'hang' && !this.#plan.sharesClients) this.#owner.stopLater();
     return hasCrashed ? null : stuck;
   }
 

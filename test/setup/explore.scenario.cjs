@@ -1,0 +1,77 @@
+// explore() under the setup entry, with a client that the application makes on import. TOPOLOGY says what the entry has started.
+const assert = require('node:assert/strict');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { Cluster, Redis } = require('ioredis');
+const { currentDeployment, explore } = require('redis-test-cluster');
+
+const test = globalThis.it ?? require('node:test').it;
+const afterAll = globalThis.afterAll ?? globalThis.after ?? require('node:test').after;
+const patient = { socketTimeout: 15_000, maxRetriesPerRequest: null };
+const redis = {
+  server: () => new Redis('redis://cache.internal:6379', patient),
+  cluster: () => new Cluster([{ host: 'cache.internal', port: 6379 }]),
+  sentinel: () => new Redis({ name: 'shop', sentinels: [{ host: 'sentinel.internal', port: 26379 }] }),
+}
+  [process.env.TOPOLOGY ?? 'server']()
+  .on('error', () => undefined);
+const faults = process.env.TOPOLOGY ? ['lost-reply', 'crash'] : 'latest';
+afterAll(() => redis.disconnect());
+
+test('finds a bug of a module-level client, and gives the file its data and its clock back', async () => {
+  await redis.set('kept', 'yes');
+  const [own, startMs] = [currentDeployment(), Date.now()];
+  const failure = await explore({ faults }, async ({ withFaults }) => {
+    assert.notEqual(currentDeployment(), own);
+    await withFaults(() => redis.incr('sold'));
+    assert.equal(await redis.get('sold'), '1');
+  }).catch((error) => error);
+  assert.deepEqual(
+    failure.findings?.map(({ title }) => title),
+    ['INCR sold ran twice'],
+    failure.stack,
+  );
+  assert.ok(failure.coverage.complete, failure.message);
+  assert.deepEqual(
+    [await redis.get('kept'), await redis.get('sold'), currentDeployment()],
+    ['yes', null, own],
+  );
+  assert.ok(Date.now() >= startMs && Math.abs(own.now() - Date.now()) < 1000);
+  await sleep(60_000);
+});
+
+test('passes correct code', async () => {
+  await explore({ faults, requireComplete: true }, async ({ withFaults }) => {
+    await withFaults(() => redis.sadd('orders', 7));
+    assert.equal(await redis.scard('orders'), 1);
+  });
+});
+
+const testOnServer = process.env.TOPOLOGY ? () => undefined : test;
+
+testOnServer('gives a scenario that asks for a cluster one', async () => {
+  await explore(
+    { faults: ['lost-reply'], virtualTime: true, requireComplete: true },
+    async ({ cluster, withFaults, defer }) => {
+      const own = new Cluster(cluster.seeds).on('error', () => undefined);
+      defer(() => own.disconnect());
+      assert.equal(await withFaults(() => own.get('missing')), null);
+    },
+  );
+});
+
+testOnServer('reports a client that a fault has ended for good', async () => {
+  const fragile = new Redis({ retryStrategy: (attempt) => (attempt > 3 ? null : 100) }).on(
+    'error',
+    () => undefined,
+  );
+  await fragile.ping();
+  const failure = await explore({ faults: ['outage'] }, async ({ withFaults }) => {
+    await withFaults(() => fragile.set('seen', 1).catch(() => undefined));
+    await fragile.set('seen', 2);
+  }).catch((error) => error);
+  assert.deepEqual(
+    failure.findings?.map(({ cause }) => cause),
+    ['no-reconnect'],
+    failure.stack,
+  );
+});
