@@ -12,7 +12,7 @@ export const USED_BY_EXAMPLES = [
   '@valkey/valkey-glide',
 ];
 
-export function examplesIn(root: string, language: 'ts' | 'js' | 'python' | 'text') {
+export function examplesIn(root: string, language: 'ts' | 'js' | 'json' | 'python' | 'text') {
   const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
   return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
@@ -43,8 +43,18 @@ export function examplesWithOwnSetup(root: string): Runner[] {
       success: /Tests: +1 passed/,
     },
     {
+      name: 'an existing Jest suite in the manual',
+      needs: ['jest', 'ioredis'],
+      files: {
+        'package.json': examplesIn(root, 'json').find(({ code }) => code.includes('"jest"'))!.code,
+        'example.test.js': containing("currentDeployment } = require('redis-test-cluster')"),
+      },
+      command: ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'],
+      success: /Tests: +1 passed/,
+    },
+    {
       name: 'node:test in the manual',
-      needs: ['redis'],
+      needs: [],
       files: { 'example.test.mjs': containing("from 'node:test'") },
       command: ['--test', '--test-reporter=tap'],
       success: /^# pass 1$/m,
