@@ -5,20 +5,13 @@ import { duration, node, noted, oneOf, optional } from '../schema.js';
 import { NODE_METHODS } from './nodes.js';
 import { fault } from './results.js';
 
-/** Labels of at most 63 characters. The last one is no number, which rules out IP addresses. */
-const HOSTNAME = /^(?!localhost\.?$)(?:[\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/i;
+/** Labels of at most 63 characters. The last one is no number, which rules out IP addresses. JSON Schema allows no flags. */
+const HOSTNAME = /^(?![Ll][Oo][Cc][Aa][Ll][Hh][Oo][Ss][Tt]\.?$)(?:[\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/;
 
 export const hostname = (maxLength = 253) =>
-  noted(
-    v.pipe(
-      v.string(),
-      v.maxLength(maxLength),
-      v.check((text) => HOSTNAME.test(text)),
-    ),
-    {
-      expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test'`,
-    },
-  );
+  noted(v.pipe(v.string(), v.maxLength(maxLength), v.regex(HOSTNAME)), {
+    expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test'`,
+  });
 
 const delay = () => optional(duration(), 'Virtual time for which lookups still get the former answer.');
 const needs = ['virtual-time'] as const;
