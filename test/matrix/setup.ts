@@ -9,12 +9,13 @@ import {
   jest,
   mocha,
   nodeTest,
+  onEngine,
   setupEntryInOtherModes,
   shop,
   vitest,
 } from '../setup/runners.js';
 import { type Database, startPostgres } from '../support/databases.js';
-import { needs, postgres } from '../support/needs.js';
+import { needs, postgres, redisServer } from '../support/needs.js';
 import { folderWith, install } from './folders.js';
 
 const LIMIT_MS = 900_000;
@@ -64,6 +65,8 @@ export function describeSetupEntry(packed: () => string): void {
         it('runs the bookings', () => onNode(run(bookings(database.url))));
         it('keeps its defaults', () => onNode(run(defaults)));
       });
+
+    it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
 
     it.each(setupEntryInOtherModes)('runs $name', (runner) => passes(runner, NEWEST));
   });

@@ -14,6 +14,7 @@ interface Project {
   readonly env?: Readonly<Record<string, string>>;
   /** In place of the entry. */
   readonly setup?: string;
+  readonly jestConfig?: object;
 }
 
 type Run = (project: Project, ...flags: string[]) => Runner;
@@ -54,6 +55,7 @@ export const jest: Run = (project, ...flags) => {
     setupFilesAfterEnv: [setup],
     testMatch: tests.map((file) => `**/${file}`),
     transform: {},
+    ...project.jestConfig,
     testTimeout: 30_000,
   };
   const command = [...modules, ...JEST, '--config', JSON.stringify(config), ...flags];
@@ -180,6 +182,74 @@ const twoFiles: Project = {
   passes: 2,
 };
 
+const ofHooks: Project = {
+  name: 'the hooks with virtualTime under the setup entry',
+  files: {
+    'nothing.cjs': '',
+    'a.cjs': `${HEAD}
+      const hooks = 'it' in globalThis ? globalThis : require('node:test');
+      const { useSentinel, useServer } = require('redis-test-cluster/hooks');
+      for (const use of [useServer, useSentinel])
+        hooks.describe(use.name, () => {
+          const handle = use({ virtualTime: true }, hooks);
+          let redis;
+          hooks.beforeEach(async () => {
+            redis = new Redis(handle.primary.port);
+            assert.equal(await redis.set('session', 'open', 'EX', 1200, 'NX'), 'OK');
+          });
+          hooks.afterEach(() => redis.quit());
+          for (const name of ['lets time pass', 'begins after a reset'])
+            it(name, async () => {
+              await new Promise((resolve) => setTimeout(resolve, 600_400));
+              assert.equal(await redis.ttl('session'), 600);
+            });
+        });`,
+  },
+  tests: ['a.cjs'],
+  passes: 4,
+};
+
+const withoutEntry: Project = { ...ofHooks, name: 'the hooks with virtualTime', setup: './nothing.cjs' };
+
+function single(name: string, code: string, env: Record<string, string> = {}): Project {
+  return { name, files: { 'a.cjs': code }, tests: ['a.cjs'], passes: 1, env };
+}
+
+const fakeTimers = single(
+  'fake timers under the setup entry',
+  `const { it, expect, jest: fakes } = require('@jest/globals');
+  it('has fake timers first, and virtual ones after them', async () => {
+    expect(setTimeout.clock).toBeDefined();
+    fakes.useRealTimers();
+    const startMs = Date.now();
+    await new Promise((resolve) => setTimeout(resolve, 600_000));
+    expect(Math.round((Date.now() - startMs) / 1000)).toBe(600);
+  });`,
+);
+
+export const onEngine = single(
+  'the setup entry on a real server',
+  `${HEAD}
+  it('redirects to it', async () => {
+    const redis = new Redis('rediss://cache.shop.test');
+    assert.doesNotMatch(await redis.info('server'), new RegExp('process_id:' + process.pid + '\\\\b'));
+    assert.equal(currentDeployment().hasVirtualTime, false);
+    await redis.quit();
+  });`,
+  { REDIS_TEST_CLUSTER_ENGINE: 'redis-server' },
+);
+
+const brokenFile: Project = {
+  name: 'a file that fails to load under the setup entry',
+  // Jest starts with the larger file.
+  files: {
+    'a.cjs': `${COUNTS} new Redis().incr('files').catch(() => {}); throw new Error('broken');`,
+    'b.cjs': COUNTS,
+  },
+  tests: ['a.cjs', 'b.cjs'],
+  passes: 1,
+};
+
 /** @param code of the user's setup file, with `setUpTests` and `options`. */
 function ownSetup(file: string, code: string): Project {
   const test = `${HEAD}
@@ -242,6 +312,7 @@ export const setupEntry: readonly Runner[] = [
   jest(twoFiles, '--runInBand'),
   mocha(ownSetup('setup.mjs', 'export const { mochaHooks } = await setUpTests(options);')),
   hangs(vitest),
+  nodeTest(withoutEntry),
   failing(
     script('the setup entry refuses an unknown runner', {}, /^/),
     /^(?!.*PONG).*this test runner is not recognised/s,
@@ -267,4 +338,9 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   nodeTest(ownSetup('setup.mjs', 'await setUpTests(options);')),
   jest(ownSetup('setup.cjs', 'module.exports = () => setUpTests(options);')),
   ...[jest, mocha, nodeTest].map(hangs),
+  ...[vitest, jest, mocha, nodeTest].flatMap((run) => [run(ofHooks), run(withoutEntry)]),
+  jest({ ...fakeTimers, jestConfig: { fakeTimers: { enableGlobally: true }, injectGlobals: false } }),
+  failing(jest(brokenFile, '--runInBand', '--no-cache', '--forceExit'), /Tests: +1 passed, 1 total/),
+  failing(jest(twoFiles, '--setupFiles', `${ENTRY}/jest`), /into setupFilesAfterEnv, not into setupFiles/),
+  { ...jest(twoFiles, '--runInBand', '-t', 'nothing'), success: /^(?!.*did not exit).*Tests: +2 skipped/s },
 ];
