@@ -85,7 +85,7 @@ const userHooksInBun: Runner = {
   files: SCENARIO_FILES,
   program: 'node_modules/.bin/bun',
   command: ['test', './user-hooks.life.cjs'],
-  success: /(hook of the \w+: \+PONG[^]*){6}2 pass\b/,
+  success: /(hook of the \w+: \+PONG.*){6}2 pass\b/s,
 };
 
 const deno: Runner = {

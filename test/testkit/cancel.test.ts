@@ -134,6 +134,19 @@ describe('the end of a test', () => {
     expect([await allowed, server.faults]).toEqual(['PONG', []]);
   });
 
+  it('leaves nodes alone that a failed test was starting by hand', async () => {
+    const test = new RunningTest();
+    const starting = test.run(async () => {
+      const started = await start();
+      await started.waitFor('ok');
+      return started;
+    });
+    test.fail(true);
+    await test.end();
+    await using server = await starting;
+    expect(await server.primary.command('PING')).toBe('PONG');
+  });
+
   it('keeps the timers of its abandoned action out of the next virtual time', async () => {
     await using server = await start();
     const test = await testOn(server);

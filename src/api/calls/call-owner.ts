@@ -19,6 +19,7 @@ export class CallOwner implements Owner {
     if (this.#hasEnded) return;
     this.#handles.add(calls);
     calls.owners.add(this);
+    calls.formerOwners.add(this);
     await calls.unwinding();
   }
 

@@ -12,6 +12,8 @@ type StartTimer = (delayMs: number, run: () => void) => { cancel(): void };
 export class PendingCalls {
   /** The running tests that use this handle. */
   readonly owners = new Set<Owner>();
+  /** Those that have ever used it. Nodes that a test starts by hand are not its own, and later tests may need them. */
+  readonly formerOwners = new WeakSet<Owner>();
   /** How often the last of them has ended. */
   endedTests = 0;
   /** Takes the place of `describeNodes` while the application is in virtual time. */
@@ -31,7 +33,7 @@ export class PendingCalls {
   admit(): void {
     const caller = currentCaller();
     if (caller?.kind === 'call' && caller.cancellation !== null) throw caller.cancellation;
-    if (caller?.kind === 'test' && caller.isAbandoned)
+    if (caller?.kind === 'test' && caller.isAbandoned && this.formerOwners.has(caller))
       throw cancelled('the test that made this call has failed and ended');
   }
 
