@@ -1,37 +1,13 @@
 import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { OutsidePeers } from '../../../src/index.js';
 import { realNowMs } from '../../../src/server/io/natives.js';
 import { listening, PATIENT, server, sleep } from '../helpers.js';
-import { POSTGRES_STARTUP, postgres } from './messages.js';
+import { ask, pausingDatabase, session } from './fake-database.js';
+import { postgres } from './messages.js';
 
 const DAY_MS = 86_400_000;
-
-/** Answers every request like PostgreSQL, in two parts with a pause between them. */
-function pausingDatabase(): Promise<number> {
-  const listener = createServer((socket) => {
-    socket.on('error', () => undefined).setNoDelay();
-    socket.on('data', () => {
-      socket.write(postgres('N'));
-      setTimeout(() => socket.write(postgres('Z')), 10);
-    });
-  });
-  return listening(listener);
-}
-
-async function ask(socket: Socket, request: Buffer): Promise<void> {
-  socket.write(request);
-  for (let reply = ''; !reply.includes('Z'); ) reply = String(await once(socket, 'data'));
-}
-
-async function session(port: number, ...statements: string[]): Promise<Socket> {
-  const socket = connect(port, '127.0.0.1');
-  onTestFinished(() => void socket.destroy());
-  await ask(socket, POSTGRES_STARTUP);
-  for (const statement of statements) await ask(socket, postgres('Q', statement));
-  return socket;
-}
 
 async function inside<Result>(
   action: (port: number) => Promise<Result>,
