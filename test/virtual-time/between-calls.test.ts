@@ -48,6 +48,15 @@ describe('a client from an earlier call of inVirtualTime()', () => {
   });
 });
 
+it('takes in a client from before the call that has lazyConnect', async () => {
+  const redis = await server();
+  const app = new Redis(redis.url, { lazyConnect: true });
+  onTestFinished(() => app.disconnect());
+  expect(await redis.inVirtualTime(() => timed(() => app.blpop('jobs', 600)))).toBeGreaterThanOrEqual(
+    600_000,
+  );
+});
+
 describe('random values without the option seed', () => {
   it('differ after reset(), and repeat with what a failure prints', async () => {
     await using redis = await startServer();

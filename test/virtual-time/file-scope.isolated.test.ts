@@ -124,6 +124,19 @@ describe('a whole file in virtual time', () => {
     );
   });
 
+  it('refuses a caller that is no known runner', async () => {
+    const error = await new Promise((resolve) => {
+      setImmediate(() => {
+        try {
+          resolve(file.beginTests());
+        } catch (thrown) {
+          resolve(thrown);
+        }
+      });
+    });
+    expect(error).toMatchObject({ code: 'UNSUPPORTED', message: expect.stringContaining('not recognised') });
+  });
+
   describe('with a test that hangs', () => {
     let note = '';
     let hungMs = 0;

@@ -25,11 +25,13 @@ export type RunnerTimer = 'timeout' | 'other';
 /** @param sites the callers of our async hook. @returns null for a timer of the test or the application. */
 export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   const first = sites.findIndex((site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)));
-  const file = fileOf(sites[first]);
-  if (!RUNNER.test(file)) return null;
-  const near = sites.slice(first, first + NEAR_FRAMES + 1).map((site) => site.getFunctionName() ?? '');
-  if (WAITS_OF_VITEST.test(file)) return near.some((name) => CALL_TO_VITEST.test(name)) ? 'other' : null;
-  return near.some((name) => STARTS_TIMEOUT.test(name)) ? 'timeout' : 'other';
+  if (!RUNNER.test(fileOf(sites[first]))) return null;
+  const near = sites.slice(first, first + NEAR_FRAMES + 1);
+  const isNear = (names: RegExp): boolean => near.some((site) => names.test(site.getFunctionName() ?? ''));
+  if (isNear(STARTS_TIMEOUT) && !WAITS_OF_VITEST.test(fileOf(near[0]))) return 'timeout';
+  // The waits of vitest 5 sleep with a helper from another chunk.
+  const isWait = near.some((site) => WAITS_OF_VITEST.test(fileOf(site)));
+  return isWait && !isNear(CALL_TO_VITEST) ? null : 'other';
 }
 
 /**
