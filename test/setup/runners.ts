@@ -117,6 +117,8 @@ export const defaults: Project = {
   files: filesOf('entry.scenario.cjs', 'child.cjs'),
   tests: ['entry.scenario.cjs'],
   passes: 6,
+  // A worker thread refuses it in an explicit environment.
+  env: { NODE_OPTIONS: '--use-openssl-ca' },
 };
 
 function explored(topology?: 'cluster' | 'sentinel'): Project {

@@ -66,9 +66,22 @@ export function patchChildren(patches: Patches, deployments: Deployments, preloa
 
   const construct = (target: typeof threads.Worker, [file, given]: unknown[], newTarget: object): object => {
     const options: WorkerOptions = Object(given);
+    const start = (env: WorkerOptions['env']): object =>
+      Reflect.construct(target, [file, { ...options, env }], newTarget as typeof target);
     // A shared environment cannot have variables of its own.
-    const own = typeof options.env === 'symbol' ? {} : { env: environment(options.env ?? process.env, live) };
-    return Reflect.construct(target, [file, { ...options, ...own }], newTarget as typeof target);
+    if (typeof options.env === 'symbol') return start(options.env);
+    const env = environment(options.env ?? process.env, live);
+    try {
+      return start(env);
+    } catch (error) {
+      // Only in an explicit environment, Node.js refuses flags that apply to the whole process.
+      const refused = options.env
+        ? null
+        : String(error).match(/--[\w-]+(?=\S* is not allowed in NODE_OPTIONS)/g);
+      if (refused === null) throw error;
+      const flags = new RegExp(`(^| )(${refused.join('|')})(=\\S*)?(?= |$)`, 'g');
+      return start({ ...env, NODE_OPTIONS: env['NODE_OPTIONS']?.replace(flags, '') });
+    }
   };
   patches.set(threads, 'Worker', new Proxy(threads.Worker, { construct }));
   syncBuiltinESMExports();
