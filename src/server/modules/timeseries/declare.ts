@@ -17,6 +17,7 @@ interface Declaration {
   readonly keySpecs: readonly KeySpec[];
   /** It has the ACL category `fast`. */
   readonly isFast?: true;
+  readonly isSystemCommand?: true;
   /** @param args those after the name. */
   run(context: CommandContext, args: readonly ByteString[]): Reply;
 }

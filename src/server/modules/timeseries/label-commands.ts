@@ -48,6 +48,7 @@ export const labelCommands: readonly Command[] = [
   }),
   command({
     name: SHARD_QUERY,
+    isSystemCommand: true,
     summary: 'Internal to built-in nodes: the part of one shard in a query by label.',
     arity: -3,
     flags: ['readonly', 'noscript'],

@@ -36,7 +36,8 @@ export function findOnNode(context: CommandContext, { filters, reads, grouping }
   const found: Found[] = [];
   for (const db of databases) {
     for (const [key, series] of db.entries()) {
-      if (!(series instanceof Series) || !matches(series, filters) || db.isExpired(key)) continue;
+      if (!(series instanceof Series) || !matches(series, filters)) continue;
+      if (db.isExpired(key) || context.node.keyspace.hidden.hides(key)) continue;
       found.push({ key, labels: series.settings.labels, rows: rowsOf({ key, series }) });
     }
   }
