@@ -9,6 +9,7 @@ import { benchCurves } from './parts/curves.js';
 import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
 import { benchFailover } from './parts/failover.js';
+import { benchFaults } from './parts/faults.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchJson } from './parts/json.js';
 import { benchMemory } from './parts/memory.js';
@@ -35,6 +36,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   queue: benchQueue,
   advance: benchAdvance,
   sentinel: benchSentinel,
+  faults: benchFaults,
   process: benchProcess,
   start: benchStart,
   failover: benchFailover,

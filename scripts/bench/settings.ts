@@ -6,6 +6,7 @@ export const PARTS = [
   'queue',
   'advance',
   'sentinel',
+  'faults',
   'process',
   'start',
   'failover',

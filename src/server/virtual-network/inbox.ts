@@ -4,6 +4,8 @@
  * that wrote to a replaced master gets its reply before the master learns of the failover.
  */
 
+import { Deque } from '../structures/deque.js';
+
 /** Identifies the connection of an input. */
 export type Source = object;
 
@@ -21,7 +23,7 @@ const READ_BYTES = 16_384;
 const SOCKET_BYTES = 3_900_000;
 
 export class Inbox {
-  #inputs: Input[] = [];
+  #inputs = new Deque<Input>();
   /** Connections that were opened meanwhile. */
   readonly #fresh = new Set<Source>();
   readonly #bytes = new Map<Source, number>();
@@ -35,24 +37,27 @@ export class Inbox {
   }
 
   push(input: Input): void {
-    this.#inputs.push(input);
+    this.#inputs.pushTail(input);
     this.#count(input, 1);
   }
 
   /** Queues inputs that run before all others. */
   putFirst(inputs: readonly Input[]): void {
-    this.#inputs.unshift(...inputs);
-    for (const input of inputs) this.#count(input, 1);
+    for (const input of inputs.toReversed()) {
+      this.#inputs.pushHead(input);
+      this.#count(input, 1);
+    }
   }
 
   shift(): Input | undefined {
-    const input = this.#inputs.shift();
-    if (input !== undefined) this.#count(input, -1);
+    if (this.isEmpty) return undefined;
+    const input = this.#inputs.popHead();
+    this.#count(input, -1);
     return input;
   }
 
   clear(): void {
-    this.#inputs = [];
+    this.#inputs = new Deque();
     this.#fresh.clear();
     this.#bytes.clear();
   }
@@ -66,12 +71,12 @@ export class Inbox {
   dropExcess(source: Source): void {
     let bytes = 0;
     if (this.excessOf(source) === 0) return;
-    const kept = this.#inputs.filter((input) => {
+    const kept = this.#inputs.toArray().filter((input) => {
       if (input.source !== source) return true;
       bytes += input.bytes;
       return bytes <= SOCKET_BYTES;
     });
-    this.#inputs = kept;
+    this.#inputs = new Deque(kept);
     this.#bytes.set(source, Math.min(bytes, SOCKET_BYTES));
   }
 
@@ -83,7 +88,7 @@ export class Inbox {
     }
     const read = new Map<Source, number>();
     const places = new Map<Source, number>();
-    const ranked = this.#inputs.map((input, index) => {
+    const ranked = this.#inputs.toArray().map((input, index) => {
       const { source, kind, bytes } = input;
       if (kind === 'timer') return { input, turn: 1, place: Number.POSITIVE_INFINITY };
       if (source === null) return { input, turn: 0, place: index };
@@ -98,7 +103,7 @@ export class Inbox {
     ranked.sort(
       (one, other) => one.turn - other.turn || (one.place === other.place ? 0 : one.place - other.place),
     );
-    this.#inputs = ranked.map(({ input }) => input);
+    this.#inputs = new Deque(ranked.map(({ input }) => input));
     this.#fresh.clear();
   }
 
