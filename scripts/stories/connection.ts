@@ -25,6 +25,10 @@ export class Connection {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** Sends commands, whose arguments are separated by spaces, in one write. `""` is an empty argument. */
   pipeline(commands: readonly string[]): Promise<Reply[]> {
     if (this.#isClosed) return Promise.resolve(commands.map(() => CLOSED));

@@ -1,6 +1,7 @@
 /**
  * `npm run stories -- [--versions 7.4,8.8] [--seeds 50] [--from 1] [--steps 10] [--parallel 8] [--node-timeout 3000]
  * [--attempts 2] [--logs DIR]`: random stories on built-in nodes and on real servers. Exits with 1 when the two differ.
+ * With `--faults [--topologies standalone,cluster,sentinel] [--against engine,packet-loss]`: stories of faults while clients write.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +9,10 @@ import { parseArgs } from 'node:util';
 import { REDIS_VERSIONS, type RedisVersion } from '../../src/index.js';
 import { ServerGuard } from '../../src/kit/backends/process/server-guard.js';
 import { serverOfRelease } from '../../test/support/newer-servers.js';
+import type { Reference } from './faults/job.js';
+import { TOPOLOGIES } from './faults/plan.js';
+import { runFaultStories } from './faults/run.js';
+import { serveJobs } from './faults/worker.js';
 import { type Outcome, runStory } from './story.js';
 
 const SHOWN_DIFFERENCES = 8;
@@ -24,8 +29,14 @@ const { values } = parseArgs({
     attempts: text,
     'node-timeout': text,
     logs: text,
+    faults: { type: 'boolean' },
+    topologies: text,
+    against: text,
+    worker: text,
   },
 });
+
+if (values.worker !== undefined) await serveJobs(values.worker as Reference);
 
 const versions = (values.versions?.split(',') ?? REDIS_VERSIONS) as readonly RedisVersion[];
 const servers = new Map(versions.map((version) => [version, pathOf(version)]));
@@ -40,20 +51,38 @@ const attempts = numberOf('attempts', 2);
 const results: { version: RedisVersion; verdict: (typeof VERDICTS)[number] }[] = [];
 const workers = Array.from({ length: numberOf('parallel', 8) });
 
-const guard = new ServerGuard();
-await Promise.all(workers.map(work));
-await guard.end();
-for (const version of versions) {
-  const own = results.filter((result) => result.version === version);
-  const counts = VERDICTS.map(
-    (verdict) => `${own.filter((result) => result.verdict === verdict).length} ${verdict}`,
-  );
-  print(`${version}: ${counts.join(', ')}`);
+const isSame = await (values.faults === true ? compareFaults() : compareViews());
+process.exitCode = isSame ? 0 : 1;
+
+function compareFaults(): Promise<boolean> {
+  return runFaultStories({
+    topologies: choicesOf('topologies', TOPOLOGIES),
+    references: choicesOf('against', ['engine', 'packet-loss'] as const),
+    seeds: Array.from({ length: count }, (_, at) => first + at),
+    servers,
+    parallel: workers.length,
+    attempts,
+    logs: values.logs,
+    print,
+  });
 }
-process.exitCode = results.some(({ verdict }) => verdict === 'differ') ? 1 : 0;
+
+async function compareViews(): Promise<boolean> {
+  const guard = new ServerGuard();
+  await Promise.all(workers.map(() => work(guard)));
+  await guard.end();
+  for (const version of versions) {
+    const own = results.filter((result) => result.version === version);
+    const counts = VERDICTS.map(
+      (verdict) => `${own.filter((result) => result.verdict === verdict).length} ${verdict}`,
+    );
+    print(`${version}: ${counts.join(', ')}`);
+  }
+  return !results.some(({ verdict }) => verdict === 'differ');
+}
 
 /** A story that differs runs again, because a real cluster may lose a race that it usually wins. Each difference is printed. */
-async function work(): Promise<void> {
+async function work(guard: ServerGuard): Promise<void> {
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { version, seed } = next;
     const server = servers.get(version) ?? '';
@@ -106,6 +135,14 @@ function pathOf(version: RedisVersion): string {
 function numberOf(flag: keyof typeof values, fallback: number): number {
   const number = Number(values[flag] ?? fallback);
   return Number.isInteger(number) && number > 0 ? number : exit(`--${flag} takes a positive integer`);
+}
+
+function choicesOf<Choice extends string>(
+  flag: 'topologies' | 'against',
+  all: readonly Choice[],
+): readonly Choice[] {
+  const given = (values[flag]?.split(',') ?? all) as readonly Choice[];
+  return given.every((one) => all.includes(one)) ? given : exit(`--${flag} takes ${all.join(',')}`);
 }
 
 function exit(message: string): never {

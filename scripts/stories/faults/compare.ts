@@ -1,0 +1,41 @@
+/** What differs between the two results of a fault story, and which of that docs/faults.md explains. */
+import type { Job, JobResult } from './job.js';
+import { NO_REPLY, type WriteResult } from './play.js';
+
+const LATE_RETRANSMISSION = 'TCP retransmits some time after a partition has healed';
+
+export interface Difference {
+  readonly text: string;
+  readonly knownCause?: string | undefined;
+}
+
+export function differencesOf({ reference }: Job, sides: JobResult): Difference[] {
+  const [builtIn, real] = [sides.builtIn.result, sides.real.result];
+  if (typeof builtIn === 'string') return [{ text: `built-in: ${builtIn}` }];
+  if (typeof real === 'string') return [{ text: `real: ${real}` }];
+  const differences: Difference[] = [];
+  const compare = (what: string, ours: unknown, theirs: unknown, knownCause?: string): void => {
+    if (ours !== theirs) differences.push({ text: `${what}: built-in ${ours}; real ${theirs}`, knownCause });
+  };
+  compare('primary', builtIn.primary, real.primary);
+  compare('the stream lost writes', builtIn.streamLostWrites, real.streamLostWrites);
+  for (const [name, ours] of Object.entries(builtIn.writes)) {
+    const theirs = real.writes[name] as WriteResult;
+    const isRetransmitted = reference === 'packet-loss' && ours.outlastedFault && theirs.outlastedFault;
+    const areAnswered = ours.reply !== NO_REPLY && theirs.reply !== NO_REPLY;
+    compare(
+      name,
+      wordsOf(ours),
+      wordsOf(theirs),
+      isRetransmitted && areAnswered ? LATE_RETRANSMISSION : undefined,
+    );
+  }
+  const [listed, lost] = [sides.listedKeys, builtIn.lostKeys].map((keys) => keys.toSorted().join(' '));
+  if (listed !== lost)
+    differences.push({ text: `lostWrites() lists [${listed}], but clients miss [${lost}]` });
+  return differences;
+}
+
+function wordsOf({ reply, survived }: WriteResult): string {
+  return `${reply}, ${survived ? 'kept' : 'absent'}`;
+}

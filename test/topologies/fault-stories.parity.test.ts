@@ -1,0 +1,39 @@
+/** One seed of `npm run stories -- --faults`: a crash with a lag or behind a blackhole, while clients write. The stories mostly wait. */
+import { execFile } from 'node:child_process';
+import { beforeAll, it } from 'vitest';
+import { bundle } from '../../scripts/build/bundle.js';
+import { namespaceProblem } from '../../scripts/stories/faults/namespace.js';
+import { type Need, needs } from '../support/needs.js';
+import { serverOfRelease } from '../support/newer-servers.js';
+
+const PROGRAM = '.build/test/fault-stories.js';
+const VERSION = '7.0';
+
+const namespaces: Need = {
+  name: 'network-namespaces',
+  isMet: namespaceProblem() === null,
+  remedy: 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net',
+};
+
+beforeAll(() => bundle('scripts/stories/main.ts', { file: PROGRAM, codeSplitting: false }), 120_000);
+
+for (const [topology, reference] of [
+  ['standalone', 'engine'],
+  ['cluster', 'packet-loss'],
+  ['sentinel', 'engine'],
+] as const) {
+  it.concurrent(`loses the same writes as real servers: ${topology} against ${reference}`, {
+    ...needs(serverOfRelease(VERSION), ...(reference === 'packet-loss' ? [namespaces] : [])),
+    timeout: 600_000,
+  }, async ({ expect }) => {
+    const story = ['--topologies', topology, '--against', reference, '--from', '15', '--seeds', '1'];
+    const output = await new Promise<string>((resolve) => {
+      execFile(
+        process.execPath,
+        [PROGRAM, '--faults', '--versions', VERSION, ...story],
+        (_, stdout, stderr) => resolve(stdout + stderr),
+      );
+    });
+    expect(output).toMatch(/ 1 (agree|have a known difference).* 0 differ, 0 skipped\n$/);
+  });
+}
