@@ -279,7 +279,10 @@ export class Database implements WatchedData {
    */
   signalModified(key: ByteString, changes = 1, byNode = false): void {
     this.#signal(key, changes, byNode);
-    this.#owner.observer?.onKeyChanged(this.index, key);
+    const { observer } = this.#owner;
+    // Without changes, the key was only opened for writing, or has moved away.
+    if (observer !== null && (changes > 0 || byNode || !this.isStored(key)))
+      observer.onKeyChanged(this.index, key);
   }
 
   /** As `signalModified`, for both keys of a RENAME. */

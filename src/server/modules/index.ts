@@ -5,6 +5,7 @@ import type { RedisVersion } from '../releases/releases.js';
 import { inValkey, perRelease, since } from '../releases/since.js';
 import { bloomModule } from './bloom/module.js';
 import { jsonModule } from './json/module.js';
+import { searchModule } from './search/module.js';
 import { timeSeriesModule } from './timeseries/module.js';
 import { vectorSetModule } from './vector-set/module.js';
 
@@ -13,6 +14,7 @@ const OPTIONAL_MODULES = {
   json: jsonModule,
   bloom: bloomModule,
   timeseries: timeSeriesModule,
+  search: searchModule,
 };
 
 /** Valkey reports its scripting engine as a module. */

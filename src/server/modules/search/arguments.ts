@@ -11,7 +11,7 @@ export function badValue(option: string, problem: string): never {
   return badArguments(`Bad arguments for ${option}: ${problem}`);
 }
 
-/** The module reads an empty argument as 0. */
+/** Most options read an empty argument as 0. */
 export function integerIn(text: ByteString | undefined): number | null {
   if (text === undefined) return null;
   const value = text === '' ? 0 : parseDouble(text);
@@ -49,6 +49,11 @@ export class Arguments {
 
   text(option: string): ByteString {
     return this.next() ?? badValue(option, NO_ARGUMENT);
+  }
+
+  /** For the options that do not read an empty argument as 0. */
+  notEmpty(option: string): this {
+    return this.#argv[this.position] === '' ? badValue(option, WRONG_TYPE) : this;
   }
 
   integer(option: string, min = 0): number {

@@ -22,7 +22,7 @@ export interface Change {
 
 /** Redis checks the rest of the arity in the command that each shard runs. */
 function checkCount(name: string, isRight: boolean): void {
-  if (!isRight) fail(wrongArity('').text.replace("''", `'_FT.${name}'`));
+  if (!isRight) fail(wrongArity(`_FT.${name}`).text);
 }
 
 function schemaFor({ commands }: NodeContext, argv: Argv): Schema {
@@ -54,7 +54,9 @@ function addFields(index: SearchIndex, argv: Argv): boolean {
 
 function hasFields(indexes: Indexes, argv: Argv): boolean {
   const added = JSON.stringify(argv.slice(2));
-  return indexes.find(argv[1]!)?.definitions.some((known) => JSON.stringify(known.slice(2)) === added) ?? true;
+  return (
+    indexes.find(argv[1]!)?.definitions.some((known) => JSON.stringify(known.slice(2)) === added) ?? true
+  );
 }
 
 function aliasTarget(indexes: Indexes, name: string, argv: Argv): SearchIndex {
@@ -90,7 +92,8 @@ export const CHANGES: Readonly<Record<string, Change>> = {
       const indexes = Indexes.of(context.node);
       const index = indexes.get(argv[1]!);
       checkCount('DROPINDEX', argv.length <= 3);
-      if (argv.length === 3 && toUpperAscii(argv[2]!) !== 'DD') fail('SEARCH_ARG_UNRECOGNIZED Unknown argument');
+      if (argv.length === 3 && toUpperAscii(argv[2]!) !== 'DD')
+        fail('SEARCH_ARG_UNRECOGNIZED Unknown argument');
       indexes.drop(index);
       context.propagateAs(['_FT._DROPINDEXIFX', index.name]);
       const { db } = context;
@@ -156,10 +159,14 @@ export const DEFINITIONS: ModuleDefinitions = {
     const [command] = definition;
     if (command === 'FT.CREATE') return messageOf(() => schemaFor(node, definition));
     if (command === 'FT.ALTER') {
-      const added = definition.slice(definition.findIndex((word, at) => at > 2 && toUpperAscii(word) === 'ADD') + 1);
+      const added = definition.slice(
+        definition.findIndex((word, at) => at > 2 && toUpperAscii(word) === 'ADD') + 1,
+      );
       return messageOf(() => parseSchema(['SCHEMA', ...added]));
     }
-    return command === 'FT.ALIASADD' && definition.length === 3 ? null : `${command} does not define an index`;
+    return command === 'FT.ALIASADD' && definition.length === 3
+      ? null
+      : `${command} does not define an index`;
   },
   // A node that has another index of that name keeps its own, and the fields of FT.ALTER that fit.
   restore,

@@ -81,7 +81,9 @@ export function changeShards(context: CommandContext, argv: readonly ByteString[
     timeoutMs: 0,
     decide(answers) {
       if (answers.some((answer, at) => answer === undefined && !owners[at]!.isFailing)) return undefined;
-      const replies = answers.map((answer) => (answer !== undefined && 'reply' in answer ? answer.reply : CANNOT_SEND));
+      const replies = answers.map((answer) =>
+        answer !== undefined && 'reply' in answer ? answer.reply : CANNOT_SEND,
+      );
       return replies.find((reply) => reply instanceof ErrorReply) ?? OK;
     },
   });
@@ -99,7 +101,9 @@ export function readShards(
   const read = prepare();
   const view = viewOf(node);
   if (view.replaced.length > 0 && !skipsDead) return refuse(context, view.replaced);
-  const owners = view.owners.filter((owner) => !view.replaced.some(({ shardId }) => shardId === owner.shardId));
+  const owners = view.owners.filter(
+    (owner) => !view.replaced.some(({ shardId }) => shardId === owner.shardId),
+  );
   return askShards(context, {
     shards: owners.map((owner) => shardOf(node, owner)),
     commandFor: ({ id }) => {

@@ -37,7 +37,12 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.tagvals': 'index field',
 };
 
-function declare(name: string, [arity, flags, categories]: Facts, summary: string, run: CommandHandler): Command {
+function declare(
+  name: string,
+  [arity, flags, categories]: Facts,
+  summary: string,
+  run: CommandHandler,
+): Command {
   return {
     name,
     summary,
@@ -64,9 +69,13 @@ function change(name: string, facts: Facts, summary: string): Command[] {
     return OK;
   };
   const commands = [
-    declare(`FT.${name}`, facts, summary, (context, argv) => (hasShards(context) ? changeShards : runHere)(context, argv)),
+    declare(`FT.${name}`, facts, summary, (context, argv) =>
+      (hasShards(context) ? changeShards : runHere)(context, argv),
+    ),
     internal(`_FT.${name}`, facts, runHere),
-    internal(replicatedAs, facts, (context, argv) => (isDone(Indexes.of(context.node), argv) ? OK : runHere(context, argv))),
+    internal(replicatedAs, facts, (context, argv) =>
+      isDone(Indexes.of(context.node), argv) ? OK : runHere(context, argv),
+    ),
   ];
   return replicatedAs === `_FT.${name}` ? commands.slice(0, 2) : commands;
 }
@@ -95,7 +104,9 @@ function read(
 }
 
 function list({ node }: CommandContext, argv: Argv): Reply {
-  return argv.length > 2 ? wrongArity('FT._LIST') : new SetReply([...Indexes.of(node).byName.keys()].map(simple));
+  return argv.length > 2
+    ? wrongArity('FT._LIST')
+    : new SetReply([...Indexes.of(node).byName.keys()].map(simple));
 }
 
 function restore({ node }: CommandContext, [, ...definition]: Argv): Reply {
@@ -110,18 +121,44 @@ export function loadSearch(): ModuleCode {
   const commands = [
     ...change('CREATE', [-4, GROWS, []], 'Creates an index over hashes or JSON documents.'),
     ...change('ALTER', [-6, GROWS, []], 'Adds fields to an index.'),
-    ...change('DROPINDEX', [-2, ['write'], ['write', 'slow', 'dangerous']], 'Deletes an index, and optionally its keys.'),
+    ...change(
+      'DROPINDEX',
+      [-2, ['write'], ['write', 'slow', 'dangerous']],
+      'Deletes an index, and optionally its keys.',
+    ),
     ...change('ALIASADD', [-3, GROWS, []], 'Gives an index another name.'),
     ...change('ALIASUPDATE', [-3, GROWS, []], 'Points an alias at an index.'),
     ...change('ALIASDEL', [-2, ['write'], []], 'Deletes an alias.'),
-    ...read('SEARCH', [-3, ['readonly'], ['read']], 'Finds documents.', (context, argv) => new Search(context, argv)),
-    ...read('AGGREGATE', [-3, ['readonly'], ['read']], 'Groups, computes and sorts over the documents that a query finds.', (context, argv) => new Aggregate(context, argv)),
-    ...read('INFO', [-2, ['readonly'], []], 'Describes an index.', (context, argv) => new Info(context, argv)),
-    ...read('TAGVALS', [3, ['readonly'], ['read', 'slow', 'dangerous']], 'Lists the tags of a field.', tagValues),
+    ...read(
+      'SEARCH',
+      [-3, ['readonly'], ['read']],
+      'Finds documents.',
+      (context, argv) => new Search(context, argv),
+    ),
+    ...read(
+      'AGGREGATE',
+      [-3, ['readonly'], ['read']],
+      'Groups, computes and sorts over the documents that a query finds.',
+      (context, argv) => new Aggregate(context, argv),
+    ),
+    ...read(
+      'INFO',
+      [-2, ['readonly'], []],
+      'Describes an index.',
+      (context, argv) => new Info(context, argv),
+    ),
+    ...read(
+      'TAGVALS',
+      [3, ['readonly'], ['read', 'slow', 'dangerous']],
+      'Lists the tags of a field.',
+      tagValues,
+    ),
     declare('FT._LIST', [-1, ['readonly'], ['admin', 'slow']], 'Lists the indexes.', list),
     internal(DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
     ...REFUSED.split(' ').map((name) =>
-      declare(`FT.${name}`, [-1, ['readonly'], []], 'Refused: it needs a real server.', () => unsupported(`FT.${name}`)),
+      declare(`FT.${name}`, [-1, ['readonly'], []], 'Refused: it needs a real server.', () =>
+        unsupported(`FT.${name}`),
+      ),
     ),
   ];
   return { commands, types: [], argumentDocs: ARGUMENTS, definitions: DEFINITIONS };

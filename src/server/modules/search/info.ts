@@ -11,9 +11,15 @@ import { record, type ShardedRead, simple } from './replies.js';
 
 const COUNTS = ['documents', 'lastId', 'terms', 'records', 'failures', 'indexing', 'uses'] as const;
 
-type Part = readonly [counts: readonly number[], lastError: ByteString | null, lastErrorKey: ByteString | null];
+type Part = readonly [
+  counts: readonly number[],
+  lastError: ByteString | null,
+  lastErrorKey: ByteString | null,
+];
 
-const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(' ');
+const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(
+  ' ',
+);
 /** These describe Redis's own data structures, and are reported as 0. */
 const SIZES =
   'offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb total_index_memory_sz_mb geoshapes_sz_mb';
@@ -39,14 +45,24 @@ export class Info implements ShardedRead<Part> {
   readShard(): Part {
     const { documents, lastId, words, stems, records, failures, pendingScans, lastFailure } = this.#index;
     const uses = ++this.#index.uses;
-    const counts = [documents.size, lastId, words.size + stems.size, records, failures, Math.min(1, pendingScans), uses];
+    const counts = [
+      documents.size,
+      lastId,
+      words.size + stems.size,
+      records,
+      failures,
+      Math.min(1, pendingScans),
+      uses,
+    ];
     return [counts, lastFailure?.message ?? null, lastFailure?.key ?? null];
   }
 
   merge(parts: readonly Part[]): Reply {
     const { name, schema } = this.#index;
-    const each = (count: (typeof COUNTS)[number]): number[] => parts.map(([counts]) => counts[COUNTS.indexOf(count)]!);
-    const sum = (count: (typeof COUNTS)[number]): number => each(count).reduce((total, value) => total + value, 0);
+    const each = (count: (typeof COUNTS)[number]): number[] =>
+      parts.map(([counts]) => counts[COUNTS.indexOf(count)]!);
+    const sum = (count: (typeof COUNTS)[number]): number =>
+      each(count).reduce((total, value) => total + value, 0);
     const [, lastError, lastErrorKey] = parts.find((part) => part[1] !== null) ?? [];
     const fields = [...schema.fields.values()];
     return record({
@@ -79,7 +95,9 @@ export class Info implements ShardedRead<Part> {
         'last indexing error key': lastErrorKey ?? 'N/A',
         'background indexing status': simple('OK'),
       }),
-      'field statistics': fields.map(({ path, name }) => record({ identifier: simple(path), attribute: simple(name) })),
+      'field statistics': fields.map(({ path, name }) =>
+        record({ identifier: simple(path), attribute: simple(name) }),
+      ),
     });
   }
 
@@ -115,7 +133,10 @@ function describeSchema({ isJson, prefixes, filter, hasLanguage, defaultScore, s
   });
 }
 
-export function tagValues({ node }: CommandContext, argv: readonly ByteString[]): ShardedRead<readonly ByteString[]> {
+export function tagValues(
+  { node }: CommandContext,
+  argv: readonly ByteString[],
+): ShardedRead<readonly ByteString[]> {
   const index = Indexes.of(node).get(argv[1]!);
   const field = index.schema.fields.get(argv[2]!) ?? fail('SEARCH_ATTR_BAD No such field');
   if (field.type !== 'TAG') fail('SEARCH_ATTR_BAD Not a tag field');

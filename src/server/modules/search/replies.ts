@@ -3,12 +3,15 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { MapReply, type Reply, SimpleString } from '../../resp/reply.js';
 import { type Value, valueReply } from './values.js';
 
-export const simple = (text: ByteString): SimpleString => new SimpleString(text.replace(/\r/g, '\\r').replace(/\n/g, '\\n'));
+export const simple = (text: ByteString): SimpleString =>
+  new SimpleString(text.replace(/\r/g, '\\r').replace(/\n/g, '\\n'));
 
 /** A map whose keys are simple strings. */
 export function record(entries: Readonly<Record<string, Reply | undefined>>): MapReply {
   return new MapReply(
-    Object.entries(entries).flatMap(([name, value]): Reply[] => (value === undefined ? [] : [simple(name), value])),
+    Object.entries(entries).flatMap(([name, value]): Reply[] =>
+      value === undefined ? [] : [simple(name), value],
+    ),
   );
 }
 
@@ -19,7 +22,12 @@ export function fieldsReply(fields: Iterable<readonly [ByteString, Value]>): Map
 }
 
 /** For RESP3. @param isMerged the order of the keys in a cluster's FT.SEARCH. */
-export function resultsReply(total: number, results: Reply[], warnings: readonly string[], isMerged = false): Reply {
+export function resultsReply(
+  total: number,
+  results: Reply[],
+  warnings: readonly string[],
+  isMerged = false,
+): Reply {
   const [format, warning] = [simple('STRING'), [...new Set(warnings)].map(simple)];
   return isMerged
     ? record({ attributes: [], warning, total_results: total, format, results })

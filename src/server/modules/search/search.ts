@@ -32,6 +32,8 @@ export class Search implements ShardedRead<Part> {
   #sort: { readonly name: ByteString; readonly isDescending: boolean } | null = null;
   /** What to load, by the name that it gets. Null for everything. */
   #returned: Map<ByteString, ByteString> | null = null;
+  /** Every hit has its fields in the order in which the reply first has them. */
+  readonly #fieldOrder = new Map<ByteString, number>();
   readonly #flags = new Set<string>();
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
@@ -39,7 +41,11 @@ export class Search implements ShardedRead<Part> {
     this.#request = new Request(context.node, argv, (args, request) => this.#takeOption(args, request));
     const { index, query } = this.#request;
     const name = this.#sort?.name;
-    if (name !== undefined && !index.schema.fields.has(name) && !query.targets.some((target) => target.distanceName === name))
+    if (
+      name !== undefined &&
+      !index.schema.fields.has(name) &&
+      !query.targets.some((target) => target.distanceName === name)
+    )
       fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
   }
 
@@ -56,11 +62,20 @@ export class Search implements ShardedRead<Part> {
     const needed = isAlone || this.#request.query.nearest === null ? offset + count : ranked.length;
     const first = firstSorted(ranked, needed, (one, other) => {
       const byId = one.match.document.id - other.match.document.id;
-      return this.#compare(one.match.score, one.sortKey, other.match.score, other.sortKey) || (isDescending ? -byId : byId);
+      return (
+        this.#compare(one.match.score, one.sortKey, other.match.score, other.sortKey) ||
+        (isDescending ? -byId : byId)
+      );
     });
     const hits = first.map(({ match, sortKey }, rank): Hit => {
       const isShown = this.#hasContent && (!isAlone || rank >= offset);
-      return [match.document.key, match.score, sortKey, match.distance, isShown ? this.#load(found, match, sortKey) : null];
+      return [
+        match.document.key,
+        match.score,
+        sortKey,
+        match.distance,
+        isShown ? this.#load(found, match, sortKey) : null,
+      ];
     });
     return [ranked.length, hits, found.warnings];
   }
@@ -77,23 +92,55 @@ export class Search implements ShardedRead<Part> {
     if (!isAlone) hits.sort((one, other) => this.#compare(one[1], one[2], other[1], other[2]));
     const results = hits.slice(offset, offset + count).map((hit) => this.#describe(hit));
     if (this.#context.session.protocol === 2)
-      return [total, ...results.flatMap((result) => Object.values(result).filter((value) => value !== undefined))];
+      return [
+        total,
+        ...results.flatMap((result) => Object.values(result).filter((value) => value !== undefined)),
+      ];
     const maps = results.map((result) => record({ ...result, values: [] }));
-    return resultsReply(total, maps, parts.flatMap((part) => part[2]), !isAlone);
+    return resultsReply(
+      total,
+      maps,
+      parts.flatMap((part) => part[2]),
+      !isAlone,
+    );
   }
 
   #describe([id, score, sortKey, , fields]: Hit): Record<string, Reply | undefined> {
-    const key = typeof sortKey === 'number' ? `#${formatGeneral(sortKey, 17)}` : sortKey == null ? null : `$${asText(sortKey)}`;
+    const key =
+      typeof sortKey === 'number'
+        ? `#${formatGeneral(sortKey, 17)}`
+        : sortKey == null
+          ? null
+          : `$${asText(sortKey)}`;
     return {
       id,
       score: this.#flags.has('WITHSCORES') ? new DoubleReply(score) : undefined,
       sortkey: this.#flags.has('WITHSORTKEYS') ? key : undefined,
-      extra_attributes: this.#hasContent ? fields && fieldsReply(fields) : undefined,
+      extra_attributes: this.#hasContent ? fields && fieldsReply(this.#ordered(fields)) : undefined,
     };
   }
 
-  #compare(score: number, sortKey: Value | undefined, otherScore: number, otherKey: Value | undefined): number {
-    return this.#sort === null ? otherScore - score : compareSortKeys(sortKey, otherKey, this.#sort.isDescending);
+  #ordered(fields: Fields): Fields {
+    const order = this.#fieldOrder;
+    const distances = this.#request.query.targets.flatMap(({ distanceName }) => distanceName ?? []);
+    const known =
+      order.size > 0
+        ? []
+        : [...distances, ...(this.#sort ? [this.#sort.name] : []), ...(this.#returned?.keys() ?? [])];
+    for (const name of [...known, ...fields.map(([name]) => name)])
+      if (!order.has(name)) order.set(name, order.size);
+    return fields.toSorted(([one], [other]) => order.get(one)! - order.get(other)!);
+  }
+
+  #compare(
+    score: number,
+    sortKey: Value | undefined,
+    otherScore: number,
+    otherKey: Value | undefined,
+  ): number {
+    return this.#sort === null
+      ? otherScore - score
+      : compareSortKeys(sortKey, otherKey, this.#sort.isDescending);
   }
 
   #sortKeyOf(found: Found, match: Match): Value | undefined {
@@ -110,16 +157,17 @@ export class Search implements ShardedRead<Part> {
   #load(found: Found, match: Match, sortKey: Value | undefined): Fields | null {
     const { index } = this.#request;
     const source = sourceOf(this.#context.db.peek(match.document.key), index.schema.isJson);
-    if (source === null) return null;
-    const distances = new Map<ByteString, Value>(found.distancesOf(match));
     const returned = this.#returned;
-    const fields = new Map([...distances].filter(([name]) => returned === null || returned.get(name) === name));
-    if (returned === null) {
+    const isInIndex = (path: ByteString): boolean => index.schema.fields.get(path)?.flags.has('UNF') === true;
+    if (source === null && (returned === null || ![...returned.values()].every(isInIndex))) return null;
+    const distances = new Map<ByteString, Value>(found.distancesOf(match));
+    const fields = new Map(returned === null ? distances : []);
+    if (returned === null && source !== null) {
       if (this.#sort !== null && sortKey !== undefined) fields.set(this.#sort.name, sortKey);
-      for (const [name, value] of loadAll(source)) if (typeof fields.get(name) !== 'number') fields.set(name, value);
+      for (const [name, value] of loadAll(source)) if (!distances.has(name)) fields.set(name, value);
     }
     for (const [name, path] of returned ?? []) {
-      const value = distances.get(path) ?? index.load(source, path);
+      const value = distances.get(path) ?? index.valueOf(match.document, source, path);
       if (value !== undefined) fields.set(name, value);
     }
     return [...fields];
@@ -127,10 +175,12 @@ export class Search implements ShardedRead<Part> {
 
   #takeOption(args: Arguments, request: Request): boolean {
     const { word } = args;
-    if (args.accept('NOCONTENT') || args.accept('WITHSCORES') || args.accept('WITHSORTKEYS')) this.#flags.add(word);
+    if (args.accept('NOCONTENT') || args.accept('WITHSCORES') || args.accept('WITHSORTKEYS'))
+      this.#flags.add(word);
     else if (args.accept('LIMIT')) this.#page = takePage(args, request.config['search-max-search-results']);
     else if (args.accept('RETURN')) this.#takeReturned(new Arguments(args.list(word)));
-    else if (args.accept('FILTER') || args.accept('GEOFILTER')) request.filters.push(takeFilter(word, args, request));
+    else if (args.accept('FILTER') || args.accept('GEOFILTER'))
+      request.filters.push(takeFilter(word, args, request));
     else if (args.accept('SORTBY')) {
       if (this.#sort !== null) badArguments('Multiple SORTBY steps are not allowed');
       const name = args.next() ?? badArguments('Bad SORTBY arguments');
@@ -145,7 +195,9 @@ export class Search implements ShardedRead<Part> {
       const path = list.next()!;
       const hasAlias = list.accept('AS');
       if (hasAlias && list.word === 'AS') badArguments('Alias for RETURN cannot be `AS`');
-      const name = hasAlias ? (list.next() ?? badArguments('RETURN path AS name - must be accompanied with NAME')) : path;
+      const name = hasAlias
+        ? (list.next() ?? badArguments('RETURN path AS name - must be accompanied with NAME'))
+        : path;
       if (!this.#returned.has(name)) this.#returned.set(name, path);
     }
   }
@@ -157,7 +209,12 @@ function takeFilter(option: string, args: Arguments, { index }: Request): QueryN
   if (args.remaining < (isGeo ? 5 : 3)) badArguments(`${option} requires ${isGeo ? 5 : 3} arguments`);
   const field = index.schema.fields.get(args.next()!);
   if (isGeo) {
-    const circle = circleOf(args.number('<lon>'), args.number('<lat>'), args.number('<radius>'), args.next()!);
+    const circle = circleOf(
+      args.number('<lon>'),
+      args.number('<lat>'),
+      args.number('<radius>'),
+      args.next()!,
+    );
     return field?.type === 'GEO' ? { kind: 'circle', field, circle } : { kind: 'nothing' };
   }
   const [low, high] = [args.next()!, args.next()!];

@@ -9,7 +9,9 @@ export type Value = ByteString | number | null | readonly Value[];
 
 export function formatNumber(value: number): ByteString {
   if (Number.isSafeInteger(value)) return String(value);
-  return Number.isInteger(value) && Math.abs(value) < 2 ** 63 ? String(BigInt(value)) : formatGeneral(value, 12);
+  return Number.isInteger(value) && Math.abs(value) < 2 ** 63
+    ? String(BigInt(value))
+    : formatGeneral(value, 12);
 }
 
 export function asNumber(value: Value | undefined): number | null {
@@ -40,8 +42,13 @@ export function compareValues(one: Value, other: Value): number {
 }
 
 /** Missing values come last in both directions. */
-export function compareSortKeys(one: Value | undefined, other: Value | undefined, isDescending: boolean): number {
-  if (one === undefined || other === undefined) return Number(one === undefined) - Number(other === undefined);
+export function compareSortKeys(
+  one: Value | undefined,
+  other: Value | undefined,
+  isDescending: boolean,
+): number {
+  if (one === undefined || other === undefined)
+    return Number(one === undefined) - Number(other === undefined);
   return isDescending ? compareValues(other, one) : compareValues(one, other);
 }
 

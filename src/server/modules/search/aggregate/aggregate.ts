@@ -30,25 +30,33 @@ export class Aggregate implements ShardedRead<Part> {
       return true;
     });
     const { index, query, timeoutMs } = this.#request;
-    const given = [...query.targets.flatMap(({ distanceName }) => distanceName ?? []), ...(this.#addsScores ? ['__score'] : [])];
+    const given = [
+      ...query.targets.flatMap(({ distanceName }) => distanceName ?? []),
+      ...(this.#addsScores ? ['__score'] : []),
+    ];
     this.#pipeline = new Pipeline(steps, index.schema, given, context.node.random);
     this.timeout = { ms: timeoutMs, reply: () => this.#reply(0, [], ['Timeout limit was reached']) };
   }
 
   readShard(): Part {
     const found = find(this.#context, this.#request);
-    if (this.#request.query.nearest === null) found.matches.sort((one, other) => one.document.id - other.document.id);
+    if (this.#request.query.nearest === null)
+      found.matches.sort((one, other) => one.document.id - other.document.id);
     return [found.matches.map((match) => [match.distance, [...this.#load(found, match)]]), found.warnings];
   }
 
   merge(parts: readonly Part[]): Reply {
     const { nearest } = this.#request.query;
     const all = parts.flatMap(([rows]) => rows);
-    const kept = nearest === null ? all : firstSorted(all, nearest.count, ([one], [other]) => compareDistances(one, other));
+    const kept =
+      nearest === null
+        ? all
+        : firstSorted(all, nearest.count, ([one], [other]) => compareDistances(one, other));
     const warnings = parts.flatMap((part) => part[1]);
     const results: Reply[] = [];
     try {
-      for (const fields of this.#pipeline.run(kept.map((row) => new Map(row[1])))) results.push(fieldsReply(fields));
+      for (const fields of this.#pipeline.run(kept.map((row) => new Map(row[1]))))
+        results.push(fieldsReply(fields));
     } catch (error) {
       if (!(error instanceof SearchError) || results.length === 0) throw error;
       warnings.push(error.message);
@@ -58,7 +66,11 @@ export class Aggregate implements ShardedRead<Part> {
 
   #reply(total: number, rows: readonly Reply[], warnings: readonly string[]): Reply {
     if (this.#context.session.protocol === 2) return [total, ...rows];
-    return resultsReply(total, rows.map((row) => record({ extra_attributes: row, values: [] })), warnings);
+    return resultsReply(
+      total,
+      rows.map((row) => record({ extra_attributes: row, values: [] })),
+      warnings,
+    );
   }
 
   #load(found: Found, match: Match): Row {
@@ -70,10 +82,9 @@ export class Aggregate implements ShardedRead<Part> {
     const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
     if (loadsAll && source !== null) for (const [name, value] of loadAll(source)) row.set(name, value);
     for (const [name, path] of columns) {
-      const field = index.schema.fields.get(path);
       let value: Value | undefined = document.key;
-      if (field?.flags.has('SORTABLE') && !loadsAll) value = document.values.get(field)?.sortKey;
-      else if (path !== '__key') value = source === null ? undefined : index.load(source, path);
+      if (path === null) value = document.values.get(index.schema.fields.get(name)!)?.sortKey;
+      else if (path !== '__key') value = index.valueOf(document, source, path);
       if (value !== undefined) row.set(name, value);
     }
     return row;

@@ -3,7 +3,14 @@
  * https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/aggregations/
  */
 import type { ByteString } from '../../../resp/byte-string.js';
-import { fail, MAX_DEPTH, MAX_EXPRESSION_TOKENS, MAX_QUERY_BYTES, overLimit, unsupported } from '../errors.js';
+import {
+  fail,
+  MAX_DEPTH,
+  MAX_EXPRESSION_TOKENS,
+  MAX_QUERY_BYTES,
+  overLimit,
+  unsupported,
+} from '../errors.js';
 import { unescaped } from '../indexing/words.js';
 import { asNumber, compareValues, type Value } from '../values.js';
 import { FUNCTIONS, isTrue } from './functions.js';
@@ -52,7 +59,10 @@ function numberOf(value: Value): number {
 }
 
 function compare(left: Value, right: Value): number {
-  const isMixed = typeof left === 'number' ? typeof right === 'string' : typeof left === 'string' && typeof right === 'number';
+  const isMixed =
+    typeof left === 'number'
+      ? typeof right === 'string'
+      : typeof left === 'string' && typeof right === 'number';
   if (isMixed && (asNumber(left) === null || asNumber(right) === null)) return Number.NaN;
   return compareValues(left, right);
 }

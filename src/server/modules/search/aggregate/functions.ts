@@ -1,10 +1,9 @@
 /** The functions of expressions. Times are Unix seconds, in UTC. */
-import { type ByteString, fromByteString, toByteString } from '../../../resp/byte-string.js';
+import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import { distanceBetween } from '../../../structures/geo-search.js';
 import type { Position } from '../../../structures/geohash.js';
 import { badArguments, MAX_STRING_BYTES, overLimit, unsupported } from '../errors.js';
 import { positionIn } from '../indexing/document.js';
-import { lowerCase } from '../indexing/words.js';
 import { asNumber, asText, type Value } from '../values.js';
 
 type Run = (...values: Value[]) => Value;
@@ -13,14 +12,18 @@ type Declaration = readonly [minArguments: number, maxArguments: number, run: Ru
 const DAY_S = 86_400;
 const MAX_TIME_S = 8e12;
 const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');
-const MONTHS = 'January February March April May June July August September October November December'.split(' ');
+const MONTHS = 'January February March April May June July August September October November December'.split(
+  ' ',
+);
 
 export function isTrue(value: Value): boolean {
   return typeof value === 'number' ? value !== 0 : value !== null && value.length > 0;
 }
 
 function textIn(name: string, value: Value | undefined): ByteString {
-  return typeof value === 'string' ? value : badArguments(`Invalid type for an argument of function '${name}': expected a string`);
+  return typeof value === 'string'
+    ? value
+    : badArguments(`Invalid type for an argument of function '${name}': expected a string`);
 }
 
 function ofNumber(run: (value: number) => number): Declaration {
@@ -78,10 +81,17 @@ function formatTime(date: Date, format: ByteString): ByteString {
     Z: 'GMT',
     '%': '%',
   };
-  const composites: Readonly<Record<string, string>> = { F: '%Y-%m-%d', T: '%H:%M:%S', D: '%m/%d/%y', R: '%H:%M' };
+  const composites: Readonly<Record<string, string>> = {
+    F: '%Y-%m-%d',
+    T: '%H:%M:%S',
+    D: '%m/%d/%y',
+    R: '%H:%M',
+  };
   return format.replace(/%(.)/gs, (all, letter: string) => {
     const composite = composites[letter];
-    return composite === undefined ? String(parts[letter] ?? unsupported(`timefmt() with ${all}`)) : formatTime(date, composite);
+    return composite === undefined
+      ? String(parts[letter] ?? unsupported(`timefmt() with ${all}`))
+      : formatTime(date, composite);
   });
 }
 
@@ -91,7 +101,9 @@ function timefmt(time: Value, format: Value = '%FT%TZ'): Value {
 }
 
 function limited(text: ByteString): ByteString {
-  return text.length > MAX_STRING_BYTES ? overLimit('The length of a computed string', MAX_STRING_BYTES) : text;
+  return text.length > MAX_STRING_BYTES
+    ? overLimit('The length of a computed string', MAX_STRING_BYTES)
+    : text;
 }
 
 function format(template: Value, ...values: Value[]): Value {
@@ -116,7 +128,11 @@ function substr(value: Value, from: Value, count: Value): Value {
 }
 
 function split(value: Value, separators: Value = ',', stripped: Value = ' '): Value {
-  const [text, cuts, blanks] = [value, separators, stripped].map((part) => textIn('split', part)) as [string, string, string];
+  const [text, cuts, blanks] = [value, separators, stripped].map((part) => textIn('split', part)) as [
+    string,
+    string,
+    string,
+  ];
   const parts: ByteString[] = [];
   for (let at = 0, start = 0; at <= text.length; at++) {
     if (at < text.length && !cuts.includes(text[at]!)) continue;
@@ -160,16 +176,24 @@ export const FUNCTIONS = new Map<string, Declaration>(
     log: ofNumber(Math.log),
     log2: ofNumber(Math.log2),
     sqrt: ofNumber(Math.sqrt),
-    lower: ofText(lowerCase),
-    upper: ofText((text) => toByteString(fromByteString(text).toUpperCase())),
+    lower: ofText(toLowerAscii),
+    upper: ofText(toUpperAscii),
     strlen: [1, 1, (value) => textIn('strlen', value).length],
-    startswith: [2, 2, (value, start) => Number(textIn('startswith', value).startsWith(textIn('startswith', start)))],
+    startswith: [
+      2,
+      2,
+      (value, start) => Number(textIn('startswith', value).startsWith(textIn('startswith', start))),
+    ],
     contains: [2, 2, contains],
     substr: [3, 3, substr],
     format: [1, 65_535, format],
     split: [1, 3, split],
     to_str: [1, 1, asText],
-    to_number: [1, 1, (value) => asNumber(value) ?? badArguments(`to_number: cannot convert string '${asText(value)}'`)],
+    to_number: [
+      1,
+      1,
+      (value) => asNumber(value) ?? badArguments(`to_number: cannot convert string '${asText(value)}'`),
+    ],
     exists: [1, 1, (value) => Number(value !== null)],
     case: [3, 3, (condition, then, otherwise) => (isTrue(condition) ? then : otherwise)],
     geodistance: [2, 4, geodistance],

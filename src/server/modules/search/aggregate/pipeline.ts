@@ -17,8 +17,8 @@ const DEFAULT_SORTED_ROWS = 10;
 const MAX_GROUPS_PER_ROW = 100_000;
 
 export class Pipeline {
-  /** The paths to load from each document, by the names that they get. */
-  readonly columns = new Map<ByteString, ByteString>();
+  /** The paths to load from each document, by the names that they get. Null for the value that a SORTABLE field has in the index. */
+  readonly columns = new Map<ByteString, ByteString | null>();
   loadsAll = false;
   /** The leading count of the reply: the rows or groups so far that no FILTER has removed. */
   total = 0;
@@ -52,7 +52,7 @@ export class Pipeline {
     }
   }
 
-  #load(name: ByteString, path: ByteString): void {
+  #load(name: ByteString, path: ByteString | null): void {
     if (this.#names.has(name)) return;
     this.#names.add(name);
     this.columns.set(name, path);
@@ -64,7 +64,7 @@ export class Pipeline {
     const field = this.#schema.fields.get(name);
     const canLoad = this.loadsAll || (field !== undefined && (loadsAnyField || field.flags.has('SORTABLE')));
     if (this.#isGrouped || !canLoad) return false;
-    this.#load(name, name);
+    this.#load(name, field?.flags.has('SORTABLE') && !this.loadsAll ? null : name);
     return true;
   }
 
@@ -102,7 +102,8 @@ export class Pipeline {
   #arrange({ keys, page }: StepOf<'arrange'>): void {
     const { offset, count } = page ?? { offset: 0, count: DEFAULT_SORTED_ROWS };
     for (const { name } of keys ?? [])
-      if (!this.#provides(name, true)) fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
+      if (!this.#provides(name, true))
+        fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
     const compare = ([place, row]: [number, Row], [otherPlace, other]: [number, Row]): number => {
       for (const { name, isDescending } of keys!) {
         const order = compareSortKeys(row.get(name), other.get(name), isDescending);
@@ -113,7 +114,10 @@ export class Pipeline {
     this.#stages.push(function* (input) {
       // LIMIT 0 0 asks for the count, so all rows have to pass the steps before it.
       const rows = keys === null && count > 0 ? input : [...input];
-      const sorted = keys === null ? rows : firstSorted((rows as Row[]).entries(), offset + count, compare).map(([, row]) => row);
+      const sorted =
+        keys === null
+          ? rows
+          : firstSorted((rows as Row[]).entries(), offset + count, compare).map(([, row]) => row);
       let seen = 0;
       for (const row of count === 0 ? [] : sorted) {
         if (++seen > offset) yield row;
@@ -123,9 +127,12 @@ export class Pipeline {
   }
 
   #group({ names, reductions }: StepOf<'group'>, random: Random): void {
-    for (const name of names) if (!this.#provides(name, true)) fail(`SEARCH_PROP_NOT_FOUND No such property \`${name}\``);
+    for (const name of names)
+      if (!this.#provides(name, true)) fail(`SEARCH_PROP_NOT_FOUND No such property \`${name}\``);
     const use = (property: ByteString): ByteString => this.#require(withoutAt(property), true);
-    const reducers = reductions.map(({ name, reducer, args }) => [name, reducerOf(reducer, args, use, random)] as const);
+    const reducers = reductions.map(
+      ({ name, reducer, args }) => [name, reducerOf(reducer, args, use, random)] as const,
+    );
     this.#names = new Set();
     for (const name of [...names, ...reductions.map((reduction) => reduction.name)]) {
       if (this.#names.has(name)) fail(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
@@ -157,8 +164,10 @@ function groupKeysOf(row: Row, names: readonly ByteString[]): Value[][] {
   let keys: Value[][] = [[]];
   for (const name of names) {
     const value = row.get(name) ?? null;
-    const elements = typeof value !== 'object' || value === null ? [value] : value.length === 0 ? [null] : value;
-    if (keys.length * elements.length > MAX_GROUPS_PER_ROW) overLimit('The number of groups of one row', MAX_GROUPS_PER_ROW);
+    const elements =
+      typeof value !== 'object' || value === null ? [value] : value.length === 0 ? [null] : value;
+    if (keys.length * elements.length > MAX_GROUPS_PER_ROW)
+      overLimit('The number of groups of one row', MAX_GROUPS_PER_ROW);
     keys = keys.flatMap((key) => elements.map((element) => [...key, element]));
   }
   return keys;

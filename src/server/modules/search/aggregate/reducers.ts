@@ -61,9 +61,12 @@ export function reducerOf(
     return list.length === 0 ? (rows) => rows.length : fail('SEARCH_ATTR_BAD Count accepts 0 values only');
   const args = new Arguments(list);
   const property = use(args.next() ?? badArguments(`Missing arguments for ${name}`));
-  const reduce = name === 'FIRST_VALUE' ? firstValue(property, args, use) : ofProperty(name, property, args, random);
+  const reduce =
+    name === 'FIRST_VALUE' ? firstValue(property, args, use) : ofProperty(name, property, args, random);
   if (args.remaining > 0)
-    fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${list[args.position]}\` at position ${args.position} for ${name}`);
+    fail(
+      `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${list[args.position]}\` at position ${args.position} for ${name}`,
+    );
   return reduce;
 }
 
@@ -75,13 +78,21 @@ function ofProperty(name: string, property: ByteString, args: Arguments, random:
     if (size > MAX_SAMPLE) badArguments('Sample size too large');
     return (rows) => {
       const values = valuesOf(rows);
-      return Array.from({ length: Math.min(size, values.length) }, () => values.splice(random.below(values.length), 1)[0]!);
+      return Array.from(
+        { length: Math.min(size, values.length) },
+        () => values.splice(random.below(values.length), 1)[0]!,
+      );
     };
   }
   const ofValues = OF_VALUES.get(name);
   if (ofValues !== undefined) return (rows) => ofValues(valuesOf(rows));
   const ofNumbers = OF_NUMBERS.get(name) ?? quantile(args);
-  return (rows) => ofNumbers(valuesOf(rows).flat().flatMap((value) => asNumber(value) ?? []));
+  return (rows) =>
+    ofNumbers(
+      valuesOf(rows)
+        .flat()
+        .flatMap((value) => asNumber(value) ?? []),
+    );
 }
 
 function quantile(args: Arguments): (numbers: readonly number[]) => number {
@@ -90,14 +101,21 @@ function quantile(args: Arguments): (numbers: readonly number[]) => number {
   // The resolution of Redis's estimate. This one is exact.
   if (args.remaining > 0) args.integer('<resolution>', 1);
   return (numbers) =>
-    numbers.toSorted((one, other) => one - other)[Math.max(0, Math.ceil(part * numbers.length) - 1)] ?? Number.NaN;
+    numbers.toSorted((one, other) => one - other)[Math.max(0, Math.ceil(part * numbers.length) - 1)] ??
+    Number.NaN;
 }
 
-function firstValue(property: ByteString, args: Arguments, use: (property: ByteString) => ByteString): Reduce {
+function firstValue(
+  property: ByteString,
+  args: Arguments,
+  use: (property: ByteString) => ByteString,
+): Reduce {
   if (!args.accept('BY')) return (rows) => rows[0]?.get(property) ?? null;
   const by = use(args.text('BY'));
   const isDescending = !args.accept('ASC') && args.accept('DESC');
   const keyOf = (row: Properties): Value | undefined => row.get(by) ?? undefined;
   return (rows) =>
-    rows.reduce((best, row) => (compareSortKeys(keyOf(row), keyOf(best), isDescending) < 0 ? row : best)).get(property) ?? null;
+    rows
+      .reduce((best, row) => (compareSortKeys(keyOf(row), keyOf(best), isDescending) < 0 ? row : best))
+      .get(property) ?? null;
 }

@@ -16,11 +16,18 @@ export interface Reduction {
 }
 
 export type Step =
-  | { readonly kind: 'load'; readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[] }
+  | {
+      readonly kind: 'load';
+      readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[];
+    }
   | { readonly kind: 'load-all' }
   | { readonly kind: 'apply'; readonly text: ByteString; readonly name: ByteString }
   | { readonly kind: 'filter'; readonly text: ByteString }
-  | { readonly kind: 'group'; readonly names: readonly ByteString[]; readonly reductions: readonly Reduction[] }
+  | {
+      readonly kind: 'group';
+      readonly names: readonly ByteString[];
+      readonly reductions: readonly Reduction[];
+    }
   | { readonly kind: 'arrange'; keys: readonly SortKey[] | null; page: Page | null };
 
 const MAX_SORT_KEYS = 8;
@@ -42,7 +49,8 @@ export function takeStep(args: Arguments, steps: Step[]): boolean {
     arrangementOf(steps).page = takePage(args, MAX_RESULTS);
   } else if (args.accept('SORTBY')) {
     const step = arrangementOf(steps);
-    if (step.keys !== null) badArguments('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
+    if (step.keys !== null)
+      badArguments('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
     step.keys = sortKeysIn(args.list('SORTBY'));
     if (args.accept('MAX')) {
       const count = integerIn(args.next()) ?? -1;
@@ -64,7 +72,8 @@ function sortKeysIn(list: readonly ByteString[]): SortKey[] {
   for (const item of list) {
     const [word, last] = [toUpperAscii(item), keys.at(-1)];
     if (item.startsWith('@')) keys.push({ name: item.slice(1), isDescending: false });
-    else if (word !== 'ASC' && word !== 'DESC') badArguments(`MISSING ASC or DESC after sort field (${item})`);
+    else if (word !== 'ASC' && word !== 'DESC')
+      badArguments(`MISSING ASC or DESC after sort field (${item})`);
     else if (last !== undefined) last.isDescending = word === 'DESC';
   }
   if (keys.length > MAX_SORT_KEYS) badArguments(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
@@ -73,12 +82,15 @@ function sortKeysIn(list: readonly ByteString[]): SortKey[] {
 
 function takeLoad(args: Arguments): Step {
   if (args.accept('*')) return { kind: 'load-all' };
-  if (args.remaining > 0 && integerIn(args.word) === null) badValue('LOAD', 'Expected number of fields or `*`');
+  if (args.remaining > 0 && integerIn(args.word) === null)
+    badValue('LOAD', 'Expected number of fields or `*`');
   const list = new Arguments(args.list('LOAD'));
   const fields = [];
   while (list.remaining > 0) {
     const path = withoutAt(list.next()!);
-    const name = list.accept('AS') ? (list.next() ?? badArguments('LOAD path AS name - must be accompanied with NAME')) : path;
+    const name = list.accept('AS')
+      ? (list.next() ?? badArguments('LOAD path AS name - must be accompanied with NAME'))
+      : path;
     fields.push({ path, name });
   }
   return { kind: 'load', fields };
@@ -88,14 +100,17 @@ function takeGroup(args: Arguments): Step {
   const names: ByteString[] = [];
   for (let left = args.integer('GROUPBY'); left > 0; left--) {
     const name = args.text('GROUPBY');
-    if (!name.startsWith('@')) badValue('GROUPBY', `Unknown property \`${name}\`. Did you mean \`@${name}\`?`);
+    if (!name.startsWith('@'))
+      badValue('GROUPBY', `Unknown property \`${name}\`. Did you mean \`@${name}\`?`);
     names.push(name.slice(1));
   }
   const reductions: Reduction[] = [];
   while (args.accept('REDUCE')) {
     const reducer = args.text('REDUCE');
     const list = args.list(reducer);
-    const name = args.accept('AS') ? args.text('AS') : toLowerAscii(`__generated_alias${reducer}${list.map(withoutAt)}`);
+    const name = args.accept('AS')
+      ? args.text('AS')
+      : toLowerAscii(`__generated_alias${reducer}${list.map(withoutAt)}`);
     reductions.push({ reducer, args: list, name });
   }
   return { kind: 'group', names, reductions };

@@ -1,7 +1,12 @@
 /** What an index takes from one key. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
-import { LATITUDE_LIMIT, LONGITUDE_LIMIT, type Position, positionToScore } from '../../../structures/geohash.js';
+import {
+  LATITUDE_LIMIT,
+  LONGITUDE_LIMIT,
+  type Position,
+  positionToScore,
+} from '../../../structures/geohash.js';
 import { isArray, isNumber, isObject, isString, type Json } from '../../json/tree.js';
 import { fail } from '../errors.js';
 import { asNumber, type Value } from '../values.js';
@@ -23,6 +28,8 @@ export interface FieldValues {
   readonly items: readonly (ByteString | number | Vector)[];
   /** Set for SORTABLE fields. */
   readonly sortKey: Value | undefined;
+  /** What RETURN gives, for fields with UNF. */
+  readonly stored: Value | undefined;
 }
 
 export interface Document {
@@ -58,15 +65,28 @@ export function readDocument(schema: Schema, key: ByteString, source: Source): D
   };
   let position = 0;
   for (const field of schema.fields.values()) {
-    const inputs = source.type === 'hash' ? hashInputs(field, source.get(field.path)) : jsonInputs(field, matchesOf(source, field.path));
+    const inputs =
+      source.type === 'hash'
+        ? hashInputs(field, source.get(field.path))
+        : jsonInputs(field, matchesOf(source, field.path));
     if (inputs === null) continue;
     const isIndexed = !field.flags.has('NOINDEX');
     if (field.type === 'TEXT' && isIndexed) {
       for (const [index, text] of inputs.entries())
-        position = addText(document, schema, field, text as ByteString, position + (index > 0 ? POSITION_GAP - 1 : 0));
+        position = addText(
+          document,
+          schema,
+          field,
+          text as ByteString,
+          position + (index > 0 ? POSITION_GAP - 1 : 0),
+        );
     }
     const items = isIndexed ? itemsOf(field, inputs) : [];
-    document.values.set(field, { items, sortKey: field.flags.has('SORTABLE') ? sortKeyOf(field, inputs[0]) : undefined });
+    document.values.set(field, {
+      items,
+      sortKey: field.flags.has('SORTABLE') ? sortKeyOf(field, inputs[0]) : undefined,
+      stored: field.flags.has('UNF') ? loadValue(source, field.path, field.type === 'NUMERIC') : undefined,
+    });
   }
   return document;
 }
@@ -83,7 +103,11 @@ function itemsOf(field: Field, inputs: readonly Input[]): readonly Input[] {
   if (field.type === 'VECTOR') return inputs;
   if (field.type === 'NUMERIC') return inputs.length === 1 ? inputs : [...new Set(inputs)];
   const texts = inputs as readonly ByteString[];
-  return [...new Set<Input>(field.type === 'GEO' ? texts.map(geohashOf) : texts.flatMap((text) => tagsOf(field, text)))];
+  return [
+    ...new Set<Input>(
+      field.type === 'GEO' ? texts.map(geohashOf) : texts.flatMap((text) => tagsOf(field, text)),
+    ),
+  ];
 }
 
 function hashInputs({ type, vector, flags }: Field, text: ByteString | undefined): Input[] | null {
@@ -99,7 +123,7 @@ function hashInputs({ type, vector, flags }: Field, text: ByteString | undefined
   return [vectorOf(vector, text)];
 }
 
-function jsonInputs({ type, vector }: Field, matches: readonly Json[]): Input[] | null {
+function jsonInputs({ type, vector, flags }: Field, matches: readonly Json[]): Input[] | null {
   const [first] = matches;
   if (first === undefined) return null;
   if (matches.length === 1 && !isArray(first)) return first === null ? [] : [jsonScalar(type, first)];
@@ -108,16 +132,24 @@ function jsonInputs({ type, vector }: Field, matches: readonly Json[]): Input[] 
     const lists = elements.some(isArray) ? elements.filter(isArray).map(({ items }) => items) : [elements];
     return lists.map((list) => jsonVector(vector, list));
   }
+  if (elements.length === 0 && flags.has('SORTABLE'))
+    fail('SEARCH_VALUE_BAD A SORTABLE field cannot be an empty array');
   const present = elements.filter((element) => element !== null);
   if (type === 'NUMERIC')
-    return present.every(isNumber) ? present.map(Number) : fail('SEARCH_VALUE_BAD NUMERIC fields can only contain numeric or nulls');
-  return present.every(isString) ? present : fail('SEARCH_VALUE_BAD TEXT/TAG fields can only contain strings or nulls');
+    return present.every(isNumber)
+      ? present.map(Number)
+      : fail('SEARCH_VALUE_BAD NUMERIC fields can only contain numeric or nulls');
+  return present.every(isString)
+    ? present
+    : fail('SEARCH_VALUE_BAD TEXT/TAG fields can only contain strings or nulls');
 }
 
 function jsonScalar(type: Field['type'], value: Json): Input {
   if (isObject(value)) return fail(`${JSON_TYPE} Object type can represent only GEOMETRY fields`);
   if (isNumber(value))
-    return type === 'NUMERIC' ? Number(value) : fail(`${JSON_TYPE} Numeric type can represent only NUMERIC field`);
+    return type === 'NUMERIC'
+      ? Number(value)
+      : fail(`${JSON_TYPE} Numeric type can represent only NUMERIC field`);
   if (!isString(value))
     return type === 'TAG' ? String(value) : fail(`${JSON_TYPE} Boolean type can be represent only TAG field`);
   if (type === 'NUMERIC' || type === 'VECTOR')
@@ -127,7 +159,9 @@ function jsonScalar(type: Field['type'], value: Json): Input {
 
 function jsonVector(options: VectorOptions, elements: readonly Json[]): Vector {
   if (elements.length !== options.dimensions)
-    fail(`SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${options.dimensions}, got ${elements.length}`);
+    fail(
+      `SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${options.dimensions}, got ${elements.length}`,
+    );
   const wrong = elements.findIndex((element) => !isNumber(element));
   if (wrong >= 0) fail(`SEARCH_VALUE_BAD Invalid vector element at index ${wrong}`);
   return vectorOf(options, elements.map(Number));
@@ -161,22 +195,30 @@ export function isOnMap({ longitude, latitude }: Position): boolean {
 function geohashOf(text: ByteString): number {
   const position = positionIn(text) ?? fail('SEARCH_PARSE_ARGS Invalid geo string');
   if (!isOnMap(position))
-    fail(`SEARCH_VALUE_BAD Invalid geo coordinates: ${position.longitude.toFixed(6)}, ${position.latitude.toFixed(6)}`);
+    fail(
+      `SEARCH_VALUE_BAD Invalid geo coordinates: ${position.longitude.toFixed(6)}, ${position.latitude.toFixed(6)}`,
+    );
   return Number(positionToScore(position));
 }
 
 /** @returns the position of the last word. */
-function addText(document: Document, { stopWords }: Schema, field: Field, text: ByteString, after: number): number {
+function addText(
+  document: Document,
+  { stopWords }: Schema,
+  field: Field,
+  text: ByteString,
+  after: number,
+): number {
   const weight = Math.max(1, Math.floor(field.weight));
   const isStemmed = !field.flags.has('NOSTEM');
   let position = after;
-  const add = (terms: Map<ByteString, Occurrences>, term: ByteString): void => {
+  const add = (terms: Map<ByteString, Occurrences>, term: ByteString, frequency: number): void => {
     const known = terms.get(term);
     if (known === undefined) {
-      terms.set(term, { frequency: weight, fields: [field], positions: [position] });
+      terms.set(term, { frequency, fields: [field], positions: [position] });
       return;
     }
-    known.frequency += weight;
+    known.frequency += frequency;
     known.positions.push(position);
     if (known.fields.at(-1) !== field) known.fields.push(field);
   };
@@ -184,9 +226,9 @@ function addText(document: Document, { stopWords }: Schema, field: Field, text: 
     if (stopWords.has(word)) continue;
     position++;
     document.length += weight;
-    add(document.words, word);
+    add(document.words, word, weight);
     const stem = isStemmed && word.length >= MIN_STEMMED_BYTES ? stemOf(word) : word;
-    if (stem !== word) add(document.stems, stem);
+    if (stem !== word) add(document.stems, stem, 1);
   }
   return position;
 }

@@ -5,6 +5,7 @@ import type { KeyspaceObserver } from '../../../keyspace/host.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { noSuchIndex } from '../errors.js';
 import type { SearchIndex } from './search-index.js';
+import { sourceOf } from './source.js';
 
 /** Virtual time until the keys that exist at FT.CREATE or FT.ALTER are indexed. */
 const SCAN_MS = 1;
@@ -44,8 +45,10 @@ export class Indexes implements ModulePart, KeyspaceObserver {
     const run = (): void => {
       index.pendingScans--;
       if (this.byName.get(index.name) !== index) return;
-      for (const [key, value] of database.entries())
-        if (index.covers(key) && (index.documentOf(key)?.id ?? 0) <= lastId) index.update(key, value);
+      for (const [key, value] of database.entries()) {
+        const isDue = index.covers(key) && (index.documentOf(key)?.id ?? 0) <= lastId;
+        if (isDue && sourceOf(value, index.schema.isJson) !== null) index.update(key, value);
+      }
     };
     index.pendingScans++;
     if (isImmediate) run();

@@ -51,21 +51,18 @@ export function parseSchema(argv: readonly ByteString[]): Schema {
     flags: new Set(),
     fields: new Map(),
   };
-  // Redis checks these values after it has found the schema.
-  const texts = new Map<string, ByteString>();
   while (!args.accept('SCHEMA')) {
     const { word } = args;
     const option = args.next() ?? badArguments('No schema found');
     if (['ON', 'FILTER', 'LANGUAGE', 'SCORE', 'SCORE_FIELD', 'INDEXALL'].includes(word))
-      texts.set(word, args.text(word));
+      applyOption(schema, word, args.text(word));
     else if (word === 'PREFIX') schema.prefixes = args.list(word);
-    else if (word === 'STOPWORDS') schema.stopWords = new Set(args.list(word).map(lowerCase));
+    else if (word === 'STOPWORDS') schema.stopWords = new Set(args.notEmpty(word).list(word).map(lowerCase));
     else if (INDEX_FLAGS.includes(word)) schema.flags.add(word);
     else if (REFUSED_OPTIONS.includes(word)) unsupported(`FT.CREATE ${word}`);
     else fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\``);
   }
   if (schema.prefixes.length === 0) schema.prefixes = [''];
-  for (const [option, text] of texts) applyOption(schema, option, text);
   if (args.remaining === 0) badArguments('Fields arguments are missing');
   for (const field of parseFields(args, schema)) schema.fields.set(field.name, field);
   return schema;
@@ -99,7 +96,8 @@ export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[
     const name = args.accept('AS') ? (args.next() ?? badArguments('AS requires an argument')) : path;
     if (all.has(name)) fail(`SEARCH_QUERY_BAD Duplicate field in schema - ${name}`);
     all.set(name, parseField(args, path, name, isJson));
-    if (isJson && jsonPathOf(path) === null) badArguments(`Invalid JSONPath '${path}' in attribute '${name}'`);
+    if (isJson && path.startsWith('$') && jsonPathOf(path) === null)
+      badArguments(`Invalid JSONPath '${path}' in attribute '${name}'`);
   }
   if ([...all.values()].filter(({ type }) => type === 'TEXT').length > MAX_TEXT_FIELDS)
     fail(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_TEXT_FIELDS} TEXT fields`);
@@ -109,7 +107,8 @@ export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[
 function parseField(args: Arguments, path: ByteString, name: ByteString, isJson: boolean): Field {
   if (args.remaining === 0) badArguments(`Field \`${name}\` does not have a type`);
   if (args.word === 'GEOSHAPE') unsupported('GEOSHAPE');
-  const type = FIELD_TYPES.find((word) => args.accept(word)) ?? badArguments(`Invalid field type for field \`${name}\``);
+  const type =
+    FIELD_TYPES.find((word) => args.accept(word)) ?? badArguments(`Invalid field type for field \`${name}\``);
   const flags = new Set<string>();
   const vector = type === 'VECTOR' ? parseVector(args) : null;
   const field: Field = { path, name, type, flags, weight: 1, separator: isJson ? '' : ',', vector };
@@ -150,12 +149,15 @@ function takeTypeOption(args: Arguments, field: Field): boolean {
 function parseVector(args: Arguments): VectorOptions {
   const algorithm = toUpperAscii(args.text('vector similarity algorithm'));
   if (algorithm === 'SVS-VAMANA') unsupported(algorithm);
-  if (algorithm !== 'FLAT' && algorithm !== 'HNSW') return badValue('vector similarity algorithm', 'Unknown argument');
-  if (args.word === '' && args.remaining > 0) args.number('vector similarity number of parameters');
-  const count = args.integer('vector similarity number of parameters');
+  if (algorithm !== 'FLAT' && algorithm !== 'HNSW')
+    return badValue('vector similarity algorithm', 'Unknown argument');
+  const countLabel = 'vector similarity number of parameters';
+  const count = args.notEmpty(countLabel).integer(countLabel);
   if (count > args.remaining) badValue('vector similarity', 'not enough arguments');
   if (count % 2 === 1)
-    badArguments(`Bad number of arguments for vector similarity index: got ${count} but expected even number`);
+    badArguments(
+      `Bad number of arguments for vector similarity index: got ${count} but expected even number`,
+    );
   const given = new Map<string, string | number>();
   for (let left = count; left > 0; left -= 2) {
     const { word } = args;
@@ -167,8 +169,7 @@ function parseVector(args: Arguments): VectorOptions {
       const choices = word === 'TYPE' ? ['FLOAT32', 'FLOAT64'] : ['L2', 'IP', 'COSINE'];
       given.set(word, choices.includes(choice) ? choice : badValue(label, 'Unknown argument'));
     } else if (VECTOR_NUMBERS[algorithm].includes(word)) {
-      if (args.word === '') args.number(label);
-      given.set(word, args.integer(label, word === 'INITIAL_CAP' ? 0 : 1));
+      given.set(word, args.notEmpty(label).integer(label, word === 'INITIAL_CAP' ? 0 : 1));
     } else if (word === 'EPSILON' && algorithm === 'HNSW') {
       args.number(label);
     } else {
@@ -177,7 +178,9 @@ function parseVector(args: Arguments): VectorOptions {
   }
   const required = (word: string): string | number =>
     given.get(word) ??
-    badArguments(`Missing mandatory parameter: cannot create ${algorithm} index without specifying ${word} argument`);
+    badArguments(
+      `Missing mandatory parameter: cannot create ${algorithm} index without specifying ${word} argument`,
+    );
   const type = required('TYPE') as VectorOptions['type'];
   const dimensions = Number(required('DIM'));
   if (dimensions > MAX_DIMENSIONS) unsupported(`DIM above ${MAX_DIMENSIONS}`);

@@ -76,6 +76,13 @@ export class SearchIndex {
     return loadValue(source, field?.path ?? name, field?.type === 'NUMERIC');
   }
 
+  /** As `load`, but from the index where that has the exact value. */
+  valueOf(document: Document, source: Source | null, name: ByteString): Value | undefined {
+    const field = this.schema.fields.get(name);
+    if (field?.flags.has('UNF')) return document.values.get(field)?.stored;
+    return source === null ? undefined : this.load(source, name);
+  }
+
   /** @param value undefined: the key is gone. */
   update(key: ByteString, value: StoredValue | undefined): void {
     const old = this.#byKey.get(key);
@@ -91,17 +98,20 @@ export class SearchIndex {
     }
   }
 
-  /** The document keeps its id. As in Redis 8.8, one that the target key had stays behind, so queries find that key twice. */
+  /**
+   * As in Redis 8.8, a rename within the index only relabels the document. One that the target key had stays behind, so queries
+   * find that key twice.
+   */
   rename(from: ByteString, to: ByteString, value: StoredValue | undefined): void {
+    const isTaken = this.covers(to) && (this.schema.filter === null || this.#accepted(to, value) !== null);
     const document = this.#byKey.get(from);
-    if (document === undefined || !this.covers(to) || this.#accepted(to, value) === null) {
-      this.update(from, undefined);
-      if (this.covers(to)) this.update(to, value);
-      return;
+    if (!isTaken) this.update(from, undefined);
+    else if (!this.covers(from)) this.update(to, value);
+    else if (document !== undefined) {
+      this.#byKey.delete(from);
+      this.#byKey.set(to, document);
+      document.key = to;
     }
-    this.#byKey.delete(from);
-    this.#byKey.set(to, document);
-    document.key = to;
   }
 
   /** Does what Redis's periodic garbage collection would have done by now. */

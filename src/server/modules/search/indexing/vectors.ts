@@ -21,7 +21,10 @@ export function blobBytes({ type, dimensions }: VectorOptions): number {
 }
 
 /** @param source a blob of `blobBytes`, or as many numbers as there are dimensions. */
-export function vectorOf({ type, dimensions, metric }: VectorOptions, source: ByteString | readonly number[]): Vector {
+export function vectorOf(
+  { type, dimensions, metric }: VectorOptions,
+  source: ByteString | readonly number[],
+): Vector {
   const vector = type === 'FLOAT32' ? new Float32Array(dimensions) : new Float64Array(dimensions);
   if (typeof source === 'string') Buffer.from(vector.buffer).write(source, 'latin1');
   else vector.set(source);

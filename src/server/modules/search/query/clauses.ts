@@ -40,7 +40,12 @@ export class Clauses {
   readonly #params: ReadonlyMap<ByteString, ByteString>;
   readonly #isSecond: boolean;
 
-  constructor(query: ByteString, dialect: 1 | 2, schema: Schema, params: ReadonlyMap<ByteString, ByteString>) {
+  constructor(
+    query: ByteString,
+    dialect: 1 | 2,
+    schema: Schema,
+    params: ReadonlyMap<ByteString, ByteString>,
+  ) {
     this.tokens = new Tokens(query, dialect);
     this.#schema = schema;
     this.#params = params;
@@ -59,7 +64,8 @@ export class Clauses {
   textOf({ kind, text, isParam }: Token): ByteString {
     if (kind !== 'param' && isParam !== true) return kind === 'wildcard' ? text : unescaped(text);
     const value = this.#params.get(text);
-    if (value === undefined) this.#later(() => fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${text}\``));
+    if (value === undefined)
+      this.#later(() => fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${text}\``));
     return value ?? '';
   }
 
@@ -94,7 +100,9 @@ export class Clauses {
     const isStopWord = this.#schema.stopWords.has(tokens.peek().text.toLowerCase());
     const words = [this.textOf(tokens.take())];
     const continues = (): boolean =>
-      this.isAtWord && (this.#isSecond || (!isStopWord && (words.length > 1 || !this.#schema.stopWords.has(tokens.peek().text))));
+      this.isAtWord &&
+      (this.#isSecond ||
+        (!isStopWord && (words.length > 1 || !this.#schema.stopWords.has(tokens.peek().text))));
     while (continues()) words.push(this.textOf(tokens.take()));
     return { kind: 'word', text: words.join(' ') };
   }
@@ -117,7 +125,11 @@ export class Clauses {
         );
       const isOpen = (bound: Bound): boolean =>
         bound.isExcluded || (bound.token.kind === 'param' && this.textOf(bound.token).startsWith('('));
-      return { kind: 'range', field, range: { min, max, excludesMin: isOpen(low), excludesMax: isOpen(high) } };
+      return {
+        kind: 'range',
+        field,
+        range: { min, max, excludesMin: isOpen(low), excludesMax: isOpen(high) },
+      };
     });
   }
 
@@ -135,12 +147,8 @@ export class Clauses {
         excludesMin: operator === '>',
         excludesMax: operator === '<',
       };
-      if (operator !== '!=') return { kind: 'range', field, range };
-      const sides = [
-        { ...range, min: Number.NEGATIVE_INFINITY, excludesMax: true },
-        { ...range, max: Number.POSITIVE_INFINITY, excludesMin: true },
-      ];
-      return { kind: 'or', children: sides.map((side) => ({ kind: 'range', field, range: side })) };
+      const node: QueryNode = { kind: 'range', field, range };
+      return operator === '!=' ? { kind: 'not', child: node } : node;
     });
   }
 
@@ -148,7 +156,11 @@ export class Clauses {
     const { tokens } = this;
     const isExcluded = tokens.accept('(');
     const sign = tokens.accept('-') ? -1 : 1;
-    return { isExcluded, sign, token: this.#isSecond ? tokens.expect('number', 'param') : tokens.expect('number') };
+    return {
+      isExcluded,
+      sign,
+      token: this.#isSecond ? tokens.expect('number', 'param') : tokens.expect('number'),
+    };
   }
 
   #number({ token, sign }: Bound, problem: string): number {
@@ -161,7 +173,9 @@ export class Clauses {
     this.tokens.expect(']');
     const field = this.field(fieldToken, 'GEO');
     return this.#later(() => {
-      const [longitude = 0, latitude = 0, radius = 0] = bounds.map((bound) => this.#number(bound, 'Invalid numeric value:'));
+      const [longitude = 0, latitude = 0, radius = 0] = bounds.map((bound) =>
+        this.#number(bound, 'Invalid numeric value:'),
+      );
       const circle = circleOf(longitude, latitude, radius, this.textOf(unit));
       return field === null ? NOTHING() : { kind: 'circle', field, circle };
     });
@@ -197,7 +211,10 @@ export class Clauses {
     const options: [string, ByteString][] = [];
     while (tokens.is('word')) {
       const name = tokens.take().text.toLowerCase();
-      options.push([name === 'as' ? 'yield_distance_as' : name, this.textOf(tokens.expect('word', 'number', 'param'))]);
+      options.push([
+        name === 'as' ? 'yield_distance_as' : name,
+        this.textOf(tokens.expect('word', 'number', 'param')),
+      ]);
     }
     tokens.expect(']');
     const field = this.field(fieldToken, 'VECTOR')!;
@@ -220,7 +237,9 @@ export class Clauses {
     const blob = this.textOf(blobToken);
     const expected = blobBytes(field.vector!);
     if (blob.length !== expected)
-      fail(`${VECTOR_ERROR} query vector blob size (${blob.length}) does not match index's expected size (${expected}).`);
+      fail(
+        `${VECTOR_ERROR} query vector blob size (${blob.length}) does not match index's expected size (${expected}).`,
+      );
     const target = { field, vector: vectorOf(field.vector!, blob), distanceName: null };
     this.targets.push(target);
     return target;
@@ -287,6 +306,7 @@ function applyVectorOption(target: VectorTarget, name: string, value: ByteString
   if (name === 'shard_k_ratio') unsupported('SHARD_K_RATIO');
   const isTuning = target.field.vector?.algorithm === 'HNSW' && name === (isRange ? 'epsilon' : 'ef_runtime');
   if (!isTuning && (isRange || (name !== 'hybrid_policy' && name !== 'batch_size'))) fail(BAD_VECTOR_OPTION);
-  const isValid = name === 'hybrid_policy' ? /^(batches|adhoc_bf)$/i.test(value) : (parseDouble(value) ?? 0) > 0;
+  const isValid =
+    name === 'hybrid_policy' ? /^(batches|adhoc_bf)$/i.test(value) : (parseDouble(value) ?? 0) > 0;
   if (!isValid) fail('SEARCH_VALUE_BAD Invalid value was given (Error parsing vector similarity parameters)');
 }

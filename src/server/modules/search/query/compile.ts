@@ -67,7 +67,11 @@ export class Compiler {
       case 'all':
         return among(documents, (document) => this.#bm25(1, 1, document));
       case 'and':
-        return intersection(all(node.children), node.slop ?? this.#options.slop, node.inOrder ?? this.#options.inOrder);
+        return intersection(
+          all(node.children),
+          node.slop ?? this.#options.slop,
+          node.inOrder ?? this.#options.inOrder,
+        );
       case 'phrase':
         return intersection(all(node.children), 0, true);
       case 'or':
@@ -79,12 +83,17 @@ export class Compiler {
       case 'optional': {
         const child = this.compile(node.child, scope);
         const positions: Matcher['positions'] =
-          child.positions && ((document) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)));
+          child.positions &&
+          ((document) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)));
         return { ...among(documents, (document) => Math.max(0, child.score(document))), positions };
       }
       case 'in-fields': {
         const { fields, child, slop, inOrder } = node;
-        const inner = { ...child, ...(slop !== undefined && { slop }), ...(inOrder !== undefined && { inOrder }) };
+        const inner = {
+          ...child,
+          ...(slop !== undefined && { slop }),
+          ...(inOrder !== undefined && { inOrder }),
+        };
         return this.compile(inner, scope === null ? fields : fields.filter((field) => scope.includes(field)));
       }
       case 'tags':
@@ -122,11 +131,14 @@ export class Compiler {
     const term = this.#index[kind].get(text);
     if (term === undefined || scope?.length === 0) return EMPTY;
     const idf = this.#idf(term);
-    const isInScope = ({ fields }: Occurrences): boolean => scope === null || fields.some((field) => scope.includes(field));
+    const isInScope = ({ fields }: Occurrences): boolean =>
+      scope === null || fields.some((field) => scope.includes(field));
     return {
       ...among(term.documents, (document) => {
         const found = document[kind].get(text);
-        return found !== undefined && isInScope(found) ? this.#bm25(idf, found.frequency, document) : NO_MATCH;
+        return found !== undefined && isInScope(found)
+          ? this.#bm25(idf, found.frequency, document)
+          : NO_MATCH;
       }),
       positions: (document) => document[kind].get(text)?.positions ?? [],
     };
@@ -136,8 +148,14 @@ export class Compiler {
     const text = lowerCase(pattern.text);
     if (pattern.kind !== 'word') {
       const words = this.#expand(this.#index.words, { ...pattern, text });
+      // Redis keeps a stem as a word with a plus sign in front, which a pattern can match.
+      const stems =
+        pattern.kind === 'prefix' ? [] : this.#expand(this.#index.stems, { ...pattern, text }, '+');
       return union(
-        words.map((word) => this.#term('words', word, scope)),
+        [
+          ...stems.map((stem) => this.#term('stems', stem, scope)),
+          ...words.map((word) => this.#term('words', word, scope)),
+        ],
         false,
       );
     }
@@ -158,19 +176,21 @@ export class Compiler {
       const term = table.get(tag);
       if (term === undefined) return EMPTY;
       const idf = this.#idf(term);
-      return among(term.documents, (document) => (term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH));
+      return among(term.documents, (document) =>
+        term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH,
+      );
     });
     return union(matchers, false);
   }
 
-  #expand(table: TermTable, pattern: Pattern): ByteString[] {
+  #expand(table: TermTable, pattern: Pattern, mark = ''): ByteString[] {
     const { kind, text } = pattern;
     if (kind !== 'fuzzy' && kind !== 'wildcard' && text.length < this.#config['search-min-prefix']) return [];
     const prefix = kind === 'prefix' ? text : kind === 'wildcard' ? text.split(/[*?\\]/, 1)[0]! : '';
     const fits = testOf(pattern);
     const terms: ByteString[] = [];
     for (const term of table.startingWith(prefix)) {
-      if (!fits(term)) continue;
+      if (!fits(mark + term)) continue;
       if (terms.length === this.#config['search-max-prefix-expansions']) {
         this.isTruncated = true;
         break;
@@ -190,15 +210,24 @@ export class Compiler {
     return {
       size: found.reduce((sum, { start, end }) => sum + end - start, 0),
       candidates: () =>
-        new Set(found.flatMap(({ start, end }) => tree.slice(start, end).map((entry) => (entry as NumberEntry).document))),
-      score: (document) => (document.values.get(field)?.items.some((item) => fits(item as number)) ? 0 : NO_MATCH),
+        new Set(
+          found.flatMap(({ start, end }) =>
+            tree.slice(start, end).map((entry) => (entry as NumberEntry).document),
+          ),
+        ),
+      score: (document) =>
+        document.values.get(field)?.items.some((item) => fits(item as number)) ? 0 : NO_MATCH,
     };
   }
 
   #circle(field: Field, { center, meters }: Circle): Matcher {
     const cells = cellsCovering({ center, radius: meters, unitMeters: 1, box: null });
     const ranges = cells.map((cell) => ({ ...scoresOf(cell), excludesMin: false, excludesMax: true }));
-    return this.#numbers(field, ranges, (geohash) => distanceBetween(center, scoreToPosition(geohash)) <= meters);
+    return this.#numbers(
+      field,
+      ranges,
+      (geohash) => distanceBetween(center, scoreToPosition(geohash)) <= meters,
+    );
   }
 
   #vectorRange(target: VectorTarget, radius: number): Matcher {
@@ -215,7 +244,9 @@ export class Compiler {
 }
 
 function refuseEmpty(): never {
-  return fail('SEARCH_SYNTAX Use `INDEXEMPTY` in field creation in order to index and query for empty strings');
+  return fail(
+    'SEARCH_SYNTAX Use `INDEXEMPTY` in field creation in order to index and query for empty strings',
+  );
 }
 
 function isInRange(value: number, { min, max, excludesMin, excludesMax }: Range): boolean {
@@ -225,7 +256,8 @@ function isInRange(value: number, { min, max, excludesMin, excludesMax }: Range)
 function testOf(pattern: Pattern): (term: ByteString) => boolean {
   const { text } = pattern;
   const characters = fromByteString(text);
-  if (pattern.kind === 'fuzzy') return (term) => isWithinEdits(characters, fromByteString(term), pattern.edits);
+  if (pattern.kind === 'fuzzy')
+    return (term) => isWithinEdits(characters, fromByteString(term), pattern.edits);
   if (pattern.kind === 'suffix') return (term) => term.endsWith(text);
   if (pattern.kind !== 'wildcard') return (term) => term.includes(text);
   const glob = characters.replace(/\\.|\[/gs, (found) => (found === '[' ? '\\[' : found));

@@ -45,12 +45,17 @@ export function find({ node, nowMs }: CommandContext, request: Request): Found {
 
   const compiler = new Compiler(index, request, request.config);
   const scope = inFields?.length ? inFields.flatMap((name) => index.schema.fields.get(name) ?? []) : null;
-  const parts = query.root === null ? [EMPTY] : [query.root, ...request.filters].map((part) => compiler.compile(part, scope));
+  const parts =
+    query.root === null
+      ? [EMPTY]
+      : [query.root, ...request.filters].map((part) => compiler.compile(part, scope));
   const matcher = parts.length === 1 ? parts[0]! : intersection(parts);
   const isScored = nearest === null || query.root?.kind !== 'all';
   const hasExpired = database.firstExpired(nowMs) !== null;
   let matches: Match[] = [];
-  for (const document of inKeys === null ? matcher.candidates() : [...inKeys].flatMap((key) => index.documentOf(key) ?? [])) {
+  for (const document of inKeys === null
+    ? matcher.candidates()
+    : [...inKeys].flatMap((key) => index.documentOf(key) ?? [])) {
     const score = matcher.score(document);
     if (score === NO_MATCH || (hasExpired && database.isExpired(document.key))) continue;
     const distance = nearest === null ? undefined : distanceTo(nearest.target, document);
@@ -68,8 +73,11 @@ export function find({ node, nowMs }: CommandContext, request: Request): Found {
     warnings: compiler.isTruncated ? [TRUNCATED] : [],
     distancesOf: (match) =>
       query.targets.flatMap((target) => {
-        const distance = target === nearest?.target ? match.distance : compiler.distances.get(target)?.get(match.document);
-        return target.distanceName === null || distance === undefined ? [] : [[target.distanceName, distance]];
+        const distance =
+          target === nearest?.target ? match.distance : compiler.distances.get(target)?.get(match.document);
+        return target.distanceName === null || distance === undefined
+          ? []
+          : [[target.distanceName, distance]];
       }),
   };
 }

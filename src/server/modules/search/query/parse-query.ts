@@ -5,7 +5,7 @@
 import type { ByteString } from '../../../resp/byte-string.js';
 import { fail, MAX_DEPTH, overLimit } from '../errors.js';
 import type { Schema } from '../indexing/schema.js';
-import { lowerCase, wordsOf } from '../indexing/words.js';
+import { lowerCase, unescaped, wordsOf } from '../indexing/words.js';
 import { Clauses, PATTERN_TOKENS } from './clauses.js';
 import type { Query, QueryNode } from './syntax.js';
 import type { Token, Tokens } from './tokens.js';
@@ -62,7 +62,7 @@ class Parser {
     if (tokens.is('end')) return { root: null, nearest: null };
     const root: Part = this.#acceptsStar() ? { kind: 'all' } : this.#expression(false);
     let nearest: Query['nearest'] = null;
-    if (this.#isSecond && this.#outerUnits <= 1 && tokens.accept('=>')) {
+    if (this.#isSecond && tokens.accept('=>')) {
       tokens.expect('[');
       nearest = this.#clauses.nearest();
     }
@@ -101,14 +101,22 @@ class Parser {
     return joined('or', parts);
   }
 
+  /** Words in a row bind tightest, then `|`, then the space between other units. */
   #firstDialectExpression(): Part {
-    const parts: Part[] = [];
+    const units: Part[] = [];
     do {
-      const units = [this.#unit(false)];
-      while (this.#isAtUnit) units.push(this.#unit(false));
-      parts.push(joined('and', units));
-    } while (this.#tokens.accept('|'));
-    return joined('or', parts);
+      const parts = [this.#wordsOrUnit()];
+      while (this.#tokens.accept('|')) parts.push(this.#wordsOrUnit());
+      units.push(joined('or', parts));
+    } while (this.#isAtUnit);
+    return joined('and', units);
+  }
+
+  #wordsOrUnit(): Part {
+    const isWord = this.#clauses.isAtWord;
+    const units = [this.#unit(false)];
+    while (isWord && this.#clauses.isAtWord) units.push(this.#unit(false));
+    return joined('and', units);
   }
 
   #unit(isText: boolean): Part {
@@ -116,7 +124,8 @@ class Parser {
     if (this.#depth === 0) this.#outerUnits++;
     if (++this.#depth > MAX_DEPTH) overLimit('The depth of the query', MAX_DEPTH);
     const part = this.#bareUnit(isText);
-    while (tokens.is('=>') && tokens.peek(1).kind === '{') {
+    const mayBeFilter = this.#isSecond && this.#outerUnits === 1;
+    while (tokens.is('=>') && (tokens.peek(1).kind === '{' || !mayBeFilter)) {
       tokens.take();
       const attributes = this.#clauses.attributes();
       if (part !== null) this.#clauses.apply(part, attributes);
@@ -125,12 +134,9 @@ class Parser {
     return part;
   }
 
-  /** In dialect 1, `-`, `~` and `@field:` reach further than the next unit. */
+  /** In dialect 1, `-`, `~` and `@field:` apply to all that follows. */
   #operand(isText: boolean): Part {
-    if (this.#isSecond) return this.#unit(isText);
-    const units = [this.#unit(false)];
-    while (this.#isAtUnit) units.push(this.#unit(false));
-    return joined('and', units);
+    return this.#isSecond ? this.#unit(isText) : this.#firstDialectExpression();
   }
 
   #bareUnit(isText: boolean): Part {
@@ -153,7 +159,10 @@ class Parser {
     if (tokens.is('%')) return this.#fuzzy();
     if (tokens.is(...PATTERN_TOKENS)) return this.#clauses.pattern();
     const token = this.#clauses.isAtWord ? tokens.take() : tokens.fail();
-    return this.#isStopWord(token) ? null : { kind: 'word', text: this.#clauses.textOf(token) };
+    if (this.#isStopWord(token)) return null;
+    const text = this.#clauses.textOf(token);
+    // Redis removes the escapes of a written word twice.
+    return { kind: 'word', text: token.kind === 'param' ? text : unescaped(text) };
   }
 
   #isStopWord({ kind, text }: Token): boolean {
@@ -169,7 +178,9 @@ class Parser {
     } else {
       do {
         const isRefused = !this.#isSecond && words.length < 2 && this.#isStopWord(tokens.peek());
-        words.push(this.#clauses.textOf(this.#clauses.isAtWord && !isRefused ? tokens.take() : tokens.fail()));
+        words.push(
+          this.#clauses.textOf(this.#clauses.isAtWord && !isRefused ? tokens.take() : tokens.fail()),
+        );
       } while (!tokens.accept('"'));
     }
     const children = words.map((text): QueryNode => ({ kind: 'word', text, isVerbatim: true }));

@@ -10,7 +10,8 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import { parseQuery } from './parse-query.js';
 import type { Query, QueryNode } from './syntax.js';
 
-const REFUSED = 'WITHCURSOR HIGHLIGHT SUMMARIZE EXPLAINSCORE EXPANDER PAYLOAD WITHPAYLOADS WITHOUTCOUNT'.split(' ');
+const REFUSED =
+  'WITHCURSOR HIGHLIGHT SUMMARIZE EXPLAINSCORE EXPANDER PAYLOAD WITHPAYLOADS WITHOUTCOUNT'.split(' ');
 /** The name of the command, the index and the query. */
 const FIRST_OPTION = 3;
 
@@ -32,7 +33,11 @@ export class Request {
   #keepsStopWords = false;
 
   /** @param takeOption reads an option of the command itself, and returns false if the next argument is none. */
-  constructor(node: NodeContext, argv: readonly ByteString[], takeOption: (args: Arguments, request: Request) => boolean) {
+  constructor(
+    node: NodeContext,
+    argv: readonly ByteString[],
+    takeOption: (args: Arguments, request: Request) => boolean,
+  ) {
     this.index = Indexes.of(node).get(argv[1]!);
     this.config = searchConfig(node.config);
     this.timeoutMs = this.config['search-timeout'];
@@ -60,22 +65,27 @@ export class Request {
       if (this.timeoutMs < 0) badArguments('TIMEOUT requires a non negative integer');
     } else if (word === 'DIALECT') {
       this.#dialect = integerIn(args.next() ?? badArguments('Need an argument for DIALECT')) ?? 0;
-      if (this.#dialect < 1 || this.#dialect > 4) badArguments('DIALECT requires a non negative integer >=1 and <= 4');
+      if (this.#dialect < 1 || this.#dialect > 4)
+        badArguments('DIALECT requires a non negative integer >=1 and <= 4');
     } else if (word === 'LANGUAGE') {
       if (!checkLanguage(args.text(word))) fail('SEARCH_QUERY_BAD No such language');
     } else if (word === 'SCORER' || word === 'FORMAT') {
       const choice = args.text(word);
-      if (toUpperAscii(choice) !== (word === 'SCORER' ? 'BM25STD' : 'STRING')) unsupported(`${word} ${choice}`);
+      if (toUpperAscii(choice) !== (word === 'SCORER' ? 'BM25STD' : 'STRING'))
+        unsupported(`${word} ${choice}`);
     } else if (REFUSED.includes(word)) unsupported(word);
     // Totals are always exact.
     else if (word !== 'WITHCOUNT')
-      fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\` at position ${position - FIRST_OPTION + 1} for <main>`);
+      fail(
+        `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\` at position ${position - FIRST_OPTION + 1} for <main>`,
+      );
   }
 
   #takeParams(list: readonly ByteString[]): void {
     if (this.#params !== null)
       fail('SEARCH_ADD_ARGS Multiple PARAMS are not allowed. Parameters can be defined only once');
-    if (list.length === 0 || list.length % 2 === 1) fail('SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs');
+    if (list.length === 0 || list.length % 2 === 1)
+      fail('SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs');
     this.#params = new Map();
     for (let at = 0; at < list.length; at += 2) {
       if (this.#params.has(list[at]!)) fail(`SEARCH_ADD_ARGS Duplicate parameter \`${list[at]}\``);

@@ -70,8 +70,12 @@ function tokenize(query: ByteString, dialect: 1 | 2): Token[] {
     if (best !== null) {
       const isParam = PATTERNS.includes(best.kind) && best.match[1]!.startsWith('$');
       const kind = best.kind.replace(/^single-|^quoted-/, '');
-      tokens.push({ kind, offset, text: best.match[1]!.slice(Number(isParam)), isParam });
-      offset += best.match[0].length;
+      const end = offset + best.match[0].length;
+      // In `(@n>$p)`, Redis takes the bracket for a part of the parameter's name.
+      const isGreedy = kind === 'param' && last?.kind === 'comparison';
+      const text = best.match[1]!.slice(Number(isParam)) + (isGreedy ? query.charAt(end).trim() : '');
+      tokens.push({ kind, offset, text, isParam });
+      offset = end;
       const comparison = dialect === 2 && kind === 'field' ? matchAt(COMPARISON, query, offset) : null;
       if (comparison === null) continue;
       tokens.push({ kind: 'comparison', offset, text: comparison[1]! });
@@ -80,7 +84,11 @@ function tokenize(query: ByteString, dialect: 1 | 2): Token[] {
     }
     const sign = matchAt(signs, query, offset)?.[0];
     if (sign !== undefined)
-      tokens.push({ kind: sign, offset, text: sign === '=>' ? query.slice(offset + 1, offset + 3) : (last?.text ?? '') });
+      tokens.push({
+        kind: sign,
+        offset,
+        text: sign === '=>' ? query.slice(offset + 1, offset + 3) : (last?.text ?? ''),
+      });
     offset += sign?.length ?? 1;
   }
   return tokens;
