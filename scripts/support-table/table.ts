@@ -1,5 +1,6 @@
 /** The table of commands for readers: which release has which, and whether its server was compared with ours. */
 
+import { REFUSED_SUMMARY } from '../../src/server/commands/redis-module.js';
 import type { ResolvedCommand } from '../../src/server/commands/table.js';
 import { commandTableOf } from '../../src/server/modules/command-table.js';
 import { MODULE_NAMES, modulesProblem, moduleWithCommand } from '../../src/server/modules/index.js';
@@ -29,6 +30,7 @@ const PARTIAL = new Set([
 interface Row {
   readonly name: string;
   readonly group: string;
+  readonly isRefused: boolean;
   readonly versions: ReadonlySet<RedisVersion>;
 }
 
@@ -39,11 +41,12 @@ export function supportTable(compared: Compared): string {
     title: titleOf(version),
     compared: new Set(compared[serverOf(version)]),
   }));
-  const lines = rows.map(({ name, group, versions }) => [
+  const lines = rows.map(({ name, group, isRefused, versions }) => [
     name.toUpperCase().replace('|', ' '),
     group,
     ...columns.map((column) => {
       if (!versions.has(column.version)) return '';
+      if (isRefused) return 'refused';
       if (moduleWithCommand(name) !== undefined) return 'option';
       if (PARTIAL.has(name)) return 'partly';
       return column.compared.has(name) ? 'same' : 'yes';
@@ -60,8 +63,9 @@ export function supportTable(compared: Compared): string {
     '- `yes`: implemented, but not compared reply by reply.',
     '- `partly`: implemented with a limit of its own.',
     "- `option`: implemented as in Redis 8.8, if the option [`modules`](modules.md) names the command's group or is `true`.",
+    '- `refused`: answered with an error that names it. [Search](search.md) also refuses some options.',
     '',
-    'The [known differences](releases.md#known-differences) describe these limits, and those that apply to all commands. Search (`FT.*`) and time series (`TS.*`) are not implemented.',
+    'The [known differences](releases.md#known-differences) describe these limits, and those that apply to all commands.',
     '',
     ...table([['Command', 'Group', ...columns.map(({ title }) => title)], ...lines]),
     '',
@@ -99,14 +103,16 @@ function titleOf(version: RedisVersion): string {
 }
 
 function allRows(): Row[] {
-  const rows = new Map<string, { name: string; group: string; versions: Set<RedisVersion> }>();
+  const rows = new Map<string, Row & { versions: Set<RedisVersion> }>();
   for (const version of REDIS_VERSIONS) {
     const add = (command: ResolvedCommand): void => {
       const { declaration } = command;
       const name = command.fullName.toLowerCase();
+      if (command.module !== undefined && declaration.isSystemCommand) return;
       const row = rows.get(name) ?? {
         name,
         group: moduleWithCommand(name) ?? declaration.group,
+        isRefused: declaration.summary === REFUSED_SUMMARY,
         versions: new Set<RedisVersion>(),
       };
       row.versions.add(version);

@@ -46,17 +46,15 @@ it.each([
   expect(versionProblem(input)).toContain(`got '${input}'. The nearest release is '${nearest}'`);
 });
 
-it.each([
-  '',
-  'redis:',
-  'redis/redis-stack:7.2.0-v10',
-  'postgres:7',
-  `redis@sha256:${'0a'.repeat(32)}`,
-  '7.2\nforged',
-  null,
-  Number.NaN,
-  {},
-])('refuses %j and lists the releases in one line', (input) => {
+it.each(['redis/redis-stack:7.2.0-v10', 'redis/redis-stack-server'])('points %s to the modules', (input) => {
   expect(readVersion(input)).toBeUndefined();
-  expect(versionProblem(input)).toMatch(/^must be one of 7\.0, .*valkey-9\.1, got \S+$/);
+  expect(versionProblem(input)).toContain("use version '8.8' with modules: true");
 });
+
+it.each(['', 'redis:', 'postgres:7', `redis@sha256:${'0a'.repeat(32)}`, '7.2\nforged', null, Number.NaN, {}])(
+  'refuses %j and lists the releases in one line',
+  (input) => {
+    expect(readVersion(input)).toBeUndefined();
+    expect(versionProblem(input)).toMatch(/^must be one of 7\.0, .*valkey-9\.1, got \S+$/);
+  },
+);

@@ -3,8 +3,13 @@
  * and every release that has its data types.
  */
 export interface ClusterSnapshot {
-  /** Format 2 is used when a key has `details` or there are `masterFunctions`. restore() reads both. */
-  readonly format: 'redis-test-cluster snapshot 1' | 'redis-test-cluster snapshot 2';
+  /** Format 2 is used when a key has `details` or there are `masterFunctions`. Format 3 is used when there are
+   * `definitions`. restore() reads all of them.
+   */
+  readonly format:
+    | 'redis-test-cluster snapshot 1'
+    | 'redis-test-cluster snapshot 2'
+    | 'redis-test-cluster snapshot 3';
   /** Name and DUMP payload (both in base64), and the remaining TTL in milliseconds or null. */
   readonly keys: readonly (readonly [
     key: string,
@@ -19,6 +24,8 @@ export interface ClusterSnapshot {
   ])[];
   /** The function libraries that every master has, as a FUNCTION DUMP payload in base64. Null if there are none. */
   readonly functions: string | null;
+  /** The commands that recreate the search indexes and aliases of built-in nodes, with each argument in base64. */
+  readonly definitions?: readonly (readonly string[])[];
   /** The libraries that only some masters have. */
   readonly masterFunctions?: readonly {
     /** The slot ranges of the master. */

@@ -66,8 +66,8 @@ export interface ClusterOptions {
    */
   readonly version?: VersionInput;
   /**
-   * Load modules of Redis 8: `'json'`, `'bloom'` (BF, CF, CMS, TOPK, TDIGEST), or `true` for all. They behave as in
-   * Redis 8.8, on every Redis release from 7.2 on. Default false.
+   * Load modules of Redis 8: `'json'`, `'bloom'` (BF, CF, CMS, TOPK, TDIGEST), `'timeseries'`, `'search'`, or `true` for all.
+   * They behave as in Redis 8.8, on every Redis release from 7.2 on. Default false.
    * @example
    * await startCluster({ version: '8.8', modules: true });
    */

@@ -6,6 +6,9 @@ import type { NodeContext } from './context.js';
 import type { KnownModule } from './known-module.js';
 import type { Definition } from './modules-port.js';
 
+/** Marks a command that a module knows only to refuse it by name. */
+export const REFUSED_SUMMARY = 'Not supported: it needs a real server.';
+
 /** Reads what `ModulePart.definitions` has saved. */
 export interface ModuleDefinitions {
   /** The command that takes a definition as its arguments, calls `restore`, and is replicated. */

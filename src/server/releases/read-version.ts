@@ -41,6 +41,8 @@ export function versionProblem(input: unknown): string {
   const shown = typeof input === 'string' ? `'${JSON.stringify(input.slice(0, 60)).slice(1, -1)}'` : other;
   const problem = `must be one of ${REDIS_VERSIONS.join(', ')}, got ${shown}`;
   const spelled = parse(input);
+  if (typeof input === 'string' && input.includes('redis-stack'))
+    return `${problem}. For Redis Stack use version '8.8' with modules: true`;
   if (spelled === undefined) return problem;
   const { family, major = 99, minor = 99 } = spelled;
   const ofValkey = family === undefined ? readVersion(`valkey-${major}.${spelled.minor ?? 'x'}`) : undefined;

@@ -3,10 +3,11 @@ import type { Command, CommandHandler } from '../../commands/command.js';
 import type { AclCategory, CommandFlag } from '../../commands/command-facts.js';
 import type { CommandContext } from '../../commands/context.js';
 import { moduleCategory } from '../../commands/known-module.js';
-import type { ModuleCode } from '../../commands/redis-module.js';
+import { type ModuleCode, REFUSED_SUMMARY } from '../../commands/redis-module.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { OK, type Reply, SetReply } from '../../resp/reply.js';
+import { checkAccess } from './access.js';
 import { Aggregate } from './aggregate/aggregate.js';
 import { CHANGES, DEFINITIONS } from './changes.js';
 import { changeShards, checkSlots, hasShards, readShards } from './cluster.js';
@@ -37,12 +38,19 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.tagvals': 'index field',
 };
 
+/** Where the command names an existing index; 0 if it does not. */
+function indexPositionOf(name: string): number {
+  if (/ALIAS(ADD|UPDATE)/.test(name)) return 2;
+  return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|INFO|TAGVALS/.test(name) ? 1 : 0;
+}
+
 function declare(
   name: string,
   [arity, flags, categories]: Facts,
   summary: string,
   run: CommandHandler,
 ): Command {
+  const indexAt = indexPositionOf(name);
   return {
     name,
     summary,
@@ -51,7 +59,11 @@ function declare(
     arity,
     flags: [...flags, 'module'],
     aclCategories: [...categories, moduleCategory('search')],
-    run: (context, argv) => replying(() => run(context, argv)),
+    run: (context, argv) =>
+      replying(() => {
+        if (indexAt !== 0) checkAccess(context, argv[indexAt]!);
+        return run(context, argv);
+      }),
   };
 }
 
@@ -156,9 +168,7 @@ export function loadSearch(): ModuleCode {
     declare('FT._LIST', [-1, ['readonly'], ['admin', 'slow']], 'Lists the indexes.', list),
     internal(DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
     ...REFUSED.split(' ').map((name) =>
-      declare(`FT.${name}`, [-1, ['readonly'], []], 'Refused: it needs a real server.', () =>
-        unsupported(`FT.${name}`),
-      ),
+      declare(`FT.${name}`, [-1, ['readonly'], []], REFUSED_SUMMARY, () => unsupported(`FT.${name}`)),
     ),
   ];
   return { commands, types: [], argumentDocs: ARGUMENTS, definitions: DEFINITIONS };

@@ -73,7 +73,7 @@ export class NodeStart {
   #refuseModules(): void {
     const path = this.#node.config.fileOnly.modules[0]?.args[0];
     if (path === undefined) return;
-    const problem = `Module ${path} failed to load: built-in nodes cannot load modules from files. Remove loadmodule. For JSON and Bloom filters use the option modules (REDIS_TEST_CLUSTER_MODULES for the server command); for other modules use a real server (the option engine)`;
+    const problem = `Module ${path} failed to load: built-in nodes cannot load modules from files. Remove loadmodule. For JSON, Bloom filters, time series and search use the option modules (REDIS_TEST_CLUSTER_MODULES for the server command); for other modules use a real server (the option engine)`;
     this.#node.log('warning', problem);
     this.#node.log('warning', `Can't load module from ${path}: server aborting`);
     throw new StartError(problem);

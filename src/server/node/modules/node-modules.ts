@@ -37,7 +37,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
   }
 
   /** Commands that apply the definitions to one node, for an AOF, a replica or the target of a slot migration. */
-  restoreCommands(definitions = this.definitions): Definition[] {
+  restoreCommands(definitions: readonly Definition[] = this.definitions): Definition[] {
     return definitions.map((definition) => [this.#readerOf(definition)?.restoreCommand ?? '', ...definition]);
   }
 

@@ -1,5 +1,6 @@
 /** Joins what was read from each master into one snapshot. */
 import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
+import type { Definition } from '../../../../server/commands/modules-port.js';
 import { createFunctionPayload } from '../../../../server/rdb/function-payload.js';
 import { RDB_VERSION_70 } from '../../../../server/rdb/rdb-file.js';
 import { asBuffer, type ByteString, byteStringToBytes } from '../../../../server/resp/byte-string.js';
@@ -22,6 +23,8 @@ export interface MasterDump {
   readonly keys: readonly DumpedKey[];
   /** The source code of each function library. */
   readonly libraries: readonly ByteString[];
+  /** Search indexes and aliases. A real server does not tell how they were defined. */
+  readonly definitions?: readonly Definition[];
 }
 
 export function assemble(masters: Masters, dumps: readonly MasterDump[]): ClusterSnapshot {
@@ -42,15 +45,22 @@ export function assemble(masters: Masters, dumps: readonly MasterDump[]): Cluste
     const own = libraries.filter((code) => !common.includes(code));
     return own.length === 0 ? [] : [{ slots: slotsOf(node), functions: savedLibraries(own) }];
   });
+  const commands = dumps.flatMap(({ definitions = [] }) => definitions.map((argv) => argv.map(inBase64)));
+  const definitions = [...new Map(commands.map((argv) => [String(argv), argv])).values()];
   return withFormat({
     keys: [...owned, ...imported.values()].map(savedKey),
     functions: common.length === 0 ? null : savedLibraries(common),
     ...(masterFunctions.length > 0 && { masterFunctions }),
+    ...(definitions.length > 0 && { definitions }),
   });
 }
 
+function inBase64(bytes: ByteString): string {
+  return byteStringToBytes(bytes).toString('base64');
+}
+
 function savedKey({ db, name, value, ttlMs, atMs }: DumpedKey): SavedKey {
-  const key = byteStringToBytes(name).toString('base64');
+  const key = inBase64(name);
   if (db === 0 && atMs === null) return [key, value, ttlMs];
   return [key, value, ttlMs, { ...(db !== 0 && { db }), ...(atMs !== null && { atMs }) }];
 }

@@ -34,7 +34,7 @@ export function snapshotBuiltIn(masters: Masters): ClusterSnapshot {
 }
 
 function dump(master: TestNode): MasterDump {
-  const { keyspace, functions, version, clock, isInScript } = master.process.node;
+  const { keyspace, functions, modules, version, clock, isInScript } = master.process.node;
   if (isInScript) fail('snapshot()', master, BUSY);
   const nowMs = clock.nowMs();
   const keys: DumpedKey[] = [];
@@ -54,7 +54,7 @@ function dump(master: TestNode): MasterDump {
       });
     }
   }
-  return { node: master, keys, libraries: functions?.codes ?? [] };
+  return { node: master, keys, libraries: functions?.codes ?? [], definitions: modules.definitions };
 }
 
 /** Call it within an input of the pump. */
@@ -62,13 +62,14 @@ export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: R
   const plans = planRestore(saved, masters, masters.nodes.map(targetOf));
   for (const plan of plans) {
     checkDatabases(plan);
+    checkDefinitions(plan);
     const problem =
       writeProblem(plan) ??
       memoryProblem(plan) ??
       plan.node.process.node.functions?.problemWith(plan.libraries);
     if (problem != null) fail('restore()', plan.node, problem);
   }
-  for (const { node, libraries } of plans) node.process.deliver(() => empty(node.process.node, libraries));
+  for (const plan of plans) plan.node.process.deliver(() => empty(plan.node.process.node, plan));
   for (const plan of plans) {
     for (const [db, keys] of plan.databases) {
       for (const batch of batchesOf(keys)) {
@@ -97,6 +98,14 @@ function checkDatabases({ node, databases }: Plan): void {
       refuseRestore(
         `the snapshot has keys in database ${db}, but ${node.name} (release ${node.version}) has ${counted(length, 'database')}. ${remedy}`,
       );
+}
+
+function checkDefinitions({ node, definitions }: Plan): void {
+  for (const definition of definitions) {
+    const problem = node.process.node.modules.problemWith(definition);
+    if (problem !== null)
+      refuseRestore(`the snapshot has a search index that ${node.name} cannot create: ${problem}`);
+  }
 }
 
 /** Why the master would not take the writes from a client. */
@@ -134,11 +143,12 @@ function fail(call: string, { name }: TestNode, problem: string): never {
   );
 }
 
-function empty(node: Node, libraries: readonly ByteString[]): void {
+function empty(node: Node, { libraries, definitions }: Plan): void {
   const session = new ClientSession(node.clients, 0, 'normal', null);
   const run = (...argv: ByteString[]): unknown =>
     node.executor.execute(session, node.commands.original.resolve(argv) as KnownCommand, argv);
   run('FLUSHALL');
+  for (const argv of node.modules.restoreCommands(definitions)) run(...argv);
   if (libraries.length > 0) run('FUNCTION', 'RESTORE', bytesToByteString(libraryPayload(libraries)), 'FLUSH');
   else if (node.functions?.libraryCount) run('FUNCTION', 'FLUSH');
 }

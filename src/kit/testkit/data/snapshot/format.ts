@@ -8,9 +8,11 @@ export type SavedKey = ClusterSnapshot['keys'][number];
 
 const FORMAT_1 = 'redis-test-cluster snapshot 1';
 const FORMAT_2 = 'redis-test-cluster snapshot 2';
+const FORMAT_3 = 'redis-test-cluster snapshot 3';
 
 /** Labels the content with the oldest format that holds all of it. A reader of format 1 would ignore the rest. */
 export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
+  if (content.definitions !== undefined) return { format: FORMAT_3, ...content };
   const needsSecond = content.masterFunctions !== undefined || content.keys.some(({ length }) => length > 3);
   return { format: needsSecond ? FORMAT_2 : FORMAT_1, ...content };
 }
@@ -23,13 +25,13 @@ export function refuseRestore(reason: string): never {
 /** Checks the structure. Payloads are checked when they are decoded. */
 export function checkSnapshot(saved: ClusterSnapshot): void {
   const format: unknown = saved?.format;
-  if (format !== FORMAT_1 && format !== FORMAT_2)
+  if (format !== FORMAT_1 && format !== FORMAT_2 && format !== FORMAT_3)
     refuseRestore(
       typeof format === 'string' && format.startsWith('redis-test-cluster snapshot ')
         ? `the format ${show(format)} needs a newer version of redis-test-cluster`
         : `saved must be the result of snapshot(), or JSON.parse() of its file, but its format is ${show(format)}`,
     );
-  const { keys, functions, masterFunctions = [] } = saved;
+  const { keys, functions, masterFunctions = [], definitions = [] } = saved;
   if (!Array.isArray(keys)) refuseRestore(`keys must be an array, got ${show(keys)}`);
   const damaged = keys.findIndex((entry) => !isSavedKey(entry));
   if (damaged !== -1)
@@ -38,6 +40,12 @@ export function checkSnapshot(saved: ClusterSnapshot): void {
     refuseRestore(`functions must be a string or null, got ${show(functions)}`);
   if (!Array.isArray(masterFunctions) || !masterFunctions.every(isMasterFunctions))
     refuseRestore('masterFunctions must be an array of { slots, functions }');
+  if (!Array.isArray(definitions) || !definitions.every(isCommand))
+    refuseRestore('definitions must be an array of commands, each an array of arguments in base64');
+}
+
+function isCommand(entry: unknown): boolean {
+  return Array.isArray(entry) && entry.length > 2 && entry.every((argument) => typeof argument === 'string');
 }
 
 function isSavedKey(entry: SavedKey): boolean {

@@ -3,6 +3,7 @@
 import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
 import { show } from '../../../../base/arguments.js';
 import type { SlotRanges } from '../../../../server/cluster/slots/slot-bitmap.js';
+import type { Definition } from '../../../../server/commands/modules-port.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { versionOfPayload } from '../../../../server/rdb/dump-payload.js';
 import { readFunctionPayload } from '../../../../server/rdb/function-payload.js';
@@ -41,6 +42,8 @@ export interface Plan extends Target {
   readonly versions: readonly RedisVersion[];
   readonly databases: Map<number, PlannedKey[]>;
   readonly libraries: readonly ByteString[];
+  /** Every master gets all of them. */
+  readonly definitions: readonly Definition[];
 }
 
 /** A suite restores the same snapshot before every test. Strings are immutable and alike in all releases, so they are decoded once. */
@@ -49,12 +52,16 @@ const lastDecoded = new WeakMap<ClusterSnapshot, readonly (PlannedKey | null)[]>
 /** @throws RedisTestClusterError INVALID_ARGUMENT, NO_SUCH_NODE */
 export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: readonly Target[]): Plan[] {
   const plans = new Map<TestNode, Plan>();
+  const definitions = (saved.definitions ?? []).map((argv) =>
+    argv.map((argument) => Buffer.from(argument, 'base64').toString('latin1')),
+  );
   for (const target of targets) {
     const { node } = target;
     const versions = [...new Set([node, ...node.replicas].map(({ version }) => version))];
     plans.set(node, {
       ...target,
       versions,
+      definitions,
       databases: new Map(),
       libraries: librariesFor(node, saved, masters),
     });

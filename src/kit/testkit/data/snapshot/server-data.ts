@@ -123,7 +123,7 @@ export class ServerData {
       name !== undefined && this.#masters.owns(plan.node, name)
         ? this.#onKey(plan.node, 'RESTORE', name, 0, '')
         : [];
-    await client.runAll([FLUSH, functionsOf(plan), ...restore, ['DISCARD']]);
+    await client.runAll([FLUSH, functionsOf(plan), ...restore, ...definitionsOf(plan), ['DISCARD']]);
   }
 
   async #write(plans: readonly Plan[]): Promise<void> {
@@ -147,6 +147,10 @@ export class ServerData {
           node: node.name,
         });
     });
+    // A real master passes them on to the others, so all have to be flushed first.
+    const definitions = definitionsOf(plans[0] as Plan);
+    if (definitions.length > 0)
+      await this.#onEach((client, _node, index) => client.runAll(index === 0 ? definitions : [['PING']]));
   }
 
   #onKey(node: TestNode, command: string, name: string, ...rest: Command): Command[] {
@@ -188,6 +192,10 @@ async function scan(client: CommandClient): Promise<string[]> {
 
 async function evictedKeys(client: CommandClient): Promise<string | undefined> {
   return /^evicted_keys:(\d+)/m.exec(String(await client.run(['INFO', 'stats'])))?.[1];
+}
+
+function definitionsOf({ definitions }: Plan): Command[] {
+  return definitions.map((argv) => argv.map(byteStringToBytes));
 }
 
 function functionsOf({ libraries }: Plan): Command {

@@ -1,29 +1,15 @@
-/** The functions of expressions. Times are Unix seconds, in UTC. */
+/** The functions of expressions. */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import { distanceBetween } from '../../../structures/geo-search.js';
 import type { Position } from '../../../structures/geohash.js';
-import { badArguments, MAX_STRING_BYTES, overLimit, unsupported } from '../errors.js';
-import { positionIn } from '../indexing/document.js';
+import { badArguments, MAX_STRING_BYTES, overLimit } from '../errors.js';
+import { positionIn } from '../indexing/positions.js';
 import { asNumber, asText, type Value } from '../values.js';
-
-type Run = (...values: Value[]) => Value;
-type Declaration = readonly [minArguments: number, maxArguments: number, run: Run];
-
-const DAY_S = 86_400;
-const MAX_TIME_S = 8e12;
-const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');
-const MONTHS = 'January February March April May June July August September October November December'.split(
-  ' ',
-);
+import { type Declaration, textIn } from './declaration.js';
+import { TIME_FUNCTIONS } from './times.js';
 
 export function isTrue(value: Value): boolean {
   return typeof value === 'number' ? value !== 0 : value !== null && value.length > 0;
-}
-
-function textIn(name: string, value: Value | undefined): ByteString {
-  return typeof value === 'string'
-    ? value
-    : badArguments(`Invalid type for an argument of function '${name}': expected a string`);
 }
 
 function ofNumber(run: (value: number) => number): Declaration {
@@ -32,78 +18,6 @@ function ofNumber(run: (value: number) => number): Declaration {
 
 function ofText(run: (text: ByteString) => Value): Declaration {
   return [1, 1, (value) => (typeof value === 'string' ? run(value) : null)];
-}
-
-function dateOf(value: Value): Date | null {
-  const seconds = asNumber(value);
-  return seconds !== null && Math.abs(seconds) < MAX_TIME_S ? new Date(Math.trunc(seconds) * 1000) : null;
-}
-
-function ofTime(run: (date: Date, seconds: number) => number): Declaration {
-  return [
-    1,
-    1,
-    (value) => {
-      const date = dateOf(value);
-      return date === null || date.getTime() < 0 ? null : run(date, date.getTime() / 1000);
-    },
-  ];
-}
-
-function dayOfYear(date: Date): number {
-  return Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0)) / (DAY_S * 1000));
-}
-
-/** As C's strftime. */
-function formatTime(date: Date, format: ByteString): ByteString {
-  const two = (value: number): string => String(value).padStart(2, '0');
-  const [day, month, hours] = [DAYS[date.getUTCDay()]!, MONTHS[date.getUTCMonth()]!, date.getUTCHours()];
-  const parts: Readonly<Record<string, string | number>> = {
-    Y: date.getUTCFullYear(),
-    y: two(date.getUTCFullYear() % 100),
-    m: two(date.getUTCMonth() + 1),
-    d: two(date.getUTCDate()),
-    e: String(date.getUTCDate()).padStart(2),
-    j: String(dayOfYear(date) + 1).padStart(3, '0'),
-    H: two(hours),
-    I: two(hours % 12 || 12),
-    p: hours < 12 ? 'AM' : 'PM',
-    M: two(date.getUTCMinutes()),
-    S: two(date.getUTCSeconds()),
-    A: day,
-    a: day.slice(0, 3),
-    B: month,
-    b: month.slice(0, 3),
-    w: date.getUTCDay(),
-    u: date.getUTCDay() || 7,
-    s: date.getTime() / 1000,
-    z: '+0000',
-    Z: 'GMT',
-    '%': '%',
-  };
-  const composites: Readonly<Record<string, string>> = {
-    F: '%Y-%m-%d',
-    T: '%H:%M:%S',
-    D: '%m/%d/%y',
-    R: '%H:%M',
-  };
-  return format.replace(/%(.)/gs, (all, letter: string) => {
-    const composite = composites[letter];
-    return composite === undefined
-      ? String(parts[letter] ?? unsupported(`timefmt() with ${all}`))
-      : formatTime(date, composite);
-  });
-}
-
-function timefmt(time: Value, format: Value = '%FT%TZ'): Value {
-  const date = dateOf(time);
-  return date === null ? null : limited(formatTime(date, textIn('timefmt', format)));
-}
-
-function limited(text: ByteString): ByteString {
-  return text.length > MAX_STRING_BYTES
-    ? overLimit('The length of a computed string', MAX_STRING_BYTES)
-    : text;
 }
 
 function format(template: Value, ...values: Value[]): Value {
@@ -197,15 +111,6 @@ export const FUNCTIONS = new Map<string, Declaration>(
     exists: [1, 1, (value) => Number(value !== null)],
     case: [3, 3, (condition, then, otherwise) => (isTrue(condition) ? then : otherwise)],
     geodistance: [2, 4, geodistance],
-    timefmt: [1, 2, timefmt],
-    minute: ofTime((_date, seconds) => seconds - (seconds % 60)),
-    hour: ofTime((_date, seconds) => seconds - (seconds % 3600)),
-    day: ofTime((_date, seconds) => seconds - (seconds % DAY_S)),
-    month: ofTime((date) => Date.UTC(date.getUTCFullYear(), date.getUTCMonth()) / 1000),
-    year: ofTime((date) => date.getUTCFullYear()),
-    dayofweek: ofTime((date) => date.getUTCDay()),
-    dayofmonth: ofTime((date) => date.getUTCDate()),
-    dayofyear: ofTime(dayOfYear),
-    monthofyear: ofTime((date) => date.getUTCMonth()),
+    ...TIME_FUNCTIONS,
   }),
 );

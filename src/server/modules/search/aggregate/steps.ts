@@ -85,7 +85,7 @@ function takeLoad(args: Arguments): Step {
   if (args.remaining > 0 && integerIn(args.word) === null)
     badValue('LOAD', 'Expected number of fields or `*`');
   const list = new Arguments(args.list('LOAD'));
-  const fields = [];
+  const fields: { path: ByteString; name: ByteString }[] = [];
   while (list.remaining > 0) {
     const path = withoutAt(list.next()!);
     const name = list.accept('AS')

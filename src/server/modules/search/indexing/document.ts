@@ -1,15 +1,10 @@
 /** What an index takes from one key. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
-import {
-  LATITUDE_LIMIT,
-  LONGITUDE_LIMIT,
-  type Position,
-  positionToScore,
-} from '../../../structures/geohash.js';
 import { isArray, isNumber, isObject, isString, type Json } from '../../json/tree.js';
 import { fail } from '../errors.js';
 import { asNumber, type Value } from '../values.js';
+import { geohashOf } from './positions.js';
 import type { Field, Schema } from './schema.js';
 import { loadValue, matchesOf, type Source } from './source.js';
 import { blobBytes, type Vector, type VectorOptions, vectorOf } from './vectors.js';
@@ -180,25 +175,6 @@ function trimmed(text: ByteString): ByteString {
   while (start < end && isSpace(start)) start++;
   while (end > start && isSpace(end - 1)) end--;
   return text.slice(start, end);
-}
-
-/** Reads `longitude,latitude`; null if it is something else. */
-export function positionIn(text: ByteString): Position | null {
-  const [longitude, latitude, ...more] = text.split(/, ?| /).map((part) => parseDouble(part));
-  return longitude == null || latitude == null || more.length > 0 ? null : { longitude, latitude };
-}
-
-export function isOnMap({ longitude, latitude }: Position): boolean {
-  return Math.abs(longitude) <= LONGITUDE_LIMIT && Math.abs(latitude) <= LATITUDE_LIMIT;
-}
-
-function geohashOf(text: ByteString): number {
-  const position = positionIn(text) ?? fail('SEARCH_PARSE_ARGS Invalid geo string');
-  if (!isOnMap(position))
-    fail(
-      `SEARCH_VALUE_BAD Invalid geo coordinates: ${position.longitude.toFixed(6)}, ${position.latitude.toFixed(6)}`,
-    );
-  return Number(positionToScore(position));
 }
 
 /** @returns the position of the last word. */

@@ -1,4 +1,5 @@
 /** How texts become terms. */
+// biome-ignore lint/correctness/noUndeclaredDependencies: the build bundles it.
 import { stem } from 'porter2';
 import { type ByteString, fromByteString, toByteString, toLowerAscii } from '../../../resp/byte-string.js';
 

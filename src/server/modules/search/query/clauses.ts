@@ -4,7 +4,7 @@ import { parseDouble } from '../../../resp/double.js';
 import { formatFixed } from '../../../resp/number-format.js';
 import { integerIn } from '../arguments.js';
 import { badArguments, fail, SearchError, unsupported } from '../errors.js';
-import { isOnMap } from '../indexing/document.js';
+import { isOnMap } from '../indexing/positions.js';
 import type { Field, FieldType, Schema } from '../indexing/schema.js';
 import { blobBytes, vectorOf } from '../indexing/vectors.js';
 import { unescaped } from '../indexing/words.js';

@@ -1,0 +1,21 @@
+/** An index is no key, but a user needs access to every key that it can hold. */
+import type { CommandContext } from '../../commands/context.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { globMatches } from '../../structures/glob.js';
+import { fail } from './errors.js';
+import { Indexes } from './indexing/indexes.js';
+
+/** Passes if there is no such index. */
+export function checkAccess({ node, session: { user } }: CommandContext, name: ByteString): void {
+  if (user === null || user.isUnrestricted) return;
+  const mayRead = (prefix: ByteString): boolean =>
+    user.allSelectors.some(
+      ({ allKeys, keyPatterns }) =>
+        allKeys ||
+        keyPatterns.some(
+          ({ pattern, read }) => read && pattern.endsWith('*') && globMatches(pattern, prefix),
+        ),
+    );
+  if (Indexes.of(node).find(name)?.schema.prefixes.every(mayRead) === false)
+    fail('NOPERM User does not have the required permissions to query the index');
+}

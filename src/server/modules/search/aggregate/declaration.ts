@@ -1,0 +1,13 @@
+/** What the functions of expressions share. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { badArguments } from '../errors.js';
+import type { Value } from '../values.js';
+
+type Run = (...values: Value[]) => Value;
+export type Declaration = readonly [minArguments: number, maxArguments: number, run: Run];
+
+export function textIn(name: string, value: Value | undefined): ByteString {
+  return typeof value === 'string'
+    ? value
+    : badArguments(`Invalid type for an argument of function '${name}': expected a string`);
+}

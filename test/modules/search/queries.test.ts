@@ -1,0 +1,149 @@
+/** What the recorded replies do not cover: refusals, limits, further functions, and bad input. */
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type Server, startServer } from '../../../src/index.js';
+import { keysOf, OPTIONS, run } from './support.js';
+
+let server: Server;
+
+beforeAll(async () => {
+  server = await startServer(OPTIONS);
+  const fields =
+    't TEXT g TAG INDEXMISSING n NUMERIC SORTABLE p GEO v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2';
+  await run(server.primary, `FT.CREATE shop SCHEMA ${fields}`);
+  await run(server.primary, "HSET a t 'red shoes' g x,y n 1700000000 p 10,50 v aaaa");
+  await run(server.primary, "HSET b t 'blue road' n 2 p 11,50 v bbbb");
+});
+afterAll(() => server.stop());
+
+it.each([
+  ['FT.HYBRID shop', 'FT.HYBRID'],
+  ['FT.PROFILE shop SEARCH QUERY *', 'FT.PROFILE'],
+  ['FT.SUGADD s a 1', 'FT.SUGADD'],
+  ['FT.AGGREGATE shop * WITHCURSOR', 'WITHCURSOR'],
+  ['FT.SEARCH shop red HIGHLIGHT', 'HIGHLIGHT'],
+  ['FT.SEARCH shop red SCORER TFIDF', 'SCORER TFIDF'],
+  ['FT.SEARCH shop red LANGUAGE german', 'LANGUAGE german'],
+  ['FT.SEARCH shop red DIALECT 3', 'DIALECT 3'],
+  ['FT.CREATE x TEMPORARY 5 SCHEMA t TEXT', 'TEMPORARY'],
+  ['FT.CREATE x SCHEMA t TEXT PHONETIC dm:en', 'PHONETIC'],
+  ['FT.CREATE x SCHEMA s GEOSHAPE', 'GEOSHAPE'],
+  ['FT.CREATE x SCHEMA v VECTOR SVS-VAMANA 0', 'SVS-VAMANA'],
+  ['FT.ALTER shop SCHEMA ADD ok TAG w VECTOR FLAT 2 TYPE INT8', 'INT8'],
+])('refuses %s by name', async (line, name) => {
+  await expect(run(server.primary, line)).rejects.toThrow(`${name} is not supported`);
+  expect(await run(server.primary, 'FT._LIST')).toEqual(['shop']);
+  await expect(keysOf(server.primary, '@ok:{a}')).rejects.toThrow('Unknown field');
+});
+
+it.each([
+  ['depth of the query', 'FT.SEARCH', [`${'('.repeat(257)}red${')'.repeat(257)}`]],
+  ['depth of the query', 'FT.SEARCH', ['-a '.repeat(300)]],
+  ['length of the query', 'FT.SEARCH', ['a'.repeat(2 ** 20 + 1)]],
+  ['depth of the expression', 'FT.AGGREGATE', ['*', 'FILTER', `${'!'.repeat(300)}1`]],
+  ['tokens in the expression', 'FT.AGGREGATE', ['*', 'FILTER', `${'1+'.repeat(3000)}1`]],
+  [
+    'computed string',
+    'FT.AGGREGATE',
+    [
+      '*',
+      'LOAD',
+      1,
+      't',
+      ...Array.from({ length: 30 }, () => ['APPLY', 'format("%s%s", @t, @t)', 'AS', 't']).flat(),
+    ],
+  ],
+])('limits the %s', async (what, command, args) => {
+  await expect(server.primary.command(command, 'shop', ...args)).rejects.toThrow(`${what} exceeds`);
+});
+
+it('accepts a list of 10,000 tags and an expression of 1,000 terms', async () => {
+  const tags = Array.from({ length: 10_000 }, (_, n) => `t${n}|`).join('');
+  expect(await keysOf(server.primary, `@g:{${tags}y}`)).toEqual(['a']);
+  expect(await run(server.primary, `FT.AGGREGATE shop red APPLY ${'1+'.repeat(1000)}1 AS x`)).toEqual([
+    1,
+    ['x', '1001'],
+  ]);
+});
+
+it.each([
+  ['timefmt(@n, "%a %d %b %Y %T")', 'Tue 14 Nov 2023 22:13:20'],
+  ['month(@n)', '1698796800'],
+  ['dayofyear(@n)', '317'],
+  ['split(@g)', ['x', 'y']],
+  ['substr(@t, -5, -1)', 'shoe'],
+  ['case(exists(@g), 2 ^ 3 ^ 2, 0)', '512'],
+  ['floor(geodistance(@p, 11, 50) / 1000)', '71'],
+])('computes %s', async (expression, value) => {
+  const [, row] = (await run(
+    server.primary,
+    `FT.AGGREGATE shop red LOAD 3 t g p APPLY '${expression}' AS x`,
+  )) as unknown[][];
+  expect(row?.at(-1)).toEqual(value);
+});
+
+it('follows the directives of the module', async () => {
+  await using own = await startServer({
+    ...OPTIONS,
+    config: { 'search-default-dialect': 2, 'search-max-prefix-expansions': 2 },
+  });
+  await run(own.primary, 'FT.CREATE shop SCHEMA t TEXT n NUMERIC');
+  for (const n of [1, 2, 3]) await run(own.primary, `HSET k${n} t word${n} n ${n}`);
+  expect(await run(own.primary, 'FT.SEARCH shop @n>2 NOCONTENT')).toEqual([1, 'k3']);
+  expect(await keysOf(own.primary, 'word*')).toEqual(['k1', 'k2']);
+});
+
+const QUERY_PARTS = String.raw`red the shoe* *oe* w'r?d' %rod% @t: @g: @n: @p: @v: @n> @t|g: ismissing(@g) $q $x 1 -2.5 inf km VECTOR_RANGE KNN @v AS => $weight: ( ) [ ] { } | - ~ * " ' \ ; é`;
+const EXPRESSION_PARTS = String.raw`@n @t @g @p 1 -1e308 "a" '%s' NULL ( ) , + - * / % ^ ! == < && || exists( format( substr( split( timefmt( year( upper( case( geodistance( " \ @`;
+
+it.each([
+  [
+    'query',
+    QUERY_PARTS,
+    (text: string, dialect: number) => [
+      'FT.SEARCH',
+      'shop',
+      text,
+      'PARAMS',
+      2,
+      'q',
+      'aaaa',
+      'DIALECT',
+      dialect,
+    ],
+  ],
+  [
+    'expression',
+    EXPRESSION_PARTS,
+    (text: string) => [
+      'FT.AGGREGATE',
+      'shop',
+      '*',
+      'LOAD',
+      '*',
+      'APPLY',
+      text,
+      'AS',
+      'x',
+      'GROUPBY',
+      1,
+      '@x',
+    ],
+  ],
+])(
+  'answers any %s with a result or an error of the module',
+  { timeout: 600_000 },
+  async (_name, parts, commandOf) => {
+    const texts = fc
+      .array(fc.constantFrom(...parts.split(' '), ' '), { maxLength: 9 })
+      .map((list) => list.join(''));
+    await fc.assert(
+      fc.asyncProperty(texts, fc.constantFrom(1, 2), async (text, dialect) => {
+        const [name, ...args] = commandOf(text, dialect);
+        const reply = await server.primary.command(String(name), ...args).catch(({ message }) => message);
+        if (!Array.isArray(reply)) expect(reply).toMatch(/SEARCH_[A-Z_]+ |is not supported/);
+      }),
+      { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 500) },
+    );
+  },
+);
