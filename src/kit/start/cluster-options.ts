@@ -80,7 +80,8 @@ export interface ClusterOptions {
    */
   readonly zones?: readonly string[];
   /**
-   * redis.conf directives for all nodes. Use an array for a directive that can appear on several lines.
+   * redis.conf directives for all nodes. Use an array for a directive that can appear on several lines, such as `user`.
+   * With the default user off, replicas need `masteruser` and `masterauth`.
    * @example
    * await startCluster({ config: { maxmemory: '100mb', 'rename-command': ['FLUSHALL ""', 'KEYS ""'] } });
    */
