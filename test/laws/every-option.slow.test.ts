@@ -305,6 +305,24 @@ function declaredPaths(schema, prefix, withLocal) {
   });
 }
 
+async function hostnames(call, cluster) {
+  const [node] = cluster.nodes;
+  const hostname = 'redis.test';
+  const addresses = () => cluster.eventsWith({ kind: 'hostname' }).map(({ event }) => event.ip);
+  await node.command('SET', key, 'kept');
+  await call('pointHostname', { hostname, node, delay: '1s' });
+  expect(addresses()).toEqual([]);
+  await cluster.advance('1s');
+  await call('reschedule', { node, data: 'kept', loadingFor: '1s', delay: '5s' });
+  await expect(node.command('DBSIZE')).rejects.toThrow('LOADING');
+  expect(addresses()).toEqual(['127.76.0.1']);
+  await cluster.advance('5s');
+  expect([addresses(), await node.command('DBSIZE')]).toEqual([['127.76.0.1', '127.76.0.2'], 1]);
+  expect((await call('failHostname', { hostname, how: 'hang' })).description).toBe(
+    'lookups of redis.test hang',
+  );
+}
+
 function usedPaths(value, prefix) {
   if (Array.isArray(value)) return [prefix, ...value.flatMap((item) => usedPaths(item, prefix))];
   return [
@@ -361,7 +379,7 @@ it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout:
   );
   // Functions cannot be sent to another process.
   const local = (options) => (path === 'in process' ? options : {});
-  for (const part of [time, linkFaults, clientFaults, watching, data, slots, members]) {
+  for (const part of [time, linkFaults, clientFaults, watching, data, slots, members, hostnames]) {
     await part(call, cluster, local);
     await call('reset');
   }
@@ -377,10 +395,12 @@ it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout:
 it.each(Object.keys(PATHS))('every option that a standalone server adds works: %s', async (path) => {
   const server = await startServer({ replicas: 2, clock: 'manual' });
   onTestFinished(() => server.stop());
-  const { call, unused } = await tracked(path, server, Object.keys(STANDALONE_METHODS));
+  const { call, unused } = await tracked(path, server, [...Object.keys(STANDALONE_METHODS), 'followPrimary']);
   const [first, , to] = server.nodes;
+  await call('followPrimary', { hostname: 'redis.test', delay: '1h' });
   await call('failover', { to, mode: 'force', oldMaster: 'dead' });
   expect([server.primary, first.state, ...unused]).toEqual([to, 'stopped']);
+  expect(server.eventsWith({ kind: 'hostname' })).toMatchObject([{ node: first.name }]);
   await expect(call('rebalance')).rejects.toThrow(
     path === 'HTTP' ? 'rebalance(): needs a cluster' : TypeError,
   );
@@ -389,10 +409,19 @@ it.each(Object.keys(PATHS))('every option that a standalone server adds works: %
 it.each(Object.keys(PATHS))('every option that a Sentinel group adds works: %s', async (path) => {
   const group = await startSentinel({ clock: 'manual' });
   onTestFinished(() => group.stop());
-  const { call, unused } = await tracked(path, group, Object.keys(SENTINEL_METHODS));
-  const [first, , to] = group.nodes;
+  const { call, unused } = await tracked(path, group, [...Object.keys(SENTINEL_METHODS), 'addSentinel']);
+  const [first, second] = group.nodes;
+  await call('addNode', { version: '7.4' });
+  await call('addSentinel');
+  await call('removeNode', { node: second });
+  const [, , to] = group.nodes;
+  expect([to.version, group.sentinels.length]).toEqual(['7.4', 4]);
+  await call('mapAddresses', { addresses: [1, 2, 3, 4, 5, 6, 7].map((port) => `nat.test:${port}`) });
+  expect((await call('natMap'))['nat.test:3']).toEqual(to.address);
+  await call('followPrimary', { hostname: 'redis.test', delay: 0 });
   await call('failover', { to, mode: 'force', oldMaster: 'dead' });
   expect([group.primary, first.state, ...unused]).toEqual([to, 'stopped']);
+  expect(group.eventsWith({ kind: 'hostname' }).at(-1).node).toBe(to.name);
   await call('node.kill', { node: group.sentinels[0] });
   expect(group.sentinels[0].state).toBe('stopped');
 });

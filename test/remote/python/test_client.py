@@ -115,7 +115,10 @@ def test_redis_py_follows_a_sentinel_failover(mode, redis_sentinel):
     sentinel = Sentinel(group.sentinels, sentinel_kwargs={"password": "secret"})
     redis = sentinel.master_for(group.name, retry_on_error=[RedisConnectionError])
     assert redis.append("order", "paid") == 4
-    group.kill(group.sentinels[0][1])
+    group.partition(group.sentinels[:1], others=[group.sentinels[1]])
+    group.heal()
+    group.kill(group.sentinels[0])
+    assert group.describe_group()["sentinels"][0]["state"] == "stopped"
     promoted = group.failover(mode=mode, old_master="replica")["promoted"]
     assert redis.append("order", "!") == 5
     assert (group.primary, group.command(promoted, "GET", "order")) == (promoted, "paid!")

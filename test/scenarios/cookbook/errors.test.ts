@@ -1,6 +1,8 @@
 // Recipes: errors of a cluster that clients do or do not retry by themselves.
+
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
@@ -69,7 +71,7 @@ describe('13. LOADING', () => {
     expect(loading.hits).toBe(2);
   });
 
-  it('a node that loads its data for 5 s is used again afterwards', async () => {
+  it('a node that loads its data for 5 s is used again afterwards', SLOW, async () => {
     const cluster = await start({ nodeTimeout: '15s' });
     await withoutWaiting(cluster, async () => {
       const redis = ioredis(cluster);

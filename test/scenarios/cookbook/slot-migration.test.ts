@@ -1,6 +1,8 @@
 // Recipes: slot migrations while clients are connected.
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { ioredis, nodeRedis, otherMaster, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
@@ -140,7 +142,7 @@ describe('10. a transaction in the middle of a migration', () => {
 });
 
 describe('9. resharding under load', () => {
-  it('no write is lost while a new node takes slots', async () => {
+  it('no write is lost while a new node takes slots', SLOW, async () => {
     const cluster = await start({ replicas: 0 });
     const redis = ioredis(cluster);
     const client = await nodeRedis(cluster);

@@ -1,10 +1,13 @@
 // Recipes: an application meets another release, all at once or node by node.
+
 import { describe, expect, it } from 'vitest';
 import { keyForSlot, type RedisVersion } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { ioredis, needsVirtualTime, nodeRedis, start } from './cookbook.js';
 
 describe('25. other releases', () => {
   it('a rolling upgrade from Redis 7.2 to Valkey 9.1 under load: no write is lost', {
+    ...SLOW,
     timeout: 60_000,
   }, async ({ skip }) => {
     needsVirtualTime(skip, 'a cluster of real servers has one release');

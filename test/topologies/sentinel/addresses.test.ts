@@ -61,7 +61,7 @@ describe('announced addresses', () => {
 });
 
 describe('mapAddresses() of a group', () => {
-  it('takes node-redis through a failover with nodeAddressMap', async () => {
+  it('takes node-redis through a failover with nodeAddressMap', SLOW, async () => {
     await using group = await start({ mapAddresses: (_node, index) => `10.0.0.${index + 1}:6379` });
     await group.inVirtualTime(async () => {
       const { name, sentinels, natMap } = group;

@@ -139,7 +139,7 @@ export class Hostnames implements Resolver {
   }
 
   lookUp(name: string, counts: boolean): ReturnType<Resolver['lookUp']> {
-    const entry = this.#entries.get(canonicalHost(name));
+    const entry = this.#entries.size === 0 ? undefined : this.#entries.get(canonicalHost(name));
     const answer = entry && this.#answer(entry, counts);
     if (answer === undefined || answer === 'hangs') return answer;
     return 'address' in answer ? answer : 'fails';
