@@ -47,7 +47,8 @@ export class ApplicationClock {
   #followed: RealTimeOrigin | null = null;
   /** It follows real time only for a busy loop. */
   #isLooping = false;
-  #keepsRealTime = false;
+  /** While it keeps real time: the monotonic time minus the real date. */
+  #keptOffsetMs: number | null = null;
   #loopStartMs = 0;
   #patienceMs = PATIENCE_MS;
 
@@ -102,18 +103,19 @@ export class ApplicationClock {
 
   /** While set, it follows real time without a break, so that it agrees with the clocks of other processes. */
   keepRealTime(isKept: boolean): void {
-    if (isKept === this.#keepsRealTime) return;
+    if (isKept === (this.#keptOffsetMs !== null)) return;
     this.leaveRealTime();
-    this.#keepsRealTime = isKept;
+    this.#keptOffsetMs = null;
     if (!isKept) return;
-    const lagMs = realNowMs() - this.dateMs;
-    const caughtUpMs = lagMs > 0 && lagMs < MAX_CAUGHT_UP_MS ? lagMs : 0;
-    this.#followed = { realMs: realMonotonicMs() - caughtUpMs, monotonicMs: this.monotonicMs };
+    const realMs = Math.floor(realNowMs());
+    const lagMs = realMs - this.dateMs;
+    this.#keptOffsetMs = this.monotonicMs - realMs + (lagMs > 0 && lagMs < MAX_CAUGHT_UP_MS ? lagMs : 0);
+    this.followRealTime();
   }
 
   leaveRealTime(): void {
     this.syncWithRealTime();
-    if (this.#keepsRealTime) return;
+    if (this.#keptOffsetMs !== null) return;
     this.#followed = null;
     this.#isLooping = false;
   }
@@ -122,7 +124,11 @@ export class ApplicationClock {
   syncWithRealTime(): void {
     if (this.#followed === null) return;
     const { realMs, monotonicMs } = this.#followed;
-    this.#reachedMs = Math.max(this.#reachedMs, monotonicMs + Math.floor(realMonotonicMs() - realMs));
+    const reachedMs =
+      this.#keptOffsetMs === null
+        ? monotonicMs + Math.floor(realMonotonicMs() - realMs)
+        : Math.floor(realNowMs()) + this.#keptOffsetMs;
+    this.#reachedMs = Math.max(this.#reachedMs, reachedMs);
   }
 
   /**
@@ -147,7 +153,7 @@ export class ApplicationClock {
   }
 
   detach(): void {
-    this.#keepsRealTime = false;
+    this.keepRealTime(false);
     this.leaveRealTime();
     this.#holdStill();
     this.#nodes = null;
