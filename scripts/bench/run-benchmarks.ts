@@ -25,6 +25,7 @@ import { benchSnapshots } from './parts/snapshots.js';
 import { benchStart } from './parts/start.js';
 import { benchSuite } from './parts/suite.js';
 import { benchThroughput } from './parts/throughput.js';
+import { benchTimeSeries } from './parts/timeseries.js';
 import { benchValues } from './parts/values.js';
 import { benchVirtualTime } from './parts/virtual-time.js';
 import { findProgram } from './real-redis.js';
@@ -48,6 +49,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   throughput: benchThroughput,
   values: benchValues,
   json: benchJson,
+  timeseries: benchTimeSeries,
   scripts: benchScripts,
   calls: benchCalls,
   suite: benchSuite,

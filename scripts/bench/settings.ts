@@ -18,6 +18,7 @@ export const PARTS = [
   'throughput',
   'values',
   'json',
+  'timeseries',
   'scripts',
   'calls',
   'suite',
