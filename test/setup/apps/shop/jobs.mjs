@@ -6,7 +6,7 @@ import { connection, redis } from './redis.mjs';
 export const mails = new Queue('mails', { connection });
 
 async function send({ name, data, attemptsMade }) {
-  if (data.to.startsWith('busy') && attemptsMade < 2) throw new Error('try again later');
+  if (name === 'welcome' && data.to === 'busy' && attemptsMade < 2) throw new Error('try again later');
   await redis.rpush(`outbox:${data.to}`, name);
 }
 

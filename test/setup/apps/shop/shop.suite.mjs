@@ -41,7 +41,7 @@ describe('the shop', () => {
     assert.equal(await outbox('busy'), '');
     await sleep(2000);
     assert.equal(await outbox('busy'), 'welcome');
-    await sleep(5000);
+    await sleep(2000);
     assert.equal(await outbox('busy'), 'welcome,tips');
   });
 
