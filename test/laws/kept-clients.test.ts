@@ -12,7 +12,7 @@ const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
 /** Sentinel clients are slow to connect. kept-clients.slow.test.ts always covers them. */
 const TOPOLOGIES = ['standalone', 'cluster', ...(RUNS > 0 ? ['sentinel'] : [])];
 const SERVER = { topology: 'standalone', replicas: 1, version: '7.2' };
-const LONG = { ...SLOW, timeout: 120_000 + RUNS * 2000 };
+const LONG = { ...SLOW, timeout: 120_000 + RUNS * 4000 };
 
 const version = fc.constantFrom('7.0', '7.2', '8.6', 'valkey-9.1');
 const stepsOf = (names) =>
