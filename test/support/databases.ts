@@ -21,6 +21,7 @@ const NOBODY = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : null;
 
 /** Ends the server when standard input closes, so that not even an aborted test run leaves one behind. */
 const GUARD = `
+  trap '' PIPE
   directory=$1; signal=$2; shift 2
   exec 3<&0
   "$@" 2>&1 &
