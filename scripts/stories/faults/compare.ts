@@ -9,7 +9,7 @@ export interface Difference {
   readonly knownCause?: string | undefined;
 }
 
-export function differencesOf({ reference }: Job, sides: JobResult): Difference[] {
+export function differencesOf({ plan, reference }: Job, sides: JobResult): Difference[] {
   const [builtIn, real] = [sides.builtIn.result, sides.real.result];
   if (typeof builtIn === 'string') return [{ text: `built-in: ${builtIn}` }];
   if (typeof real === 'string') return [{ text: `real: ${real}` }];
@@ -18,7 +18,6 @@ export function differencesOf({ reference }: Job, sides: JobResult): Difference[
     if (ours !== theirs) differences.push({ text: `${what}: built-in ${ours}; real ${theirs}`, knownCause });
   };
   compare('primary', builtIn.primary, real.primary);
-  compare('the stream lost writes', builtIn.streamLostWrites, real.streamLostWrites);
   for (const [name, ours] of Object.entries(builtIn.writes)) {
     const theirs = real.writes[name] as WriteResult;
     const isRetransmitted = reference === 'packet-loss' && ours.outlastedFault && theirs.outlastedFault;
@@ -30,6 +29,10 @@ export function differencesOf({ reference }: Job, sides: JobResult): Difference[
       isRetransmitted && areAnswered ? LATE_RETRANSMISSION : undefined,
     );
   }
+  // The write of the stream that was waiting for the end of the partition shares the fate of the others.
+  const cause = differences.find(({ knownCause }) => knownCause !== undefined)?.knownCause;
+  if (!plan.racesWithStream)
+    compare('the stream lost writes', builtIn.streamLostWrites, real.streamLostWrites, cause);
   const [listed, lost] = [sides.listedKeys, builtIn.lostKeys].map((keys) => keys.toSorted().join(' '));
   if (listed !== lost)
     differences.push({ text: `lostWrites() lists [${listed}], but clients miss [${lost}]` });

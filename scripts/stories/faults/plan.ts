@@ -13,6 +13,8 @@ const SHORT_LAG_MS = 2000;
 const LONG_LAG_MS = 40_000;
 /** A restarted cluster master refuses writes for two seconds, and clients need a moment to reconnect. */
 const CALM_MS = 4000;
+/** By then an old master that is cut off has noticed it, and node-redis has refreshed its slots. */
+const CLUSTER_CALM_MS = 9000;
 
 /** The nodes of the one shard that a story is about, by their first roles. Faults on a replica hit `replica`, never `spare`. */
 export type Member = 'primary' | 'replica' | 'spare';
@@ -39,6 +41,8 @@ export interface Plan {
   readonly topology: Topology;
   readonly replicas: 1 | 2;
   readonly steps: readonly Step[];
+  /** A primary that nothing disturbs is replaced by force. It learns of that within moments, in which a write may or may not come. */
+  readonly racesWithStream: boolean;
 }
 
 type Event = 'recovery' | 'crash' | 'restart' | 'replacement' | 'failover';
@@ -92,10 +96,13 @@ export function drawPlan(topology: Topology, seed: number): Plan {
     ...(isGentle && topology !== 'sentinel' ? (['graceful', 'graceful'] as const) : []),
   );
   const catchesUp = isShortLag && random.below(3) === 0;
-  return { topology, replicas, steps: stepsOf({ topology, replicas, event, behind, hit, mode, catchesUp }) };
+  const steps = stepsOf({ topology, replicas, event, behind, hit, mode, catchesUp });
+  const isHeirBehind = behind !== null && replicas === 1 && !('node' in behind);
+  const isForced = event === 'failover' && mode !== 'graceful' && topology !== 'sentinel';
+  return { topology, replicas, steps, racesWithStream: isForced && hit === null && !isHeirBehind };
 }
 
-interface Choices extends Omit<Plan, 'steps'> {
+interface Choices extends Pick<Plan, 'topology' | 'replicas'> {
   readonly event: Event;
   readonly behind: Fault | null;
   readonly hit: Fault | null;
@@ -129,7 +136,8 @@ function stepsOf({ topology, replicas, event, behind, hit, mode, catchesUp }: Ch
     if (event === 'crash' && topology !== 'sentinel') steps.push({ kind: 'write', name: 'dead' });
     if (event === 'failover') steps.push({ kind: 'failover', mode });
     else steps.push(topology === 'standalone' ? { kind: 'failover', mode: 'force' } : { kind: 'replaced' });
-    steps.push({ kind: 'wait', ms: CALM_MS }, { kind: 'write', name: 'replaced' });
+    const ms = topology === 'cluster' ? CLUSTER_CALM_MS : CALM_MS;
+    steps.push({ kind: 'wait', ms }, { kind: 'write', name: 'replaced' });
   }
   for (const fault of [...active]) end(fault);
   if (event === 'crash') steps.push({ kind: 'restart' });

@@ -13,6 +13,8 @@ const STREAM_PAUSE_MS = 150;
 export interface WriteResult {
   /** `OK`, the kind of an error, or `no reply`. */
   reply: string;
+  /** How long that took. It is not compared. */
+  ms: number;
   /** It had no reply yet when a fault ended. */
   outlastedFault: boolean;
   survived: boolean;
@@ -115,16 +117,14 @@ class Story {
       case 'replaced':
         return await this.#untilReplaced();
       case 'settled':
-        return await until(
-          'one primary that all follow',
-          async () => (await this.#settledPrimary()) !== null,
-        );
+        await holdsWithin(LAST_REPLY_MS, () => !this.#unanswered.some((write) => write.outlastedFault), 250);
+        return await this.#untilSettled();
     }
   }
 
   async result(streamed: readonly string[]): Promise<Result> {
     await holdsWithin(LAST_REPLY_MS, () => this.#unanswered.length === 0, 250);
-    await this.perform({ kind: 'settled' });
+    await this.#untilSettled();
     const primary = (await this.#settledPrimary()) ?? 'primary';
     const keys = new Set((await this.#stage.members.get(primary)?.command('KEYS', '*')) as string[]);
     const lostKeys = streamed.filter((key) => !keys.has(key));
@@ -148,13 +148,14 @@ class Story {
   }
 
   async #write(name: string): Promise<void> {
+    const sentAtMs = Date.now();
     const writes = Object.entries(this.#writers).map(([client, writer]) => {
-      const write = { reply: NO_REPLY, outlastedFault: false, survived: false };
+      const write = { reply: NO_REPLY, ms: 0, outlastedFault: false, survived: false };
       this.#writes[`${client}:${name}`] = write;
       void writer
         .set(`${TAG}${client}:${name}`)
         .then(() => 'OK', kindOf)
-        .then((reply) => Object.assign(write, { reply }));
+        .then((reply) => Object.assign(write, { reply, ms: Date.now() - sentAtMs }));
       return write;
     });
     // The first write includes connecting, and nothing races with it.
@@ -170,6 +171,10 @@ class Story {
       if ((await infoOf(heir)).role !== 'master') return false;
       return await allName(this.#stage.sentinels.slice(1), heir);
     });
+  }
+
+  #untilSettled(): Promise<void> {
+    return until('one primary that all follow', async () => (await this.#settledPrimary()) !== null);
   }
 
   async #settledPrimary(): Promise<Member | null> {

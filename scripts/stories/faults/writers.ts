@@ -56,6 +56,8 @@ export async function nodeRedis(
 
 /** The kind of an error, without addresses and numbers. */
 export function kindOf(error: Error): string {
+  // Whether a FIN or a reset arrives first is a race on a real network.
+  if (/ECONNRESET|EPIPE|Socket closed unexpectedly/.test(error.message)) return 'connection closed';
   const [word = ''] = /^[A-Z]{4,}\b/.exec(error.message) ?? [];
   return (
     word ||
