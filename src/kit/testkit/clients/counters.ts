@@ -48,7 +48,10 @@ export class ClientCounters {
   }
 }
 
-/** Counts of what clients did. They survive restarts and are cleared by reset(). `node.command()` is not counted. */
+/**
+ * Counts of what clients did. They survive restarts and are cleared by reset(). `node.command()` is not counted. This object is a
+ * live view: to compare before and after, keep the numbers that it returns.
+ */
 export class Counters {
   readonly #parts: () => readonly ClientCounters[];
 
