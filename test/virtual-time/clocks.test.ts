@@ -2,7 +2,7 @@ import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, createServer as createHttp2Server } from 'node:http2';
-import Mocha from 'mocha';
+import { createRequire } from 'node:module';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../support/slow.js';
 import { client, listening, PATIENT, server, sleep, timed } from './helpers.js';
@@ -108,9 +108,10 @@ describe('spies and fake timers', () => {
 
 it("keeps Mocha's timeout in real time when the test sets it inside", async () => {
   const redis = await server();
-  const mocha = new Mocha({ reporter: class {} as never });
+  const Mocha = createRequire(import.meta.url)('mocha').default;
+  const mocha = new Mocha({ reporter: class {} });
   mocha.suite.addTest(
-    new Mocha.Test('waits a minute', function (this: Mocha.Context) {
+    new Mocha.Test('waits a minute', function (this: { timeout(ms: number): void }) {
       return redis.inVirtualTime(() => {
         this.timeout(40_000);
         return sleep(60_000);

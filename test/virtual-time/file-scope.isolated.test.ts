@@ -53,7 +53,7 @@ describe('a whole file in virtual time', () => {
     await redis.ping();
     const held = timers();
     redis.stream.unref();
-    await new Promise(setImmediate);
+    await new Promise(process.nextTick);
     expect(timers()).toBe(held - 1);
     redis.stream.ref();
     expect(timers()).toBe(held);
@@ -100,10 +100,12 @@ describe('a whole file in virtual time', () => {
   });
 
   it('runs at real speed beside a child process', async () => {
-    const child = promisify(execFile)(process.execPath, ['-e', 'setTimeout(() => {}, 30)']);
-    const order = [sleep(5, 'timer'), child.then(() => 'child')];
-    expect(await Promise.race(order)).toBe('timer');
-    expect(await Promise.race([order[1], sleep(HOUR, 'timeout', { ref: false })])).toBe('child');
+    // It ends only when a timer has fired, so a clock that stood still would hang the test.
+    const child = promisify(execFile)(process.execPath, ['-e', 'process.stdin.resume()']);
+    setTimeout(() => child.child.stdin?.end(), 5);
+    expect(await Promise.race([child.then(() => 'child'), sleep(HOUR, 'timeout', { ref: false })])).toBe(
+      'child',
+    );
   });
 
   it('runs at real speed while another clock is in use', async () => {

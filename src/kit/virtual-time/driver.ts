@@ -2,10 +2,10 @@
  * Moves the clock when everything inside is waiting. Each round lets the application run until it is quiet, then does the first
  * of these that applies: wait for real work, deliver bytes and fire timers, end a wait of the test, move the clock.
  */
-import type { OutsidePeers } from '../../api/types/time.js';
 import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
 import type { Application } from './application.js';
 import { inside } from './context.js';
+import type { DriverOptions } from './driver-options.js';
 import type { NodeClocks } from './node-clocks.js';
 import type { Work } from './real-work.js';
 
@@ -44,15 +44,6 @@ const GRACE_MS = 1000;
  * Half or double changes the number of steps by one, and the time at which a hang is reported.
  */
 const FIRST_PROBE_MS = 1000;
-
-export interface DriverOptions {
-  /** Real time for which real work stops the clock. After it, time flows at real speed. */
-  readonly maxHoldMs: number;
-  readonly outsidePeers: OutsidePeers;
-  readonly roundTripMs: number;
-  /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
-  readonly isWholeFile: boolean;
-}
 
 export interface DriverHost {
   readonly options: DriverOptions;

@@ -40,7 +40,7 @@ export class FileScope implements Background {
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
   #scope: Scope | undefined;
-  #scopeOptions: ScopeOptions = {};
+  readonly #scopeOptions: ScopeOptions;
   #areTestsRunning = false;
   /** The time that has passed without the test asking for it with advance(), waitFor() or inVirtualTime(). */
   #passedMs = 0;
@@ -60,23 +60,23 @@ export class FileScope implements Background {
    * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE, INVALID_ARGUMENT
    */
   static async open(kits: readonly [Kit, ...Kit[]], options: FileScopeOptions = {}): Promise<FileScope> {
-    const [kit, ...others] = kits;
+    const [kit] = kits;
     if (!kits.every(({ backend }) => backend.capabilities.has('virtual-time')))
       throw new RedisTestClusterError(
         'UNSUPPORTED',
         'real servers keep their own time, so a file cannot run in virtual time with them. Set virtualTime: false.',
       );
-    const file = new FileScope(kit, options);
+    const file = new FileScope(kits, options);
     const { application } = file;
-    const roundTrip = options.roundTrip ?? ROUND_TRIP_MS;
-    file.#scopeOptions = { ...options, roundTrip, application, others, background: file };
     file.#scope = await Scope.open(kit, file.#scopeOptions);
     application.clock.followRealTime();
     ambients.push(application);
     return file;
   }
 
-  private constructor(kit: Kit, { timeout, timeouts }: FileScopeOptions) {
+  private constructor([kit, ...others]: readonly [Kit, ...Kit[]], options: FileScopeOptions) {
+    const { timeout, timeouts, roundTrip = ROUND_TRIP_MS } = options;
+    this.#scopeOptions = { ...options, roundTrip, application: this.application, others, background: this };
     this.#kit = kit;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';

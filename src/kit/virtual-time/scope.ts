@@ -1,14 +1,15 @@
 /** The time for which an application runs on the clock of a deployment. Calls that overlap share it, and so does a whole file. */
 import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/cancellation.js';
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
-import { type Duration, toMilliseconds } from '../../base/duration.js';
+import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
 import { areTimersFaked, holdProcessFor } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application, type Host } from './application.js';
 import { current, inside } from './context.js';
 import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js';
-import { Driver, type DriverHost, type DriverOptions } from './driver.js';
+import { Driver, type DriverHost } from './driver.js';
+import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
 import { NodeClocks } from './node-clocks.js';
 import { assertKnownRuntime } from './node-internals.js';
@@ -19,12 +20,6 @@ const GLIDE =
   'valkey-glide keeps its sockets and timers in native code, so they cannot run in virtual time. Use it with advance() and waitFor(), and close it before this call.';
 /** The default timeout, in addition to the longest timer and to all advances. */
 export const SPARE_MS = 3_600_000;
-const DEFAULTS: DriverOptions = {
-  maxHoldMs: 2000,
-  outsidePeers: 'real-time',
-  roundTripMs: 0,
-  isWholeFile: false,
-};
 /** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
 const WARN_AFTER_MS = 2500;
 
@@ -379,22 +374,4 @@ function applicationOf(kit: Kit): Application {
   const end = application.linger();
   kit.life.onStop(async () => end());
   return application;
-}
-
-function withOptions(base: DriverOptions, { maxHold, outsidePeers, roundTrip }: ScopeOptions): DriverOptions {
-  return {
-    ...base,
-    ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
-    ...(outsidePeers !== undefined && { outsidePeers }),
-    ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
-  };
-}
-
-/** Other durations are rounded to whole milliseconds. */
-function roundTripMsOf(roundTrip: Duration): number {
-  const wholeMs = toMilliseconds(roundTrip, 'roundTrip');
-  const exactMs = Number.parseFloat(String(roundTrip));
-  return Math.round(exactMs) === wholeMs && /^[\d.]+\s*(m[si].*)?$/.test(String(roundTrip))
-    ? exactMs
-    : wholeMs;
 }

@@ -1,0 +1,40 @@
+/** The options of virtual time as the driver reads them. */
+import type { OutsidePeers, VirtualTimeOptions } from '../../api/types/time.js';
+import { type Duration, toMilliseconds } from '../../base/duration.js';
+
+export interface DriverOptions {
+  /** Real time for which real work stops the clock. After it, time flows at real speed. */
+  readonly maxHoldMs: number;
+  readonly outsidePeers: OutsidePeers;
+  readonly roundTripMs: number;
+  /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
+  readonly isWholeFile: boolean;
+}
+
+export const DEFAULTS: DriverOptions = {
+  maxHoldMs: 2000,
+  outsidePeers: 'real-time',
+  roundTripMs: 0,
+  isWholeFile: false,
+};
+
+export function withOptions(
+  base: DriverOptions,
+  { maxHold, outsidePeers, roundTrip }: VirtualTimeOptions,
+): DriverOptions {
+  return {
+    ...base,
+    ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
+    ...(outsidePeers !== undefined && { outsidePeers }),
+    ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
+  };
+}
+
+/** Other durations are rounded to whole milliseconds. */
+function roundTripMsOf(roundTrip: Duration): number {
+  const wholeMs = toMilliseconds(roundTrip, 'roundTrip');
+  const exactMs = Number.parseFloat(String(roundTrip));
+  return Math.round(exactMs) === wholeMs && /^[\d.]+\s*(m[si].*)?$/.test(String(roundTrip))
+    ? exactMs
+    : wholeMs;
+}
