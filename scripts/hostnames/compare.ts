@@ -14,7 +14,7 @@ const folder = process.env['HOSTNAMES_FOLDER'];
 if (folder === undefined) throw new Error('Run scripts/hostnames/run.sh, which makes the namespaces.');
 const [program = 'redis-server', filter = ''] = process.argv.slice(2);
 const scenarios = SCENARIOS.filter(({ title }) => title.includes(filter));
-const names = new Names(folder);
+const site = { program, folder, names: new Names(folder) };
 
 async function outcomeOf(scenario: Scenario, lab: Lab, started?: Promise<void>): Promise<string> {
   try {
@@ -27,17 +27,27 @@ async function outcomeOf(scenario: Scenario, lab: Lab, started?: Promise<void>):
   }
 }
 
+async function realOutcomeOf(scenario: Scenario, number: number, delayMs: number) {
+  const lab = new RealLab(`lab${number}.test`, scenario, { ...site, number });
+  const outcome = await outcomeOf(
+    scenario,
+    lab,
+    lab.pass(delayMs).then(() => lab.start()),
+  );
+  return { outcome, hasStalled: lab.events().includes('+tilt') && !scenario.title.includes('hangs') };
+}
+
 // The real ones mostly wait, so they run together. The built-in ones would keep the DNS server from answering meanwhile.
-const real = await Promise.all(
-  scenarios.map((scenario, number) => {
-    const lab = new RealLab(`lab${number}.test`, scenario, { program, folder, names, number });
-    return outcomeOf(
-      scenario,
-      lab,
-      lab.pass(number * START_GAP_MS).then(() => lab.start()),
-    );
-  }),
+const first = await Promise.all(
+  scenarios.map((one, index) => realOutcomeOf(one, index, index * START_GAP_MS)),
 );
+const real: string[] = [];
+for (const [index, { outcome, hasStalled }] of first.entries()) {
+  const scenario = scenarios[index] as Scenario;
+  if (hasStalled)
+    print(`repeated alone, because the machine was so busy that a Sentinel entered TILT: ${scenario.title}`);
+  real.push(hasStalled ? (await realOutcomeOf(scenario, scenarios.length + index, 0)).outcome : outcome);
+}
 let agreeing = 0;
 for (const [index, scenario] of scenarios.entries()) {
   const ours = new Set<string>();

@@ -180,6 +180,7 @@ export const SCENARIOS: readonly Scenario[] = [
     hasNames: true,
     async run(lab) {
       const name = `source.${lab.domain}`;
+      const endFailure = lab.failHostname(name, 'ENOTFOUND');
       for (const sentinel of SENTINELS) await lab.kill(sentinel);
       await lab.command('redis-2', 'REPLICAOF', name, 6379);
       await lab.command('redis-1', 'REPLICAOF', 'NO', 'ONE');
@@ -192,6 +193,7 @@ export const SCENARIOS: readonly Scenario[] = [
       };
       await look();
       lab.pointHostname(name, 'redis-0');
+      endFailure();
       await look();
       lab.pointHostname(name, 'redis-1');
       await look();

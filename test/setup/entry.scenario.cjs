@@ -39,6 +39,19 @@ describe('the setup entry', () => {
     assert.equal(await redis.get('greeting'), 'hello');
   });
 
+  it("fails the application's own hostname, and leaves a silent connection behind", async () => {
+    const server = currentDeployment('server');
+    const outage = server.failHostname('cache.shop.test');
+    await assert.rejects(dns.lookup('cache.shop.test'), /ENOTFOUND/);
+    outage.dispose();
+    await server.reschedule(server.primary, { data: 'kept' });
+    assert.equal(await Promise.race([redis.ping(), sleep(1000)]), undefined);
+  });
+
+  it('finds that connection closed, so that the client has reconnected', async () => {
+    assert.equal(await redis.get('greeting'), 'hello');
+  });
+
   it('shares the data with a forked child and a worker thread', async () => {
     const messages = [fork(CHILD), new Worker(CHILD)].map((child) => once(child, 'message'));
     assert.equal((await Promise.all(messages)).map(([reply]) => reply).join(), 'hello,hello');

@@ -116,7 +116,7 @@ export const defaults: Project = {
   name: 'the defaults of the setup entry',
   files: filesOf('entry.scenario.cjs', 'child.cjs'),
   tests: ['entry.scenario.cjs'],
-  passes: 6,
+  passes: 8,
   // A worker thread refuses it in an explicit environment.
   env: { NODE_OPTIONS: '--use-openssl-ca' },
 };

@@ -84,7 +84,7 @@ export class Network implements ConnectionNetwork {
 
   /** True when every frame arrives, and at once. */
   get isFaultless(): boolean {
-    return this.#latencyMs === 0 && !this.hasRules && this.lost.size === 0 && !this.resolver?.isFailing;
+    return this.#latencyMs === 0 && !this.hasRules && this.lost.size === 0 && !this.resolver?.isUnsettled;
   }
 
   get hasFrameListeners(): boolean {

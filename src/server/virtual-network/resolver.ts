@@ -4,8 +4,8 @@
 export const LOOKUP_TIMEOUT_MS = 10_000;
 
 export interface Resolver {
-  /** Lookups of some name fail or hang. */
-  readonly isFailing: boolean;
+  /** Lookups of some name fail, hang or still give a former address. */
+  readonly isUnsettled: boolean;
   /**
    * @param counts it is a node's lookup, and so a hit of the fault that makes it fail.
    * @returns undefined for a name that is left to the real resolver.

@@ -29,7 +29,6 @@ interface Entry {
   /** It stays in the table without an address. */
   isReserved: boolean;
   follows: { readonly primary: () => TestNode; readonly delayMs: number } | null;
-  readonly moves: Set<Timer>;
   /** The newest applies. */
   readonly failures: Map<Fault<FailedLookup>, Answer>;
 }
@@ -38,6 +37,8 @@ export class Hostnames implements Resolver {
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
   readonly #addresses: NodeAddresses;
+  /** The delayed ones. */
+  readonly #moves = new Map<Timer, Entry>();
   #failureCount = 0;
 
   constructor(kit: Parts) {
@@ -134,8 +135,8 @@ export class Hostnames implements Resolver {
 
   // Resolver
 
-  get isFailing(): boolean {
-    return this.#failureCount > 0;
+  get isUnsettled(): boolean {
+    return this.#failureCount > 0 || this.#moves.size > 0;
   }
 
   lookUp(name: string, counts: boolean): ReturnType<Resolver['lookUp']> {
@@ -170,7 +171,6 @@ export class Hostnames implements Resolver {
       node: null,
       isReserved: false,
       follows: null,
-      moves: new Set(),
       failures: new Map(),
     };
     this.#entries.set(name, entry);
@@ -182,7 +182,7 @@ export class Hostnames implements Resolver {
   #replace(call: string, name: string): Entry {
     if (this.#entries.get(canonicalHost(name))?.node == null) this.#certify(call, canonicalHost(name));
     const entry = this.#entryOf(name);
-    cancelMoves(entry);
+    this.#cancelMoves(entry);
     return entry;
   }
 
@@ -199,7 +199,7 @@ export class Hostnames implements Resolver {
   }
 
   #remove(entry: Entry): void {
-    cancelMoves(entry);
+    this.#cancelMoves(entry);
     this.#entries.delete(entry.name);
     this.#kit.nameTable.setRecord(entry.name, null);
   }
@@ -217,10 +217,10 @@ export class Hostnames implements Resolver {
       return;
     }
     const timer = pump.clock.scheduleAfter(delayMs, () => {
-      entry.moves.delete(timer);
+      this.#moves.delete(timer);
       apply();
     });
-    entry.moves.add(timer);
+    this.#moves.set(timer, entry);
   }
 
   #followPrimary(): void {
@@ -229,10 +229,10 @@ export class Hostnames implements Resolver {
       if (primary !== null && primary !== entry.node) this.#move(entry, primary, entry.follows?.delayMs ?? 0);
     }
   }
-}
 
-function cancelMoves(entry: Entry): void {
-  for (const timer of entry.moves) timer.cancel();
-  entry.moves.clear();
-  entry.follows = null;
+  #cancelMoves(entry: Entry): void {
+    for (const [timer, moved] of this.#moves)
+      if (moved === entry && this.#moves.delete(timer)) timer.cancel();
+    entry.follows = null;
+  }
 }
