@@ -13,7 +13,7 @@ const pausedMove = (handle) =>
   handle.migrateSlot({ key: 'a', to: otherMaster(handle), pauseAt: 'importing' });
 
 /** By the name of the declaration. */
-export const CALLS = {
+const COMMON_CALLS = {
   inVirtualTime: (handle) =>
     handle.inVirtualTime(async () => {
       for (;;) {
@@ -36,6 +36,7 @@ export const CALLS = {
   'node.commandBuffer': (handle) => masterOf(handle).commandBuffer('BLPOP', '{a}:none', 0),
   'node.kill': (handle) => masterOf(handle).kill(),
   'node.restart': (handle) => masterOf(handle).restart(),
+  reschedule: (handle) => handle.reschedule(masterOf(handle), { delay: '5s' }),
   flush: (handle) => handle.flush(),
   snapshot: (handle) => handle.snapshot(),
   restore: async (handle) => handle.restore(await handle.snapshot()),
@@ -47,7 +48,13 @@ export const CALLS = {
       : handle.failover(masterOf(handle), { mode: 'crash', after: { commands: 2 } }),
 };
 
-export const CLUSTER_CALLS = {
+const SENTINEL_CALLS = {
+  addSentinel: (handle) => handle.addSentinel(),
+  addNode: (handle) => handle.addNode(),
+  removeNode: (handle) => handle.removeNode(handle.sentinels[0]),
+};
+
+const CLUSTER_CALLS = {
   migrateSlot: (handle) => handle.migrateSlot({ key: 'a', to: otherMaster(handle) }),
   'move.step': async (handle) => (await pausedMove(handle)).step(),
   'move.continue': async (handle) => (await pausedMove(handle)).continue(),
@@ -61,6 +68,13 @@ export const CLUSTER_CALLS = {
   changeAddress: (handle) => handle.changeAddress(masterOf(handle)),
   announce: (handle) => handle.announce(masterOf(handle), { hostname: 'localhost' }),
   disputeSlot: (handle) => handle.disputeSlot(42, handle.masters),
+};
+
+/** By topology. */
+export const CALLS = {
+  standalone: COMMON_CALLS,
+  sentinel: { ...COMMON_CALLS, ...SENTINEL_CALLS },
+  cluster: { ...COMMON_CALLS, ...CLUSTER_CALLS },
 };
 
 /** A client that the first test leaves blocked stays blocked, as the workers do. */
@@ -80,7 +94,7 @@ export async function seenAfterAbandoning(file, { first, call, turns }, second) 
     await runSteps({ ...file, received: [] }, first);
     hasCalled = true;
     for (;;) {
-      await (CALLS[call] ?? CLUSTER_CALLS[call])(handle).catch((error) => {
+      await CALLS[handle.parts.topology.kind][call](handle).catch((error) => {
         // A call may not fit what the last one has left.
         if (error.code === 'CANCELLED') throw error;
       });

@@ -1,6 +1,8 @@
 /** The law of kept-clients.test.ts, for every ending, on a Sentinel group. */
+
 import { expect, it } from 'vitest';
 import { ALL_ENDINGS, openFile, SENTINEL_ENDINGS, STEPS, seenAfter, seenAlone } from './kept-clients.js';
+import { seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 const GROUP = { topology: 'sentinel', replicas: 1, version: '7.2' };
 
@@ -14,4 +16,15 @@ it('every step on a Sentinel group sees the same as alone, however the test befo
   await using file = await openFile(GROUP);
   for (const ending of Object.keys({ ...ALL_ENDINGS, ...SENTINEL_ENDINGS }))
     expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+});
+
+it('sees the same as alone on a Sentinel group after a test that was abandoned in a change', async () => {
+  const steps = ['node-redis INCR', 'ioredis INCR', 'push jobs'].map((name) => [name, 'a']);
+  const seen = await seenAlone(GROUP, steps);
+  await using file = await openFile(GROUP);
+  for (const call of ['failover', 'addSentinel', 'addNode', 'removeNode', 'reschedule'])
+    expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
+      seen,
+      ended: 'CANCELLED',
+    });
 });

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { METHODS } from '../../src/api/methods/index.js';
 import { SLOW } from '../support/slow.js';
 import { ALL_ENDINGS, ENDINGS, openFile, runSteps, STEPS, seenAfter, seenAlone } from './kept-clients.js';
-import { CALLS, CLUSTER_CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
+import { CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 /** More than the default are drawn from a fresh seed. */
 const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
@@ -64,9 +64,7 @@ it('a random test sees the same after one that was abandoned at a random await',
       setup: fc.record({ topology: fc.constant(topology), replicas: fc.constant(1), version }),
       first: fc.record({
         first: stepsOf(FIRST_STEPS),
-        call: fc.constantFrom(
-          ...Object.keys(topology === 'cluster' ? { ...CALLS, ...CLUSTER_CALLS } : CALLS),
-        ),
+        call: fc.constantFrom(...Object.keys(CALLS[topology])),
         turns: fc.integer({ min: -20, max: 80 }),
       }),
       second: stepsOf(Object.keys(STEPS)),
@@ -95,7 +93,7 @@ it('sees the same as alone, whichever method the abandoned test had pending', LO
   const steps = names.map((name) => [name, 'a']);
   const seen = await seenAlone(setup, steps);
   await using file = await openFile(setup);
-  for (const call of Object.keys({ ...CALLS, ...CLUSTER_CALLS }))
+  for (const call of Object.keys(CALLS.cluster))
     expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
       seen,
       ended: 'CANCELLED',
@@ -106,7 +104,7 @@ it('abandons every asynchronous method', () => {
   const names = Object.entries(METHODS)
     .filter(([, { form, only = 'process' }]) => form === undefined && only === 'process')
     .map(([name]) => name);
-  expect(Object.keys({ ...CALLS, ...CLUSTER_CALLS }).sort()).toEqual(names.sort());
+  expect(Object.keys({ ...CALLS.cluster, ...CALLS.sentinel }).sort()).toEqual(names.sort());
 });
 
 it('sees the same as alone after a test that timed out in waitFor()', async () => {

@@ -135,6 +135,11 @@ export const rows: readonly Row[] = [
     packages: ['jest@30', 'jest-environment-jsdom@30'],
     runners: [...usual('jest'), jsdom],
   },
+  {
+    name: 'Jest 29',
+    packages: ['jest@29'],
+    runners: lifeCycle.filter(({ needs }) => needs.includes('jest')),
+  },
   { name: 'mocha', packages: ['mocha@12'], runners: [...usual('mocha'), mochaInOneProcess] },
   { name: 'node:test', packages: [], runners: nodeTest },
   ...[22, 24, 26].map((version) => ({

@@ -47,15 +47,41 @@ export function currentJestTest(): RunningTest | undefined {
 export function runLastInJest(hook: object): void {
   lastHooks.add(hook);
   if (followJest()) return;
-  // Jest 29 shows no events, only its state.
-  const key = Object.getOwnPropertySymbols(globalThis).find(
-    ({ description }) => description === 'JEST_STATE_SYMBOL',
-  );
-  const block = key && (Reflect.get(globalThis, key).currentDescribeBlock as JestBlock);
+  const block = stateOfJest()?.currentDescribeBlock;
   if (block === undefined) return;
   block.hooks.push = (...added) => {
     Array.prototype.push.apply(block.hooks, added);
     return sortHooks(block).length;
+  };
+}
+
+/** Jest 29 shows no events, only its state. */
+function stateOfJest():
+  | { currentDescribeBlock: JestBlock; currentlyRunningTest: JestTest | null }
+  | undefined {
+  const key = Object.getOwnPropertySymbols(globalThis).find(
+    ({ description }) => description === 'JEST_STATE_SYMBOL',
+  );
+  return key && Reflect.get(globalThis, key);
+}
+
+/** In Jest 29, hooks take the place of the events. @returns what gives a beforeEach hook its test; undefined in other runners. */
+export function followJest29(
+  afterEach: (hook: () => Promise<void>) => unknown,
+): (() => RunningTest | undefined) | undefined {
+  if (stateOfJest() === undefined) return undefined;
+  const endTest = async (): Promise<void> => {
+    const entry = stateOfJest()?.currentlyRunningTest;
+    if (!entry) return;
+    if (entry.errors.length > 0) onFailure(entry, [entry.errors[0]].flat()[0]);
+    await end(entry);
+  };
+  runLastInJest(endTest);
+  afterEach(endTest);
+  return () => {
+    const entry = stateOfJest()?.currentlyRunningTest;
+    if (entry && !tests.has(entry)) void begin(entry);
+    return currentJestTest();
   };
 }
 

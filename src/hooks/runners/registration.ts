@@ -1,6 +1,6 @@
 /** Registers hooks so that they behave alike in every runner: the nodes start before the user's later hooks and stop after all. */
 import { AsyncResource } from 'node:async_hooks';
-import { currentJestTest, followJest, onConcurrentJestTest, runLastInJest } from './in-jest.js';
+import { currentJestTest, followJest, followJest29, onConcurrentJestTest, runLastInJest } from './in-jest.js';
 import { isMochaContext, mochaTestOf, runLastInMocha } from './in-mocha.js';
 import { holdingNodeTestHooks, isInNodeTestHook, isNodeTestContext, nodeTestOf } from './in-node-test.js';
 import {
@@ -52,7 +52,9 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
     beforeEach: (run) => {
       const { beforeEach } = hooks;
       if (beforeEach === undefined) return;
-      const counted = countedTests(isJest ? undefined : hooks, defineLast);
+      const { afterEach } = hooks;
+      const ofJest29 = isJest || afterEach === undefined ? undefined : followJest29(afterEach);
+      const counted = countedTests(isJest || ofJest29 !== undefined ? undefined : hooks, defineLast);
       let isFirst = true;
       if (isJest) onConcurrentJestTest.add((test) => run(test, false));
       beforeEach(function (this: unknown) {
@@ -60,7 +62,7 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
         if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
         isFirst = false;
         // biome-ignore lint/complexity/noArguments: see above.
-        return run(testOf(this, arguments[0]) ?? counted(), true);
+        return run(ofJest29?.() ?? testOf(this, arguments[0]) ?? counted(), true);
       });
     },
   };

@@ -9,6 +9,7 @@ import { truncateFields } from '../events/truncation.js';
 
 /** What a fault needs of the list of active faults. */
 export interface FaultRegistry {
+  /** @internal */
   readonly calls: PendingCalls;
   begin(fault: Fault): void;
   end(fault: Fault, remove: () => void): void;
