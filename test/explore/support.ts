@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
 import { beforeEach, vi } from 'vitest';
-import { ExplorationFailure, type ExploreContext, type ExploreServerContext } from '../../src/index.js';
+import {
+  ExplorationFailure,
+  type ExploreContext,
+  type ExploreFaultKind,
+  type ExploreServerContext,
+} from '../../src/index.js';
 
 export const ON_SERVER = { standalone: true, faults: ['lost-reply'] } as const;
+
+export const virtual = (...faults: ExploreFaultKind[]) =>
+  ({ standalone: true, virtualTime: true, faults }) as const;
 
 /** A scenario on a standalone server, with a client that reconnects at once. */
 export function scenarioOf<T>(

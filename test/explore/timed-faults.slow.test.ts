@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
-import { type ExploreFaultKind, explore } from '../../src/index.js';
+import { explore } from '../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, ioredis, ON_SERVER, retrying, scenarioOf } from './support.js';
-
-const virtual = (...faults: ExploreFaultKind[]) => ({ standalone: true, virtualTime: true, faults }) as const;
+import { failureOf, ioredis, ON_SERVER, retrying, scenarioOf, virtual } from './support.js';
 
 it.each(['outage', 'late-reply', 'node-down'] as const)(
   'a client with retries survives %s in real time',

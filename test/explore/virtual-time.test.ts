@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { type ExploreFaultKind, explore, startServer } from '../../src/index.js';
+import { explore, startServer } from '../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, retrying, scenarioOf } from './support.js';
+import { failureOf, retrying, scenarioOf, virtual } from './support.js';
 
-const virtual = (...faults: ExploreFaultKind[]) => ({ standalone: true, virtualTime: true, faults }) as const;
 const set = (redis: Redis) => redis.set('a', 1);
 const BACKOFF = { retryStrategy: () => 2000 };
 
