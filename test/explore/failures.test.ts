@@ -122,6 +122,15 @@ describe('evidence', () => {
     expect(message).not.toContain('Remedy');
   });
 
+  it('finds the retries of a long pipeline of equal commands', SLOW, async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.pipeline(Array.from({ length: 300 }, () => ['incr', 'n'])).exec(),
+      async (redis) => assert.equal(await redis.get('n'), '300'),
+    );
+    const { findings } = await failureOf(explore({ ...virtual('lost-reply'), maxRuns: 4 }, scenario));
+    expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
+  });
+
   it('blames no expiry for a stall in which no key expired', SLOW, async () => {
     const scenario = scenarioOf(
       async (redis) => [Number((await redis.time())[0]), Number((await redis.time())[0])],

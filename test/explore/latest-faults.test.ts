@@ -257,6 +257,24 @@ describe('faults of nodes', SLOW, () => {
     expect(connects).toEqual([0, 0, 4]);
   });
 
+  it("finds code that takes 'connect' for the end of an outage", async () => {
+    const { findings } = await failureOf(
+      explore(virtual('outage', 'false-recovery'), async (context) => {
+        const redis = await connect(context, { maxRetriesPerRequest: 0 });
+        const backlog: string[] = [];
+        redis.on(
+          'connect',
+          () => backlog.length > 0 && redis.sadd('events', backlog.splice(0)).catch(() => undefined),
+        );
+        await context.withFaults(() => redis.sadd('events', 'login').catch(() => backlog.push('login')));
+        assert.equal(await redis.scard('events'), 1);
+      }),
+    );
+    expect(findings).toMatchObject([
+      { title: 'SADD events login was dropped when the next connection also closed', schedules: 1 },
+    ]);
+  });
+
   it.each(['node-frozen', 'rolling-restart'] as const)(
     'keeps the data of a cluster in a %s',
     async (kind) => {

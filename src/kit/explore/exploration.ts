@@ -120,7 +120,8 @@ class Exploration {
   get #untriedRace(): Status['untriedRace'] {
     const { kinds } = this.#plan;
     if (!this.#hasConflicts || this.#tally.hasTriedRace || this.#stoppedBy !== null) return null;
-    if (kinds.includes('slow-task')) return 'nothing overlaps';
+    if (kinds.includes('slow-task'))
+      return this.#tally.coverage.notTriggered === 0 ? 'nothing overlaps' : 'not triggered';
     return kinds.includes('reorder') ? 'needs slow-task' : null;
   }
 

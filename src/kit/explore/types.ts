@@ -160,7 +160,7 @@ export interface ExploreResult {
 export interface FindingFault {
   /** What happened. */
   readonly kind: ExploreFaultKind;
-  /** The name of the command that it hit, in capitals: `INCR`. */
+  /** The name of the command that it hit, in capitals: `INCR`. For a `slow-task` at a timer it is `TIMER`. */
   readonly command: string;
   /** The keys of that command. */
   readonly keys: readonly string[];

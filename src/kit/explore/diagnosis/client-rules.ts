@@ -5,7 +5,8 @@ import { secondsText } from '../report/summary.js';
 import { needsNewMaster } from '../schedule.js';
 import { type ConnectionLife, type Exchange, isExchange, type Run } from '../trace.js';
 import { type Difference, difference, type Evidence, faultText } from './evidence.js';
-import { hasRun, isRefused } from './history.js';
+import { hasRun } from './history.js';
+import { isRefused } from './retries.js';
 import { REMEDIES } from './remedies.js';
 
 const TIMED_OUT = /time[ds]?[ -]?out/i;
@@ -22,6 +23,7 @@ export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
   parserError,
   (evidence) => [...keptSilentConnection(evidence), ...timedOut(evidence)],
   neverReconnected,
+  leftSentinels,
   errorReachedCaller,
 ];
 
@@ -183,6 +185,19 @@ function neverReconnected(evidence: Evidence): Difference[] {
       ? `The client sent nothing more after ${after}`
       : `The client that waited in ${worker.text} did not reconnect after ${after}`;
   return [difference('no-reconnect', hit, title, REMEDIES.reconnectForever, '')];
+}
+
+/** A client that listened to the Sentinels lost them, never came back to any, and hangs. */
+function leftSentinels({ run, failure, hit }: Evidence): Difference[] {
+  const lives = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
+  const isGone = lives.every(({ closed }) => closed !== null);
+  const last = lives.findLast(({ waitedIn }) => waitedIn !== null);
+  if (failure.source !== 'hang' || !run.hadTimeToReconnect || !isGone || last?.closed?.by !== 'node')
+    return [];
+  if (lives.some(({ openedAt, closed }) => openedAt >= (last.closed?.at ?? 0) && closed?.by === 'client'))
+    return [];
+  const title = `The client did not reconnect to any Sentinel after they were back from a fault at ${hit.text}`;
+  return [difference('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
 }
 
 function errorReachedCaller(evidence: Evidence): Difference[] {

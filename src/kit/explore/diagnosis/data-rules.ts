@@ -1,25 +1,20 @@
-/** Differences in what happened to the data: a command ran twice or never, its result or a message was lost, a key was gone. */
+/** Differences in what happened to the data: a write or a message was lost, a key was gone, a command never ran. */
 import { counted } from '../../../base/words.js';
-import { type Call, type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
+import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
-import { type Difference, difference, type Evidence, keyGroupOf } from './evidence.js';
-import { hasRun, isRefused } from './history.js';
+import { type Difference, difference, type Evidence, isUnfinished, keyGroupOf } from './evidence.js';
+import { hasRun } from './history.js';
+import { isRefused } from './retries.js';
+import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
 import { REMEDIES } from './remedies.js';
 
-/** These remove what they return. */
-const TAKES = /POP|^B?LMOVE$|^GETDEL$|^XREADGROUP$/;
-/** In a script that has read the key and returns data, these take it too. */
-const REMOVES = /^(?:DEL|UNLINK|[LSZ]REM|HDEL|LTRIM|XDEL|ZREMRANGEBY\w+)$/;
-const MOVES = /^B?(?:LMOVE|RPOPLPUSH)$/;
-/** Running these twice in a row leaves the same data. */
-const OVERWRITES = /^(?:[MH]?SET|HMSET|P?SETEX|LSET|H?P?EXPIRE(?:AT)?|GETEX|SETBIT|SETRANGE|JSON\.SET)$/;
-/** BullMQ pops these only to wake a worker. They hold no data. */
-const WAKE_UP_KEY = /:marker$/;
+/** After a stall every key can be gone, and only the first ones can matter. */
+const MAX_MISSING = 64;
 
 type Rule = (evidence: Evidence) => Difference[];
 
-/** These have changed or lost data. */
-export const DAMAGE_RULES: readonly Rule[] = [
+/** At the same command, the earlier rule is the more specific one. */
+export const DATA_RULES: readonly Rule[] = [
   lostWrites,
   staleReads,
   lostMessages,
@@ -28,15 +23,10 @@ export const DAMAGE_RULES: readonly Rule[] = [
   lostWatches,
   missingKeys,
   interrupted,
-  abandonedWaits,
+  (evidence) =>
+    [...abandonedWaits(evidence), ...unanswered(evidence)].flatMap((one) => withFalseStart(evidence, one)),
+  finalErrors,
 ];
-/** These have only told the application something else. */
-export const REPLY_RULES: readonly Rule[] = [sawOwnWrite, finalErrors, unanswered];
-
-/** It ran out of real time, and may only be slow. That says nothing about a write that was sent twice. */
-function isUnfinished({ failure }: Evidence): boolean {
-  return failure.source === 'hang' && failure.needsMs === undefined;
-}
 
 function lostWrites({ run, history }: Evidence): Difference[] {
   const during = history.sent.filter(({ phase, wrote }) => phase === 'during' && wrote);
@@ -65,12 +55,7 @@ function lostWrites({ run, history }: Evidence): Difference[] {
       ),
     ),
     ...unreplicated.map((one) =>
-      difference(
-        'lost-write',
-        one,
-        `${one.text} was acknowledged and then lost`,
-        one.isInGroup ? REMEDIES.waitForAll : REMEDIES.wait,
-      ),
+      difference('lost-write', one, `${one.text} was acknowledged and then lost`, REMEDIES.wait),
     ),
   ];
 }
@@ -147,102 +132,6 @@ function lostMessages(evidence: Evidence): Difference[] {
   return found;
 }
 
-/** The call by which the command removed data that it also returned. */
-function takeOf({ name, keys, reply, calls, errorCode }: Exchange): Pick<Call, 'name'> | undefined {
-  if (reply === null || errorCode !== null || !/"|bytes>/.test(reply)) return undefined;
-  // A blocked command that is served later may have no call.
-  if (TAKES.test(name)) return WAKE_UP_KEY.test(keys[0] ?? '') ? undefined : { name };
-  const isRead = (key: string | undefined): boolean =>
-    calls.some((call) => !call.isWrite && call.keys[0] === key);
-  return calls.find(
-    (call) =>
-      call.hasChanged &&
-      !WAKE_UP_KEY.test(call.keys[0] ?? '') &&
-      (TAKES.test(call.name) || (REMOVES.test(call.name) && isRead(call.keys[0]))),
-  );
-}
-
-function lostResult(one: Exchange, take: Pick<Call, 'name'>, title: string): Difference {
-  const remedy =
-    take.name === 'XREADGROUP'
-      ? REMEDIES.readPending
-      : MOVES.test(take.name)
-        ? REMEDIES.checkProcessing
-        : REMEDIES.keepUntilProcessed;
-  return difference('lost-result', one, title, remedy);
-}
-
-function lostResults({ history }: Evidence): Difference[] {
-  return history.sent.flatMap((one) => {
-    const isLost = one.lost === 'reply' || (one.isLate && history.retries.has(one));
-    const take = isLost ? takeOf(one) : undefined;
-    // A retry that gets the same data has lost nothing.
-    if (
-      take === undefined ||
-      history.attemptsAfter(one).some(({ reply, lost }) => reply === one.reply && lost === null)
-    )
-      return [];
-    return lostResult(one, take, `${one.text} took data that never reached the client`);
-  });
-}
-
-/** Each first attempt that had an effect, with the next one that ran. */
-function repetitions(evidence: Evidence): (readonly [Exchange, Exchange])[] {
-  const { history } = evidence;
-  if (isUnfinished(evidence)) return [];
-  return [...history.retries.keys()].flatMap((first) => {
-    const again = history.attemptsAfter(first).find(hasRun);
-    const hadEffect = hasRun(first) && first.calls.some(hasEffect) && takeOf(first) === undefined;
-    return hadEffect && again !== undefined ? [[first, again] as const] : [];
-  });
-}
-
-function hasEffect({ name, keys: [key = ''], hasChanged }: Call): boolean {
-  return name.endsWith('PUBLISH') || (hasChanged && !WAKE_UP_KEY.test(key));
-}
-
-/** A script can store what it has computed from the stored value, so even its SET adds up. */
-function addsUp({ calls, reply }: Exchange, first: Exchange): boolean {
-  const isComputed = ({ keys: [key] }: Call): boolean =>
-    calls.some((call) => !call.isWrite && call.keys[0] === key);
-  return calls.some(
-    (call) =>
-      hasEffect(call) &&
-      (!OVERWRITES.test(call.name) ||
-        (call.name.endsWith('SET') &&
-          isComputed(call) &&
-          (reply !== first.reply || !/^\d+$/.test(reply ?? '')))),
-  );
-}
-
-function ranTwice(evidence: Evidence): Difference[] {
-  return repetitions(evidence)
-    .filter(([first, again]) => addsUp(again, first))
-    .map(([first]) => {
-      let remedy: string = REMEDIES.idempotence;
-      if (first.keys.some((key) => /^bull:.*:id$/.test(key))) remedy = REMEDIES.jobId;
-      else if (first.name.endsWith('PUBLISH')) remedy = REMEDIES.messageId;
-      return difference('ran-twice', first, `${first.text} ran twice`, remedy);
-    });
-}
-
-function sawOwnWrite(evidence: Evidence): Difference[] {
-  return repetitions(evidence)
-    .filter(([first, again]) => !addsUp(again, first) && first.reply !== again.reply)
-    .map(([first, again]) => {
-      const title = `${first.text} succeeded, but the client only saw its retry return ${again.reply}`;
-      const isClaim = first.calls.some(
-        ({ name, hasChanged }) => hasChanged && /^[MH]?SET(?:NX)?$/.test(name),
-      );
-      return difference(
-        'retry-saw-own-write',
-        first,
-        title,
-        isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone,
-      );
-    });
-}
-
 function lostWatches({ history }: Evidence): Difference[] {
   const found: Difference[] = [];
   const watching = new Map<number, Exchange[]>();
@@ -282,38 +171,41 @@ function lostWatches({ history }: Evidence): Difference[] {
 
 function missingKeys({ run, history, last, hit }: Evidence): Difference[] {
   const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
-  return history.sent.flatMap((one) =>
-    one.missing.flatMap(({ key, text, reason }) => {
-      const group = keyGroupOf(one, key);
-      const counterpart = history.counterpartOf(one);
-      if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
-      if (reason === 'restart') {
-        if (one.errorCode === 'NOGROUP') return errorReply(run, one);
-        return difference(
-          'lost-data',
-          one,
-          `${text} was lost in a restart before ${one.text}`,
-          REMEDIES.rebuild,
-          group,
+  return history.sent
+    .filter(({ missing }) => missing.length > 0)
+    .slice(0, MAX_MISSING)
+    .flatMap((one) =>
+      one.missing.flatMap(({ key, text, reason }) => {
+        const group = keyGroupOf(one, key);
+        const counterpart = history.counterpartOf(one);
+        if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
+        if (reason === 'restart') {
+          if (one.errorCode === 'NOGROUP') return errorReply(run, one);
+          return difference(
+            'lost-data',
+            one,
+            `${text} was lost in a restart before ${one.text}`,
+            REMEDIES.rebuild,
+            group,
+          );
+        }
+        // A key that two clients have claimed is a lease.
+        const claims = history.sent.filter(
+          ({ wrote, keys, text: command }) =>
+            wrote && keys.includes(key) && /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(command),
         );
-      }
-      // It was claimed, and somebody else has claimed it since.
-      const claims = history.sent.filter(
-        ({ wrote, keys, text: command }) =>
-          wrote && keys.includes(key) && /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(command),
-      );
-      const remedy = run.keysWithoutTtl.has(key)
-        ? REMEDIES.renewTtl
-        : claims.length > 1
-          ? REMEDIES.checkLease
-          : REMEDIES.expectExpiry;
-      const title =
-        last.fault.kind === 'stall'
-          ? `Time passed before ${hit.text}, and ${text} expired`
-          : `${text} expired before ${one.text}`;
-      return difference('stalled', one, title, remedy, group);
-    }),
-  );
+        const remedy = run.keysWithoutTtl.has(key)
+          ? REMEDIES.renewTtl
+          : claims.length > 1
+            ? REMEDIES.checkLease
+            : REMEDIES.expectExpiry;
+        const title =
+          last.fault.kind === 'stall'
+            ? `Time passed before ${hit.text}, and ${text} expired`
+            : `${text} expired before ${one.text}`;
+        return difference('stalled', one, title, remedy, group);
+      }),
+    );
 }
 
 /** The application crashed with a part of its work done. */
@@ -354,6 +246,26 @@ function abandonedWaits(evidence: Evidence): Difference[] {
       `${wait.name} ${keyPatternOf(wait)}`,
     );
   });
+}
+
+/** If the next connection closed too before it served anything, that is what all commands dropped in this way have in common. */
+function withFalseStart({ run, history }: Evidence, dropped: Difference): Difference[] {
+  const { subject } = dropped;
+  const since =
+    run.connections.find(({ number }) => number === subject.connection)?.closed?.at ??
+    Number.POSITIVE_INFINITY;
+  const used = new Set(history.sent.filter(hasRun).map(({ connection }) => connection));
+  const hasFalseStart = run.connections.some(
+    ({ number, openedAt, closed, isOnSentinel }) =>
+      openedAt >= since &&
+      number !== subject.connection &&
+      closed?.by === 'node' &&
+      !isOnSentinel &&
+      !used.has(number),
+  );
+  if (!hasFalseStart) return [dropped];
+  const title = `${subject.text} was dropped when the next connection also closed`;
+  return [difference('connection-error', subject, title, REMEDIES.keepUntilAnswered, 'false start'), dropped];
 }
 
 /** The last attempt of each command, from the first fault on. The code expects the errors from before it. */

@@ -4,7 +4,7 @@
  */
 import type { Exchange, Run } from '../trace.js';
 import { CLIENT_RULES, partialReply } from './client-rules.js';
-import { DAMAGE_RULES, REPLY_RULES } from './data-rules.js';
+import { DATA_RULES } from './data-rules.js';
 import {
   commandGroupOf,
   type Difference,
@@ -14,6 +14,7 @@ import {
   faultText,
 } from './evidence.js';
 import { inversionsOf, lostUpdates, raceOf, reorderedByFault } from './order-rules.js';
+import { sawOwnWrite } from './repeat-rules.js';
 import { REMEDIES } from './remedies.js';
 
 /** A run with more is beyond explaining by one of them. */
@@ -53,7 +54,8 @@ function differencesIn(evidence: Evidence): Difference[] {
     rules
       .flatMap((rule) => rule(evidence))
       .sort((one, other) => history.positionOf(one.subject) - history.positionOf(other.subject));
-  const found = [...earliestFirst([...DAMAGE_RULES, lostUpdates]), ...earliestFirst(REPLY_RULES)];
+  // A retry that returns something else has harmed no data, so it comes last.
+  const found = [...earliestFirst([...DATA_RULES, lostUpdates]), ...earliestFirst([sawOwnWrite])];
   const races = inversionsOf(evidence).map((inversion) => raceOf(evidence, inversion));
   // Any delay changes the order of a worker that polls. That explains a failure only if nothing but the order was changed.
   const isOnlyOrder = run.triggered.some(

@@ -68,3 +68,8 @@ export function keyGroupOf({ id, signatures: [specific] }: Exchange, key = ''): 
 export function faultText({ fault: { kind } }: TriggeredFault): string {
   return `${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}`;
 }
+
+/** It ran out of real time, and may only be slow. That says nothing about a write that was sent twice. */
+export function isUnfinished({ failure }: Evidence): boolean {
+  return failure.source === 'hang' && failure.needsMs === undefined;
+}

@@ -1,11 +1,9 @@
 /** The commands of a run as the application meant them: which ones are retries, and which command of the run without faults each one is. */
 import { type Exchange, isExchange, type Run } from '../trace.js';
+import { isRefused, retriesIn, signatureOf } from './retries.js';
 
-/** The command did not run, for a reason that a fault can cause. */
-const REFUSALS =
-  /^(?:MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|UNBLOCKED|EXECABORT|NOSCRIPT|NOREPLICAS|OOM|LOADING|MASTERDOWN|NOGROUP)$/;
-/** How many later commands that look alike are considered as its retry. */
-const MAX_CANDIDATES = 16;
+/** A chain of retries is followed this far. */
+const MAX_ATTEMPTS = 16;
 
 const histories = new WeakMap<Run, History>();
 
@@ -13,10 +11,6 @@ export function historyOf(run: Run): History {
   const history = histories.get(run) ?? new History(run);
   histories.set(run, history);
   return history;
-}
-
-export function isRefused({ errorCode }: Exchange): boolean {
-  return REFUSALS.test(errorCode ?? '');
 }
 
 /** A node has executed it, whether or not the client knows. */
@@ -35,14 +29,12 @@ export class History {
   readonly retries = new Map<Exchange, Exchange>();
   /** Null in a replay. */
   readonly baseline: History | null;
-  readonly #run: Run;
   readonly #positions: Map<unknown, number>;
   /** For a connection that has replaced another one of its client, the first one. */
   readonly #clients = new Map<number, number>();
   #counterparts: Map<Exchange, Exchange> | undefined;
 
   constructor(run: Run) {
-    this.#run = run;
     this.#positions = new Map(run.entries.map((entry, position) => [entry, position]));
     this.baseline = run.baseline === null ? null : historyOf(run.baseline);
     this.sent = run.entries
@@ -51,7 +43,14 @@ export class History {
     const during = this.sent.filter(
       ({ phase, role }) => phase === 'during' && role !== 'push' && role !== 'housekeeping',
     );
-    this.#findRetries(during);
+    const usual = this.baseline?.effective ?? null;
+    for (const { first, retry, isOnNewConnection } of retriesIn(run, during, usual, (one) =>
+      this.positionOf(one),
+    )) {
+      this.earlier.set(retry, first);
+      this.retries.set(first, retry);
+      if (isOnNewConnection) this.#clients.set(retry.connection, this.clientOf(first));
+    }
     this.effective = during.filter(
       (one) => hasRun(one) && !one.isOnSentinel && !one.isPassive && !this.attemptsAfter(one).some(hasRun),
     );
@@ -71,7 +70,7 @@ export class History {
     const later: Exchange[] = [];
     for (
       let next = this.retries.get(one);
-      next !== undefined && later.length < MAX_CANDIDATES;
+      next !== undefined && later.length < MAX_ATTEMPTS;
       next = this.retries.get(next)
     )
       later.push(next);
@@ -98,75 +97,6 @@ export class History {
     }
     return pairs;
   }
-
-  /**
-   * Another client can send the very same command. So a retry needs a connection that can belong to the same client, and the
-   * command must have been sent more often than without faults.
-   */
-  #findRetries(during: readonly Exchange[]): void {
-    const { connections, failure } = this.#run;
-    const openedAt = new Map(connections.map((life) => [life.number, life.openedAt]));
-    const usual = this.baseline?.effective ?? [];
-    const usualArguments = groupedBy(usual, ({ fingerprint }) => fingerprint);
-    const usualKinds = groupedBy(usual, signatureOf);
-    const alike = groupedBy(during, ({ fingerprint }) => fingerprint);
-    const kinds = groupedBy(during, signatureOf);
-    const spent = new Map<string, number>();
-    // Counts say nothing about an action that did not get to its end.
-    const isCountless = this.baseline === null || failure?.source === 'action' || failure?.source === 'hang';
-    for (const first of during) {
-      if (first.lost === null && !first.isLate && !isRefused(first) && first.reply !== null) continue;
-      const isOnNew = (one: Exchange): boolean =>
-        (openedAt.get(one.connection) ?? 0) >= this.positionOf(first);
-      const isOnSame = (one: Exchange): boolean =>
-        one.connection === first.connection && first.lost !== 'request';
-      const isRedirected = (one: Exchange): boolean => one.node !== first.node;
-      const candidatesIn = (group: readonly Exchange[] = []): Exchange[] => {
-        const start = group.indexOf(first) + 1;
-        return group.slice(start, start + MAX_CANDIDATES).filter((one) => !this.earlier.has(one));
-      };
-      const surplusOf = (key: string, group: readonly Exchange[] = [], expected = 1): number =>
-        group.length - expected - (spent.get(key) ?? 0);
-      const { fingerprint } = first;
-      const signature = signatureOf(first);
-      const same = candidatesIn(alike.get(fingerprint));
-      const hasSurplus =
-        this.baseline !== null &&
-        surplusOf(fingerprint, alike.get(fingerprint), usualArguments.get(fingerprint)?.length) > 0;
-      const mayBeSame = (one: Exchange): boolean => isOnNew(one) || isOnSame(one) || isRedirected(one);
-      let retry: Exchange | undefined;
-      // A pool retries on any of its connections.
-      if (hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);
-      else if (isCountless)
-        retry = same.find(
-          (one) =>
-            isOnNew(one) ||
-            isRedirected(one) ||
-            (isOnSame(one) && (this.baseline === null || isRefused(first))),
-        );
-      // The application has built the command again, with a new timestamp or id.
-      if (
-        same.length === 0 &&
-        surplusOf(
-          signature,
-          kinds.get(signature),
-          usualKinds.get(signature)?.length ?? Number.POSITIVE_INFINITY,
-        ) > 0
-      )
-        retry = candidatesIn(kinds.get(signature)).find(
-          (one) => mayBeSame(one) && !usualArguments.has(one.fingerprint),
-        );
-      if (retry === undefined) continue;
-      for (const key of [fingerprint, signature]) spent.set(key, (spent.get(key) ?? 0) + 1);
-      this.earlier.set(retry, first);
-      this.retries.set(first, retry);
-      if (isOnNew(retry)) this.#clients.set(retry.connection, this.clientOf(first));
-    }
-  }
-}
-
-function signatureOf({ id, signatures }: Exchange): string {
-  return id?.signature ?? (signatures[0] as string);
 }
 
 export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {

@@ -65,6 +65,8 @@ export const REMEDIES = {
     `The connection leads to a former master. Reconnect and retry on ${code} (with ioredis: reconnectOnError).`,
   retryUnanswered:
     'After a connection error a command may or may not have run. Check every result, also inside a pipeline, make the operation idempotent, and retry it with the same id.',
+  keepUntilAnswered:
+    'A connection that is accepted can close before it serves anything. Keep each command until it has a reply or its error is handled. If the client resends on its own, this is its bug; try a newer release of it.',
   waitAgain:
     'A blocking command or a subscription ends with its connection. Catch the error, and send it again after each reconnect.',
   commandTimeout: 'Set a command timeout and retry, and check that every wait can end after a lost command.',
@@ -78,7 +80,7 @@ export const REMEDIES = {
   reconnectForever:
     'Reconnect without a limit: always return a delay from retryStrategy (ioredis) or reconnectStrategy (node-redis), and subscribe again. If it has no limit, the client has a bug; try a newer release of it.',
   everySentinel:
-    'Give the client the address of every Sentinel, and let it try them without a limit (with ioredis: sentinelRetryStrategy).',
+    'Give the client the address of every Sentinel, and let it try them without a limit (with ioredis: sentinelRetryStrategy). If it has both, the client has a bug; try a newer release of it.',
   socketTimeout:
     'Close a connection that stays silent: set socketTimeout (ioredis), or socketTimeout with pingInterval (node-redis). A command timeout alone leaves it in use.',
   followSentinels:

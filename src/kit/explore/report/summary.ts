@@ -4,6 +4,7 @@ import type { ExploreCoverage } from '../types.js';
 
 const NO_RACE = {
   'nothing overlaps': 'No race was tried: no two tasks were under way at the same time.',
+  'not triggered': 'No race was tried.',
   'needs slow-task':
     "No race was tried: reorder needs concurrent commands on two connections. For tasks that share one, use faults: 'latest' with virtualTime: true.",
 };

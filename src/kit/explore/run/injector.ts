@@ -17,13 +17,13 @@ import { type ActiveFault, ActiveFaults } from './active-faults.js';
 import { AppCrash } from './app-crash.js';
 import type { Dispatcher } from './dispatcher.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
-import type { LatePromises } from './late-promises.js';
+import { SlowTasks } from './slow-tasks.js';
 import { fillMemory, freeze, restartEmpty, restartInTurn } from './node-faults.js';
 import type { Recorder } from './recorder.js';
 import { killSentinel, startManualFailover } from './sentinel-faults.js';
 import type { Stage } from './stage.js';
 import { delayReply, type FaultTools, silence, startOutage, takeDown } from './timed-faults.js';
-import { holdCommand, holdTask } from './waits.js';
+import { holdCommand } from './held-command.js';
 
 /** A migration ends even if the client does not follow ASK. */
 const MAX_ASKS = 3;
@@ -35,12 +35,11 @@ interface Hit extends TriggeredFault {
 export class Injector {
   readonly triggered: TriggeredFault[] = [];
   readonly appCrash: AppCrash;
+  readonly slowTasks: SlowTasks;
   /** Why a fault did not go as far as planned. */
   gap: string | null = null;
   /** A `reorder` has held a command back, and no rival has come. */
   hasUnmetHold = false;
-  /** Set if a `slow-task` is planned at a reply. */
-  latePromises: LatePromises | null = null;
   /** Called before the client gets the reply to a target. */
   onReply: ((connection: InterceptedConnection, exchange: Exchange) => void) | undefined;
   readonly #planned: Map<string, PlannedFault>;
@@ -61,6 +60,7 @@ export class Injector {
     this.#active = new ActiveFaults(tools.dispatcher);
     this.#tools = { ...tools, active: this.#active };
     this.appCrash = new AppCrash(this.#tools);
+    this.slowTasks = new SlowTasks(this.#tools, faults, (hit) => this.#trigger(hit));
   }
 
   /** Faults may happen from now on, also to connections that already wait. @returns undefined if there is nothing to wait for. */
@@ -99,14 +99,6 @@ export class Injector {
     if (hit !== null) void this.#start(hit);
     this.#atReply.get(exchange)?.();
     if (connection.isMuted) exchange.lost = 'reply';
-  }
-
-  /** @returns whether a fault has taken the timer, and will call `fire` later. */
-  onTimer(exchange: Exchange, fire: () => void): boolean {
-    const fault = exchange.id === null ? undefined : this.#planned.get(idText(exchange.id));
-    if (fault?.kind !== 'slow-task') return false;
-    this.#holdTask({ fault, exchange, overtakers: [] }, fire);
-    return true;
   }
 
   send(connection: InterceptedConnection): void {
@@ -215,7 +207,12 @@ export class Injector {
       case 'key-expiry':
         return this.#expireKey(hit);
       case 'slow-task':
-        return this.#delayContinuation(hit);
+        this.#atReply.set(exchange, () =>
+          this.slowTasks.delayContinuation(connection, hit, () => {
+            this.gap ??= 'slow-task cannot delay a client without native promises';
+          }),
+        );
+        return;
       case 'app-crash':
         this.#trigger(hit);
         return this.appCrash
@@ -349,30 +346,6 @@ export class Injector {
         this.gap ??= `more than ${ALL_COMMANDS} commands passed one that was held back`;
       },
     });
-  }
-
-  /** The reply is delivered on its own, so that the promise that it settles can be told from those of other replies. */
-  #delayContinuation(hit: Hit): void {
-    const { connection, exchange } = hit;
-    const { settle } = this.#tools.clock;
-    this.#atReply.set(exchange, () => {
-      connection.flush();
-      const release = connection.holdOutput();
-      void this.#dispatcher.exclusively(async () => {
-        await settle?.();
-        const resume = await this.latePromises?.hold(async () => {
-          release();
-          await settle?.();
-        });
-        if (resume == null) this.gap ??= 'slow-task cannot delay the callback of a client without promises';
-        else this.#holdTask(hit, resume);
-      });
-    });
-  }
-
-  #holdTask(hit: TriggeredFault, resume: () => void): void {
-    this.#trigger(hit);
-    holdTask(this.#tools, hit, resume);
   }
 
   #expireKey(hit: Hit): void {

@@ -1,24 +1,22 @@
 /** Runs a scenario once, on a new cluster, under one schedule. */
-import { escaped, invalid, show } from '../../../base/arguments.js';
+import { invalid, show } from '../../../base/arguments.js';
 import type { TimersInStep } from '../../../server/io/fake-timers.js';
-import { isOwnTimer, realNowMs, startRealTimer } from '../../../server/io/natives.js';
+import { realNowMs, startRealTimer } from '../../../server/io/natives.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { Application } from '../../virtual-time/application.js';
 import { inside } from '../../virtual-time/context.js';
 import { Scope } from '../../virtual-time/scope.js';
 import type { Plan } from '../plan.js';
-import { secondsText } from '../report/summary.js';
 import type { Schedule } from '../schedule.js';
-import { entryIn, placeOf } from '../stack-frames.js';
 import type { Run, RunFailure } from '../trace.js';
 import type { ScenarioTools } from '../types.js';
+import { Cleanups } from './cleanups.js';
 import { CodeOwner } from './code-owner.js';
 import { START_MARKER, STOP_MARKER } from './command-facts.js';
 import { Dispatcher } from './dispatcher.js';
 import { durationOf, startHangTimers } from './hang-timers.js';
 import { Injector } from './injector.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
-import { LatePromises } from './late-promises.js';
 import { Recorder } from './recorder.js';
 import { clockOf, type RunClock } from './run-clock.js';
 import { SourceLines } from './source-lines.js';
@@ -44,8 +42,6 @@ export interface RunOptions {
 
 /** Fake time per real millisecond at most, so that real I/O can still beat a faked timeout. */
 const FAKE_STEP_MS = 50;
-/** The cleanup of a failed run often waits for the very thing that is stuck. */
-const CLEANUP_AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
 const REAL_TIMEOUT_MS = 60_000;
 
 /** With shared clients, a client or worker that an earlier run started takes part in the latest one. */
@@ -88,7 +84,7 @@ class ScenarioRun {
     (stray) => this.#onStray(stray),
     () => this.#recorder.step,
   );
-  readonly #cleanups: { readonly run: () => unknown; readonly site: { stack?: string } }[] = [];
+  readonly #cleanups = new Cleanups();
   readonly #actionErrors = new Set<unknown>();
   #state: 'running' | 'cleaning' | 'over' = 'running';
   #failure: RunFailure | null = null;
@@ -183,17 +179,7 @@ class ScenarioRun {
   #allowSlowTasks(): () => void {
     const timers = this.#scope?.application.timers;
     if (timers === undefined || !this.#plan.kinds.includes('slow-task')) return () => undefined;
-    if (this.#schedule.faults.some(({ kind, at }) => kind === 'slow-task' && at.name !== 'TIMER'))
-      this.#injector.latePromises = new LatePromises(() => this.#isOwnCode);
-    timers.delayer = ({ resource, delayMs, site }, fire) => {
-      if (isOwnTimer(resource) || this.#recorder.phase !== 'during') return false;
-      const exchange = this.#recorder.timer(delayMs, site, this.#clock.nowMs(), this.#owner.stepOf(resource));
-      return exchange !== null && this.#injector.onTimer(exchange, fire);
-    };
-    return () => {
-      timers.delayer = null;
-      this.#injector.latePromises?.stop();
-    };
+    return this.#injector.slowTasks.watch(timers, this.#owner, () => this.#isOwnCode);
   }
 
   #locateCommands(): SourceLines {
@@ -219,7 +205,7 @@ class ScenarioRun {
     if (this.#subject.isProgram && !this.#hasMarkers) this.#recorder.phase = 'during';
     const tools: ScenarioTools = {
       withFaults: (action) => this.#withFaults(action),
-      defer: (cleanup) => this.#defer(cleanup),
+      defer: (cleanup) => this.#cleanups.add(cleanup, this.#state === 'over'),
     };
     if (signal?.aborted !== true)
       await this.#attempt('scenario', timeoutMs, this.#owner, () => this.#subject.run(this.#handle, tools));
@@ -246,7 +232,7 @@ class ScenarioRun {
 
     const { triggered, hasUnmetHold, gap } = this.#injector;
     // The delay alone broke it, as by a timeout of the client. That shows nothing about the order.
-    if (hasUnmetHold && this.#failure !== null)
+    if (hasUnmetHold && this.#failure !== null && this.#plan.replay === null)
       this.#obstacle ??= 'the scenario failed while a command waited for another one that did not come';
     return {
       schedule: {
@@ -277,19 +263,13 @@ class ScenarioRun {
     // A crashed application cleans nothing up, and its cleanup may wait for one of the timers that were dropped.
     const { hasHappened: hasCrashed } = this.#injector.appCrash;
     const failure = this.#failure;
-    let stuck: string | null = null;
-    for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop()) {
-      const isBroken = (this.#failure ?? this.#obstacle) !== null || hasCrashed;
-      const limitMs = isBroken
-        ? CLEANUP_AFTER_FAILURE_MS[this.#scope === null ? 'real' : 'virtual']
-        : timeoutMs;
-      const owner = this.#owner.newPart();
-      if (await this.#attempt('cleanup', limitMs, owner, cleanup.run)) continue;
-      if (this.#scope === null) owner.stopLater();
-      else owner.stop();
-      const site = entryIn(cleanup.site.stack);
-      stuck ??= `The cleanup passed to defer()${site === undefined ? '' : ` at ${escaped(placeOf(site))}`} did not finish within ${secondsText(limitMs)}, so its timers were dropped.`;
-    }
+    const stuck = await this.#cleanups.run({
+      owner: this.#owner,
+      isVirtual: this.#scope !== null,
+      timeoutMs,
+      isBroken: () => (this.#failure ?? this.#obstacle) !== null || hasCrashed,
+      attempt: (limitMs, owner, code) => this.#attempt('cleanup', limitMs, owner, code),
+    });
     if (hasCrashed) this.#failure = failure;
     // Code that never ends would go on in real time, and keep the process alive. Shared clients are needed again.
     if (failure?.source === 'hang' && !this.#plan.sharesClients) this.#owner.stopLater();
@@ -342,16 +322,6 @@ class ScenarioRun {
   #fail(failure: RunFailure): void {
     this.#failure ??= failure;
     this.#interrupt();
-  }
-
-  #defer(cleanup: () => unknown): void {
-    if (typeof cleanup !== 'function') invalid('defer()', `needs a function, got ${show(cleanup)}`);
-    // A scenario that was given up can still get this far.
-    if (this.#state === 'over')
-      Promise.resolve()
-        .then(cleanup)
-        .catch(() => undefined);
-    else this.#cleanups.push({ run: cleanup, site: new Error('defer()') });
   }
 
   async #withFaults<T>(action: () => T): Promise<Awaited<T>> {

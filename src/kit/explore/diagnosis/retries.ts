@@ -1,0 +1,94 @@
+/**
+ * Tells which commands of a run are retries. Another client can send the very same command, so a retry needs a connection that
+ * can belong to the same client, and the command must have been sent more often than without faults.
+ */
+import type { Exchange, Run } from '../trace.js';
+
+/** The command did not run, for a reason that a fault can cause. */
+const REFUSALS =
+  /^(?:MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|UNBLOCKED|EXECABORT|NOSCRIPT|NOREPLICAS|OOM|LOADING|MASTERDOWN|NOGROUP)$/;
+/** How many later commands that look alike are considered. */
+const MAX_CANDIDATES = 16;
+
+export interface Retry {
+  readonly first: Exchange;
+  readonly retry: Exchange;
+  /** Its connection was opened after the first attempt. */
+  readonly isOnNewConnection: boolean;
+}
+
+export function isRefused({ errorCode }: Exchange): boolean {
+  return REFUSALS.test(errorCode ?? '');
+}
+
+/** Commands with the same name and key. */
+export function signatureOf({ id, signatures }: Exchange): string {
+  return id?.signature ?? (signatures[0] as string);
+}
+
+/** Commands that look alike, in order. Clients send them again in the same order, so no search has to go back. */
+class Series {
+  readonly all: Exchange[] = [];
+  /** How many there are without faults. */
+  usual = 0;
+  #retries = 0;
+  #start = 0;
+
+  get hasSurplus(): boolean {
+    return this.all.length - this.#retries > Math.max(1, this.usual);
+  }
+
+  candidatesFor(first: Exchange, positionOf: (one: Exchange) => number): Exchange[] {
+    // What went down with a connection is no retry, but a client can time out on one that is only slow.
+    const isPassed = (one: Exchange | undefined): boolean =>
+      one !== undefined &&
+      (positionOf(one) <= positionOf(first) ||
+        (one.connection === first.connection && first.lost !== null && !first.isLate));
+    while (isPassed(this.all[this.#start])) this.#start++;
+    return this.all.slice(this.#start, this.#start + MAX_CANDIDATES);
+  }
+
+  take(retry: Exchange): void {
+    this.#retries++;
+    this.#start = Math.max(this.#start, this.all.indexOf(retry, this.#start) + 1);
+  }
+}
+
+/** @param usual the commands of the run without faults; null in a replay. */
+export function* retriesIn(
+  { connections, failure }: Run,
+  sent: readonly Exchange[],
+  usual: readonly Exchange[] | null,
+  positionOf: (one: Exchange) => number,
+): Generator<Retry> {
+  const openedAt = new Map(connections.map((life) => [life.number, life.openedAt]));
+  const series = new Map<string, Series>();
+  const seriesOf = (key: string): Series =>
+    series.get(key) ?? (series.set(key, new Series()).get(key) as Series);
+  const both = (one: Exchange) => [seriesOf(one.fingerprint), seriesOf(`kind ${signatureOf(one)}`)] as const;
+  for (const one of sent) for (const { all } of both(one)) all.push(one);
+  for (const one of usual ?? []) for (const alike of both(one)) alike.usual++;
+  // Counts say nothing about an action that did not get to its end.
+  const isCountless = usual === null || failure?.source === 'action' || failure?.source === 'hang';
+  for (const first of sent) {
+    if (first.lost === null && !first.isLate && !isRefused(first) && first.reply !== null) continue;
+    const isOnNew = (one: Exchange): boolean => (openedAt.get(one.connection) ?? 0) >= positionOf(first);
+    const isElsewhere = (one: Exchange): boolean => isOnNew(one) || one.node !== first.node;
+    const mayBeSame = (one: Exchange): boolean => isElsewhere(one) || one.connection === first.connection;
+    const [equal, similar] = both(first);
+    const same = equal.candidatesFor(first, positionOf);
+    let retry: Exchange | undefined;
+    // A pool retries on any of its connections.
+    if (usual !== null && equal.hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);
+    else if (isCountless) retry = same.find(usual === null || isRefused(first) ? mayBeSame : isElsewhere);
+    // The application has built the command again, with a new timestamp or id.
+    if (same.length === 0 && similar.usual > 0 && similar.hasSurplus)
+      retry = similar
+        .candidatesFor(first, positionOf)
+        .find((one) => mayBeSame(one) && seriesOf(one.fingerprint).usual === 0);
+    if (retry === undefined) continue;
+    equal.take(retry);
+    similar.take(retry);
+    yield { first, retry, isOnNewConnection: isOnNew(retry) };
+  }
+}

@@ -1,0 +1,50 @@
+/** The functions that a scenario passes to defer(). */
+import { escaped, invalid, show } from '../../../base/arguments.js';
+import { secondsText } from '../report/summary.js';
+import { entryIn, placeOf } from '../stack-frames.js';
+import type { CodeOwner } from './code-owner.js';
+
+/** The cleanup of a failed run often waits for the very thing that is stuck. Only real time is expensive. */
+const AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
+
+interface CleanupHost {
+  readonly owner: CodeOwner;
+  readonly isVirtual: boolean;
+  /** For a run that has not failed. */
+  readonly timeoutMs: number;
+  isBroken(): boolean;
+  /** @returns false if the code has timed out. */
+  attempt(timeoutMs: number, owner: CodeOwner, code: () => unknown): Promise<boolean>;
+}
+
+export class Cleanups {
+  readonly #pending: { readonly run: () => unknown; readonly site: Error }[] = [];
+
+  /** @param isTooLate the run is over. A scenario that was given up can still get this far. */
+  add(cleanup: () => unknown, isTooLate: boolean): void {
+    if (typeof cleanup !== 'function') invalid('defer()', `needs a function, got ${show(cleanup)}`);
+    if (isTooLate)
+      Promise.resolve()
+        .then(cleanup)
+        .catch(() => undefined);
+    else this.#pending.push({ run: cleanup, site: new Error('defer()') });
+  }
+
+  /** The last one first. @returns a sentence about the first one that did not end. */
+  async run(host: CleanupHost): Promise<string | null> {
+    let stuck: string | null = null;
+    for (let cleanup = this.#pending.pop(); cleanup !== undefined; cleanup = this.#pending.pop()) {
+      const limitMs = host.isBroken()
+        ? AFTER_FAILURE_MS[host.isVirtual ? 'virtual' : 'real']
+        : host.timeoutMs;
+      const owner = host.owner.newPart();
+      if (await host.attempt(limitMs, owner, cleanup.run)) continue;
+      if (host.isVirtual) owner.stop();
+      else owner.stopLater();
+      const site = entryIn(cleanup.site.stack);
+      const where = site === undefined ? '' : ` at ${escaped(placeOf(site))}`;
+      stuck ??= `The cleanup passed to defer()${where} did not finish within ${secondsText(limitMs)}, so its timers were dropped.`;
+    }
+    return stuck;
+  }
+}
