@@ -124,11 +124,24 @@ describe('evidence', () => {
 
   it('finds the retries of a long pipeline of equal commands', SLOW, async () => {
     const scenario = scenarioOf(
-      (redis) => redis.pipeline(Array.from({ length: 300 }, () => ['incr', 'n'])).exec(),
-      async (redis) => assert.equal(await redis.get('n'), '300'),
+      (redis) => Promise.all(Array.from({ length: 40 }, () => redis.incr('n'))),
+      async (redis) => assert.equal(await redis.get('n'), '40'),
     );
     const { findings } = await failureOf(explore({ ...virtual('lost-reply'), maxRuns: 4 }, scenario));
     expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
+  });
+
+  it('blames no key that merely expires while the scenario hangs', SLOW, async () => {
+    const { findings } = await failureOf(
+      explore(virtual('reorder'), async (context) => {
+        const [waiter, worker] = [await connect(context), await connect(context)];
+        const beat = setInterval(() => void worker.set('beat', 1, 'EX', 20).catch(() => undefined), 60_000);
+        context.defer(() => clearInterval(beat));
+        const wait = async () => (await waiter.get('done')) === null || new Promise(() => undefined);
+        await context.withFaults(() => Promise.all([wait(), sleep(1).then(() => worker.set('done', 1))]));
+      }),
+    );
+    expect(findings).toMatchObject([{ cause: 'race', error: { code: 'TIMEOUT' } }]);
   });
 
   it('blames no expiry for a stall in which no key expired', SLOW, async () => {

@@ -4,7 +4,7 @@ import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, keyGroupOf } from './evidence.js';
 import { hasRun } from './history.js';
-import { isRefused } from './retries.js';
+import { isRefused, signatureOf } from './retries.js';
 import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
 import { REMEDIES } from './remedies.js';
 
@@ -169,10 +169,20 @@ function lostWatches({ history }: Evidence): Difference[] {
   return found;
 }
 
-function missingKeys({ run, history, last, hit }: Evidence): Difference[] {
+function missingKeys({ run, history, failure, last, hit }: Evidence): Difference[] {
   const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
+  const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
+  const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
+  // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
+  const isComparable = (one: Exchange): boolean => {
+    if (history.counterpartOf(one) !== undefined) return true;
+    if (failure.source === 'hang') return history.baseline === null && isOfTime;
+    return (
+      history.baseline === null || one.phase === 'after' || isRefused(one) || usualKinds.has(signatureOf(one))
+    );
+  };
   return history.sent
-    .filter(({ missing }) => missing.length > 0)
+    .filter((one) => one.missing.length > 0 && isComparable(one))
     .slice(0, MAX_MISSING)
     .flatMap((one) =>
       one.missing.flatMap(({ key, text, reason }) => {
