@@ -211,7 +211,9 @@ describe('no false blame', () => {
         const redis = await connect(context, { maxRetriesPerRequest: 0 });
         let isBusy = true;
         context.defer(async () => {
-          while (isBusy) await new Promise((resolve) => (timer = setTimeout(resolve, 20_000)));
+          if (!isBusy) return;
+          timer = setInterval(() => undefined, 20_000);
+          await new Promise(() => undefined);
         });
         await context.withFaults(() => redis.get('due'));
         isBusy = false;

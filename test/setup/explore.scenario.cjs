@@ -1,4 +1,5 @@
-// explore() under the setup entry, with a client that the application makes on import. TOPOLOGY says what the entry has started.
+// @ts-nocheck: it runs in a project that has the installed package.
+/** explore() under the setup entry, with a client that the application makes on import. TOPOLOGY says what the entry has started. */
 const assert = require('node:assert/strict');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Cluster, Redis } = require('ioredis');

@@ -6,8 +6,8 @@ import { needsNewMaster } from '../schedule.js';
 import { type ConnectionLife, type Exchange, isExchange, type Run } from '../trace.js';
 import { type Difference, difference, type Evidence, faultText } from './evidence.js';
 import { hasRun } from './history.js';
-import { isRefused } from './retries.js';
 import { REMEDIES } from './remedies.js';
+import { isRefused } from './retries.js';
 
 const TIMED_OUT = /time[ds]?[ -]?out/i;
 const CONNECTION_ERROR = /connection|socket|ECONN|EPIPE|abort|closed|offline/i;

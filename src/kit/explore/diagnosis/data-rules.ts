@@ -4,9 +4,9 @@ import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, keyGroupOf } from './evidence.js';
 import { hasRun } from './history.js';
-import { isRefused, signatureOf } from './retries.js';
-import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
 import { REMEDIES } from './remedies.js';
+import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
+import { isRefused, signatureOf } from './retries.js';
 
 /** After a stall every key can be gone, and only the first ones can matter. */
 const MAX_MISSING = 64;

@@ -14,8 +14,8 @@ import {
   faultText,
 } from './evidence.js';
 import { inversionsOf, lostUpdates, raceOf, reorderedByFault } from './order-rules.js';
-import { sawOwnWrite } from './repeat-rules.js';
 import { REMEDIES } from './remedies.js';
+import { sawOwnWrite } from './repeat-rules.js';
 
 /** A run with more is beyond explaining by one of them. */
 const MAX_DIFFERENCES = 16;

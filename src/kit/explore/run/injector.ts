@@ -16,14 +16,14 @@ import { type CommandFacts, type Exchange, sharesKey, type TriggeredFault } from
 import { type ActiveFault, ActiveFaults } from './active-faults.js';
 import { AppCrash } from './app-crash.js';
 import type { Dispatcher } from './dispatcher.js';
+import { holdCommand } from './held-command.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
-import { SlowTasks } from './slow-tasks.js';
 import { fillMemory, freeze, restartEmpty, restartInTurn } from './node-faults.js';
 import type { Recorder } from './recorder.js';
 import { killSentinel, startManualFailover } from './sentinel-faults.js';
+import { SlowTasks } from './slow-tasks.js';
 import type { Stage } from './stage.js';
 import { delayReply, type FaultTools, silence, startOutage, takeDown } from './timed-faults.js';
-import { holdCommand } from './held-command.js';
 
 /** A migration ends even if the client does not follow ASK. */
 const MAX_ASKS = 3;
