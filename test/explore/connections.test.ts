@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore, startServer } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { failureOf, ON_SERVER } from './support.js';
 
 function clientOf({ server, defer }: ExploreServerContext) {
@@ -29,24 +30,28 @@ describe('connections that are opened before withFaults()', () => {
     expect(again.findings).toMatchObject([{ cause: 'lost-result' }]);
   });
 
-  it('loses a message with the connection of its subscriber, which is back before the assertions', async () => {
-    const scenario = (needsAll: boolean) => async (context: ExploreServerContext) => {
-      const subscriber = clientOf(context);
-      const seen: string[] = [];
-      await subscriber.on('message', (_, text) => seen.push(text)).subscribe('news');
-      const publish = (text: string) => context.server.primary.command('PUBLISH', 'news', text);
-      await context.withFaults(() => publish('during'));
-      await publish('after');
-      await subscriber.ping();
-      assert.deepEqual(needsAll ? seen : seen.slice(-1), needsAll ? ['during', 'after'] : ['after']);
-    };
-    const { findings } = await failureOf(explore(ON_SERVER, scenario(true)));
-    expect(findings).toMatchObject([{ title: 'The message on news was lost with its connection' }]);
-    const { coverage } = await explore({ standalone: true }, scenario(false));
-    expect(coverage).toMatchObject({ complete: true, byFault: { 'lost-request': 1, 'lost-reply': 1 } });
-  });
+  it(
+    'loses a message with the connection of its subscriber, which is back before the assertions',
+    SLOW,
+    async () => {
+      const scenario = (needsAll: boolean) => async (context: ExploreServerContext) => {
+        const subscriber = clientOf(context);
+        const seen: string[] = [];
+        await subscriber.on('message', (_, text) => seen.push(text)).subscribe('news');
+        const publish = (text: string) => context.server.primary.command('PUBLISH', 'news', text);
+        await context.withFaults(() => publish('during'));
+        await publish('after');
+        await subscriber.ping();
+        assert.deepEqual(needsAll ? seen : seen.slice(-1), needsAll ? ['during', 'after'] : ['after']);
+      };
+      const { findings } = await failureOf(explore(ON_SERVER, scenario(true)));
+      expect(findings).toMatchObject([{ title: 'The message on news was lost with its connection' }]);
+      const { coverage } = await explore({ standalone: true }, scenario(false));
+      expect(coverage).toMatchObject({ complete: true, byFault: { 'lost-request': 1, 'lost-reply': 1 } });
+    },
+  );
 
-  it('hits a client that lives across runs on a fixed port', async ({ onTestFinished }) => {
+  it('hits a client that lives across runs on a fixed port', SLOW, async ({ onTestFinished }) => {
     const first = await startServer();
     const { port, url } = first;
     const shared = new Redis(url, { retryStrategy: () => 1, maxRetriesPerRequest: null });

@@ -5,6 +5,7 @@ import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type AcceptedFinding, explore, type Finding } from '../../src/index.js';
 import { scriptName } from '../../src/kit/explore/run/script-name.js';
+import { SLOW } from '../support/slow.js';
 import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
 
 const printed = captureSummaries();
@@ -45,34 +46,38 @@ describe('accept', () => {
     [{ command: 'evalsha' }, 1],
     [{ cause: 'ran-twice', key: 'c*' }, 1],
     [{ cause: 'race', key: 'c*' }, 0],
-  ])('%j matches %i of two findings', async (entry, count) => {
+  ])('%j matches %i of two findings', SLOW, async (entry, count) => {
     const outcome = await explore({ ...ON_SERVER, accept: [entry] }, twoCounters).catch((error) => error);
     expect([outcome.accepted.length, outcome.findings?.length ?? 0]).toEqual([count, 2 - count]);
     expect(printed).toEqual(count === 2 ? [expect.stringContaining('Accepted 2 findings')] : []);
   });
 });
 
-it('does not blame a NOSCRIPT that the code handles, and finds the lines of node-redis commands', async () => {
-  const script = `return redis.call('DEL', KEYS[1])`;
-  const sha = createHash('sha1').update(script).digest('hex');
-  const { findings } = await failureOf(
-    explore({ standalone: true, faults: ['lost-request'] }, async ({ server, withFaults, defer }) => {
-      const redis = createClient({ url: server.url }).on('error', () => undefined);
-      await redis.connect();
-      defer(() => redis.destroy());
-      await withFaults(async () => {
-        try {
-          await redis.evalSha(sha, { keys: ['lock'] });
-        } catch (error) {
-          if (!String(error).includes('NOSCRIPT')) throw error;
-          await redis.scriptLoad(script);
-        }
-      });
-    }),
-  );
-  expect(findings).toMatchObject([{ cause: 'connection-error', schedules: 2 }]);
-  expect(codeAt(findings[0] as Finding)).toContain('redis.evalSha(');
-});
+it(
+  'does not blame a NOSCRIPT that the code handles, and finds the lines of node-redis commands',
+  SLOW,
+  async () => {
+    const script = `return redis.call('DEL', KEYS[1])`;
+    const sha = createHash('sha1').update(script).digest('hex');
+    const { findings } = await failureOf(
+      explore({ standalone: true, faults: ['lost-request'] }, async ({ server, withFaults, defer }) => {
+        const redis = createClient({ url: server.url }).on('error', () => undefined);
+        await redis.connect();
+        defer(() => redis.destroy());
+        await withFaults(async () => {
+          try {
+            await redis.evalSha(sha, { keys: ['lock'] });
+          } catch (error) {
+            if (!String(error).includes('NOSCRIPT')) throw error;
+            await redis.scriptLoad(script);
+          }
+        });
+      }),
+    );
+    expect(findings).toMatchObject([{ cause: 'connection-error', schedules: 2 }]);
+    expect(codeAt(findings[0] as Finding)).toContain('redis.evalSha(');
+  },
+);
 
 it.each([
   ['--[[\n  Adds a job to the queue.\n]]\nlocal a', 'Adds a job to the queue'],

@@ -10,6 +10,7 @@ import { Progress } from '../../src/kit/explore/report/progress.js';
 import { runSchedule, type Subject } from '../../src/kit/explore/run/scenario-run.js';
 import { fromReplay, type Schedule, toReplay } from '../../src/kit/explore/schedule.js';
 import { shrink } from '../../src/kit/explore/shrink.js';
+import { SLOW } from '../support/slow.js';
 import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
 
 const printed = captureSummaries();
@@ -58,7 +59,7 @@ describe('findings', () => {
     expect(failure).toMatchObject({ runs: 1, findings: [{ cause: 'ran-twice' }] });
   });
 
-  it('shrinks away a fault that is not needed, although that renumbers the retries', async () => {
+  it('shrinks away a fault that is not needed, although that renumbers the retries', SLOW, async () => {
     const scenario = scenarioOf(
       (redis) => redis.incr('n'),
       (_, n) => assert.equal(n, 1),
@@ -73,14 +74,18 @@ describe('findings', () => {
     expect(toReplay((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
   });
 
-  it('runs the rest of a pipeline whose replies are lost, and names the command that matters', async () => {
-    const scenario = scenarioOf(
-      (redis) => redis.pipeline().set('a', 1).incr('n').exec(),
-      async (redis) => assert.equal(await redis.get('n'), '1'),
-    );
-    const { findings } = await failureOf(explore(ON_SERVER, scenario));
-    expect(findings).toMatchObject([{ title: 'INCR n ran twice', faults: [{ command: 'SET' }] }]);
-  });
+  it(
+    'runs the rest of a pipeline whose replies are lost, and names the command that matters',
+    SLOW,
+    async () => {
+      const scenario = scenarioOf(
+        (redis) => redis.pipeline().set('a', 1).incr('n').exec(),
+        async (redis) => assert.equal(await redis.get('n'), '1'),
+      );
+      const { findings } = await failureOf(explore(ON_SERVER, scenario));
+      expect(findings).toMatchObject([{ title: 'INCR n ran twice', faults: [{ command: 'SET' }] }]);
+    },
+  );
 
   it('finds an unhandled rejection without failing the test runner', async () => {
     const { emit } = process;
@@ -116,7 +121,7 @@ describe('no false blame', () => {
     ['shares state', (run: number) => run > 1, 'shares state'],
     ['starts failing later', (run: number) => run > 2, 'shares state'],
     ['is flaky', (run: number) => run % 3 === 0, 'flaky'],
-  ])('reports a scenario that %s as that', async (_, fails, text) => {
+  ])('reports a scenario that %s as that', SLOW, async (_, fails, text) => {
     let run = 0;
     const failure = await failureOf(
       explore(
@@ -173,7 +178,7 @@ describe('no false blame', () => {
 });
 
 describe('coverage', () => {
-  it('does not count a fault that never triggered', async () => {
+  it('does not count a fault that never triggered', SLOW, async () => {
     let run = 0;
     const { coverage, reason } = await failureOf(
       explore(
@@ -200,7 +205,7 @@ describe('coverage', () => {
 });
 
 describe('options', () => {
-  it('overlaps runs on request', async () => {
+  it('overlaps runs on request', SLOW, async () => {
     let started = 0;
     const meeting = new EventTarget();
     const { coverage } = await explore(

@@ -90,7 +90,7 @@ describe('no false pass', () => {
     expect(printed).toEqual([expect.stringContaining('some orders were left out')]);
   });
 
-  it('says when it could try no race', async () => {
+  it('says when it could try no race', SLOW, async () => {
     const { summary } = await explore({ ...virtual('reorder'), requireComplete: false }, twoLikes(20, true));
     expect(summary).toContain('No race was tried: reorder needs concurrent commands on two connections');
   });
@@ -181,6 +181,7 @@ describe('evidence', () => {
 describe('no false blame', () => {
   it.each([true, false])(
     'gives the nodes and the application one date after a stall; virtualTime: %s',
+    SLOW,
     async (virtualTime) => {
       const seen: number[] = [];
       await explore(

@@ -90,7 +90,7 @@ describe('slow-task', () => {
     expect(findings).toMatchObject([{ faults: [{ command: 'GET', keys: ['a'] }] }]);
   });
 
-  it('costs no run where nothing overlaps', async () => {
+  it('costs no run where nothing overlaps', SLOW, async () => {
     const scenario = scenarioOf(async (redis) =>
       redis
         .get('a')

@@ -1,6 +1,7 @@
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
 import { failureOf } from './support.js';
 
@@ -19,7 +20,7 @@ describe('explore() on a Sentinel group', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('blames a client that knows only one Sentinel', async () => {
+  it('blames a client that knows only one Sentinel', SLOW, async () => {
     const { findings } = await failureOf(
       explore({ ...ON_SENTINEL, faults: ['sentinel-down'], runTimeout: '5s' }, async (context) => {
         const sentinels = context.group.sentinels.slice(1, 2);

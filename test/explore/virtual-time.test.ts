@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore, startServer } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, retrying, scenarioOf, virtual } from './support.js';
 
@@ -9,7 +10,7 @@ const set = (redis: Redis) => redis.set('a', 1);
 const BACKOFF = { retryStrategy: () => 2000 };
 
 describe('faults that take time', () => {
-  it('finds a client that gives up during an outage, and passes one that keeps trying', async () => {
+  it('finds a client that gives up during an outage, and passes one that keeps trying', SLOW, async () => {
     const scenario = (options: object) => scenarioOf((redis) => set(redis).catch(() => null), set, options);
     const threeTimes = { retryStrategy: (attempt: number) => (attempt > 3 ? null : 500) };
     const { findings } = await failureOf(explore(virtual('outage'), scenario(threeTimes)));
@@ -18,7 +19,7 @@ describe('faults that take time', () => {
     await explore(virtual('outage'), scenario(BACKOFF));
   });
 
-  it('finds a retry after a timeout whose first attempt had run', async () => {
+  it('finds a retry after a timeout whose first attempt had run', SLOW, async () => {
     const scenario = scenarioOf(
       (redis) => retrying(() => redis.incr('n')),
       (_, n) => assert.equal(n, 1),
@@ -39,7 +40,7 @@ describe('faults that take time', () => {
   });
 });
 
-it('blames an unhandled rejection in a virtual timer on its run', async () => {
+it('blames an unhandled rejection in a virtual timer on its run', SLOW, async () => {
   const scenario = scenarioOf(
     async (redis) => {
       setTimeout(() => void redis.expire('lock', 60), 20_000);
@@ -52,7 +53,7 @@ it('blames an unhandled rejection in a virtual timer on its run', async () => {
   expect(findings).toMatchObject([{ accept: [{ cause: 'unhandled-error', error: 'Command timed out' }] }]);
 });
 
-it('explores a module-level client that each run connects', async () => {
+it('explores a module-level client that each run connects', SLOW, async () => {
   const first = await startServer();
   const { port, url } = first;
   await first.stop();
