@@ -6,9 +6,11 @@ import {
   APPLICATION_PACKAGES,
   bookings,
   defaults,
+  failing,
   jest,
   mocha,
   nodeTest,
+  olderJest,
   onEngine,
   setupEntryInOtherModes,
   shop,
@@ -29,7 +31,7 @@ const ROWS = [
   { name: 'vitest@3.2', packages: OLDEST, run: vitest, versions: VERSIONS },
   { name: 'vitest@4', packages: NEWEST, run: vitest, versions: VERSIONS },
   { name: 'vitest@5', packages: ['vitest@5'], run: vitest, versions: VERSIONS.slice(1) },
-  { name: 'Jest@29', packages: OLDEST, run: jest, versions: VERSIONS },
+  { name: 'Jest@29', packages: OLDEST, run: olderJest, versions: VERSIONS },
   { name: 'Jest@30', packages: NEWEST, run: jest, versions: VERSIONS },
   { name: 'Mocha@10', packages: OLDEST, run: mocha, versions: VERSIONS },
   { name: 'Mocha@12', packages: NEWEST, run: mocha, versions: VERSIONS },
@@ -65,6 +67,9 @@ export function describeSetupEntry(packed: () => string): void {
         it('runs the bookings', () => onNode(run(bookings(database.url))));
         it('keeps its defaults', () => onNode(run(defaults)));
       });
+
+    it('refuses setupFilesAfterEnv of Jest@29', () =>
+      passes(failing(jest(defaults), /Move this entry to setupFiles/), OLDEST));
 
     it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
 

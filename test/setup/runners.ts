@@ -62,6 +62,10 @@ export const jest: Run = (project, ...flags) => {
   return runner(['Jest', ...flags].join(' '), 'jest', project, command, `Tests: +${passes} passed`);
 };
 
+/** With the entry in setupFiles, as Jest 29 needs it. */
+export const olderJest: Run = (project) =>
+  jest({ ...project, jestConfig: { setupFiles: [`${ENTRY}/jest`], setupFilesAfterEnv: [] } });
+
 export const mocha: Run = (project, ...flags) => {
   const { tests, setup = ENTRY, passes } = project;
   const command = [
@@ -271,7 +275,7 @@ function ownSetup(file: string, code: string): Project {
   return { name: 'a setup file with options', files, tests: ['a.cjs'], passes: 1, setup: `./${file}` };
 }
 
-function failing(runner: Runner, success: RegExp): Runner {
+export function failing(runner: Runner, success: RegExp): Runner {
   return { ...runner, status: 1, success };
 }
 
@@ -343,6 +347,6 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   ...[vitest, jest, mocha, nodeTest].flatMap((run) => [run(ofHooks), run(withoutEntry)]),
   jest({ ...fakeTimers, jestConfig: { fakeTimers: { enableGlobally: true }, injectGlobals: false } }),
   failing(jest(brokenFile, '--runInBand', '--no-cache', '--forceExit'), /Tests: +1 passed, 1 total/),
-  failing(jest(twoFiles, '--setupFiles', `${ENTRY}/jest`), /into setupFilesAfterEnv, not into setupFiles/),
+  olderJest(defaults),
   { ...jest(twoFiles, '--runInBand', '-t', 'nothing'), success: /^(?!.*did not exit).*Tests: +2 skipped/s },
 ];

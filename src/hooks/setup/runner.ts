@@ -36,7 +36,6 @@ const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
  * @param mochaHooks gets the hooks that are registered for Mocha.
  * @returns 'child' in a process or thread that a test has started, 'launcher' in one that only starts test files, and null for an
  *   unknown runner.
- * @throws RedisTestClusterError UNSUPPORTED
  */
 export function findRunner(
   given: TestHooks | undefined,
@@ -50,7 +49,12 @@ export function findRunner(
   }
   const folder = process.cwd();
   if (Symbol.for('jest-native-promise') in globalThis)
-    return { hooks: jestHooks(given), folder, endsWithFile: true, isJest: true };
+    return {
+      hooks: given?.beforeAll ? given : (globalThis as TestHooks),
+      folder,
+      endsWithFile: true,
+      isJest: true,
+    };
   const main = mainFile();
   if (isMainThread && MOCHA.test(main)) {
     const into = (name: keyof MochaHooks) => (hook: () => Promise<void>) => mochaHooks[name].push(hook);
@@ -78,13 +82,20 @@ export function unknownRunner(): RedisTestClusterError {
   );
 }
 
-function jestHooks(given: TestHooks | undefined): TestHooks {
-  const hooks = given ?? (globalThis as TestHooks);
-  if (typeof hooks.beforeAll === 'function') return hooks;
-  throw new RedisTestClusterError(
-    'UNSUPPORTED',
-    `${ENTRY}: Jest has no hooks here. Put '${ENTRY}/jest' into setupFilesAfterEnv, not into setupFiles.`,
-  );
+/** Jest 29 awaits only what `setupFiles` export, and defines its globals after them. The last of those is `expect`. */
+export function whenJestHasHooks(hooks: TestHooks, run: () => void): void {
+  if (typeof hooks.beforeAll === 'function') {
+    run();
+    return;
+  }
+  const define = (descriptor: PropertyDescriptor): object =>
+    Object.defineProperty(globalThis, 'expect', { ...descriptor, configurable: true, enumerable: true });
+  define({
+    set(value: unknown) {
+      define({ value, writable: true });
+      run();
+    },
+  });
 }
 
 function mainFile(): string {

@@ -7,7 +7,7 @@ import { hooksOf, type TestHooks } from '../test-hooks.js';
 import { followParent, leaveParent } from './child.js';
 import { Installation } from './installation.js';
 import { ENTRY, readOptions } from './options.js';
-import { findRunner, type MochaHooks, type Runner, unknownRunner } from './runner.js';
+import { findRunner, type MochaHooks, type Runner, unknownRunner, whenJestHasHooks } from './runner.js';
 
 /** On an object that all sandboxes of this thread share, like the patches. A file that fails to load runs no hook to undo them. */
 const CLOSE_LATEST = Symbol.for('redis-test-cluster.setup');
@@ -57,7 +57,9 @@ export async function setUp(given: unknown, hooks: TestHooks | undefined): Promi
     });
   }
   installed.pending = { file };
-  if (runner !== null) register(runner, installed);
+  const own = installed;
+  if (runner?.isJest) whenJestHasHooks(runner.hooks, () => register(runner, own));
+  else if (runner !== null) register(runner, own);
   return mochaHooks;
 }
 
