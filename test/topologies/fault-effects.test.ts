@@ -27,14 +27,18 @@ function primaryOf(handle: Handle): TestNode {
 }
 
 describe.each(Object.entries(STARTS))('a %s', (kind, start) => {
-  it.each(['lag', 'pauseReplication', 'partition'] as const)(
-    'loses with its primary what %s() has held back',
-    async (name) => {
+  it.each([
+    ['lag', false],
+    ['lag', true],
+    ['pauseReplication', false],
+  ] as const)(
+    'loses with its primary what %s() has held back; with a partition too: %s',
+    async (name, isPartitioned) => {
       await using handle: Handle = await start();
       const primary = primaryOf(handle);
       const replica = primary.replicas[0]!;
-      if (name === 'partition') handle.partition([primary], [replica]);
-      else if (name === 'lag') replica.lag('2s');
+      if (isPartitioned) handle.partition([primary], [replica]);
+      if (name === 'lag') replica.lag('2s');
       else replica.pauseReplication();
       await primary.command('SET', 'lock', 'first');
       await primary.kill();
@@ -46,6 +50,20 @@ describe.each(Object.entries(STARTS))('a %s', (kind, start) => {
       expect(handle.lostWrites()).toMatchObject([{ keys: ['lock'], reason: 'not-replicated' }]);
     },
   );
+
+  it('keeps a write that only a short partition held, as the kernel retransmits it after SIGKILL', async () => {
+    await using handle: Handle = await start();
+    const primary = primaryOf(handle);
+    const replica = primary.replicas[0]!;
+    replica.blackhole();
+    await primary.command('SET', 'lock', 'first');
+    await primary.kill();
+    handle.heal();
+    if (kind === 'standalone server') await (handle as Server).failover();
+    await handle.waitFor('ok');
+    expect(await replica.command('GET', 'lock')).toBe('first');
+    expect(handle.lostWrites()).toEqual([]);
+  });
 
   it.each(['blackhole', 'isolate'] as const)(
     'is not ok after %s() until the primary is replaced',

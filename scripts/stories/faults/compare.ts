@@ -3,6 +3,7 @@ import type { Job, JobResult } from './job.js';
 import { NO_REPLY, type WriteResult } from './play.js';
 
 const LATE_RETRANSMISSION = 'TCP retransmits some time after a partition has healed';
+const RELAY_DIES = 'on an engine, what a partition holds dies with its sender';
 
 export interface Difference {
   readonly text: string;
@@ -22,14 +23,16 @@ export function differencesOf({ plan, reference }: Job, sides: JobResult): Diffe
     const theirs = real.writes[name] as WriteResult;
     const isRetransmitted = reference === 'packet-loss' && ours.outlastedFault && theirs.outlastedFault;
     const areAnswered = ours.reply !== NO_REPLY && theirs.reply !== NO_REPLY;
-    compare(
-      name,
-      wordsOf(ours),
-      wordsOf(theirs),
-      isRetransmitted && areAnswered ? LATE_RETRANSMISSION : undefined,
-    );
+    const isLostInRelay =
+      reference === 'engine' && plan.healsAfterCrash && name.endsWith(':behind') && ours.survived;
+    const cause = isLostInRelay
+      ? RELAY_DIES
+      : isRetransmitted && areAnswered
+        ? LATE_RETRANSMISSION
+        : undefined;
+    compare(name, wordsOf(ours), wordsOf(theirs), cause);
   }
-  // The write of the stream that was waiting for the end of the partition shares the fate of the others.
+  // The stream's writes during the partition share the fate of the others.
   const cause = differences.find(({ knownCause }) => knownCause !== undefined)?.knownCause;
   if (!plan.racesWithStream)
     compare('the stream lost writes', builtIn.streamLostWrites, real.streamLostWrites, cause);

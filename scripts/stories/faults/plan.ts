@@ -43,6 +43,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** A primary that nothing disturbs is replaced by force. It learns of that within moments, in which a write may or may not come. */
   readonly racesWithStream: boolean;
+  /** A blackhole holds writes of the primary when it dies, and ends before the replica is promoted. */
+  readonly healsAfterCrash: boolean;
 }
 
 type Event = 'recovery' | 'crash' | 'restart' | 'replacement' | 'failover';
@@ -99,7 +101,9 @@ export function drawPlan(topology: Topology, seed: number): Plan {
   const steps = stepsOf({ topology, replicas, event, behind, hit, mode, catchesUp });
   const isHeirBehind = behind !== null && replicas === 1 && !('node' in behind);
   const isForced = event === 'failover' && mode !== 'graceful' && topology !== 'sentinel';
-  return { topology, replicas, steps, racesWithStream: isForced && hit === null && !isHeirBehind };
+  const racesWithStream = isForced && hit === null && !isHeirBehind;
+  const healsAfterCrash = event === 'crash' && behind?.kind === 'blackhole' && replicas === 1;
+  return { topology, replicas, steps, racesWithStream, healsAfterCrash };
 }
 
 interface Choices extends Pick<Plan, 'topology' | 'replicas'> {

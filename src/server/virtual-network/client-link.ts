@@ -168,7 +168,7 @@ export class ClientLink implements ClientConnection {
 
   destroy(): void {
     // Held replies die with their node.
-    if (!this.#process.isRunning) this.#outgoing?.dropData();
+    if (!this.#process.isRunning) this.#outgoing?.dropData(() => true);
     this.#send(false, 'close', 'destroy', undefined);
   }
 

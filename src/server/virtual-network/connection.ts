@@ -41,6 +41,7 @@ export interface Listener {
 export interface ConnectionNetwork extends LaneNetwork {
   readonly latencyMs: number;
   readonly isWatched: boolean;
+  readonly backlogs: ReadonlySet<(frame: FrameInfo) => boolean>;
   readonly lost: ReadonlySet<Connection>;
   nextEphemeralPort(): number;
   hostAt(ip: string, port: number): HostId;
@@ -230,11 +231,13 @@ class End implements ConnectionEnd {
   }
 
   /**
-   * Its process has died. A stream that a fault keeps behind stands for data that the sender has not got rid of yet, so that is
-   * lost. Delayed bus messages stand for packets on their way, and still arrive.
+   * Its process has died, and with it the part of a stream that a lag or a hold kept from leaving. What only a partition holds is
+   * the kernel's, which goes on retransmitting it. Delayed bus messages stand for packets on their way, and arrive too.
    */
   abort(): void {
-    if (this.#connection.traffic !== 'bus') this.#lane?.dropData();
+    const { traffic, network } = this.#connection;
+    if (traffic !== 'bus')
+      this.#lane?.dropData((frame) => [...network.backlogs].some((applies) => applies(frame)));
     this.close();
   }
 

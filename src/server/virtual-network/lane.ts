@@ -146,11 +146,14 @@ export class Lane {
     this.#arm();
   }
 
-  /** The sender has died, and with it the data that faults kept from leaving. Its close still arrives. */
-  dropData(): void {
-    const lost = [...entriesFrom(this.#first)].filter(
+  /** The sender has died, and with it the data from the first frame that it still had. Its close still arrives. */
+  dropData(isUnsent: (frame: FrameInfo) => boolean): void {
+    const data = [...entriesFrom(this.#first)].filter(
       ({ frame, forced }) => frame.step === 'data' && !forced,
     );
+    const first = data.findIndex(({ frame }) => isUnsent(frame));
+    if (first < 0) return;
+    const lost = data.slice(first);
     for (const entry of lost) this.#remove(entry);
     for (const { frame } of lost) this.#network.tell(frame, 'dropped');
     this.release();

@@ -44,6 +44,8 @@ export class Network implements ConnectionNetwork {
   readonly heldUntil = new Map<object, number>();
   /** Lanes on which something waits. */
   readonly waitingLanes = new Set<Lane>();
+  /** For each lag or hold, the frames that it applies to. They count as not having left their sender. */
+  readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
   /** Where the replies with these marks wait. */
   readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */

@@ -156,8 +156,10 @@ export class LinkFaults {
     });
     const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${words}`, () => {
       this.#links.delete(fault);
+      network.backlogs.delete(isMeant);
       remove();
     });
+    network.backlogs.add(isMeant);
     this.#register(call, fault, filter);
     return fault;
   }
@@ -200,6 +202,7 @@ export class LinkFaults {
     const isMeant = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
     const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isMeant, hit);
+    this.#kit.network.backlogs.add(isMeant);
     hold.holding = () => this.#inFlight(isMeant).filter(({ dueAtMs }) => dueAtMs === null);
     this.#register(call, hold, filter);
     return hold;
@@ -262,6 +265,7 @@ export class LinkFaults {
     const fault: F = new Type(faults, description, () => {
       this.#links.delete(fault);
       this.#sides.delete(fault);
+      network.backlogs.delete(isMeant);
       this.#cuts--;
       remove();
     });
