@@ -19,6 +19,7 @@ import { benchQueue } from './parts/queue.js';
 import { benchRelay } from './parts/relay.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
+import { benchSearch } from './parts/search.js';
 import { benchSentinel } from './parts/sentinel.js';
 import { benchSetup } from './parts/setup.js';
 import { benchSnapshots } from './parts/snapshots.js';
@@ -50,6 +51,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   values: benchValues,
   json: benchJson,
   timeseries: benchTimeSeries,
+  search: benchSearch,
   scripts: benchScripts,
   calls: benchCalls,
   suite: benchSuite,

@@ -19,6 +19,7 @@ export const PARTS = [
   'values',
   'json',
   'timeseries',
+  'search',
   'scripts',
   'calls',
   'suite',

@@ -9,7 +9,7 @@ import { decodeReplies, type ReplyBuilder, ReplyDecoder } from '../resp/reply-de
 import type { Protocol } from '../resp/reply-encoder.js';
 import { requestPieces } from '../resp/request-encoder.js';
 
-/** `refused`: there was no connection. `closed`: it ended after the command was sent. */
+/** `refused`: there was no connection, or no login. `closed`: it ended after the command was sent. */
 export type Answer = { readonly reply: Reply } | { readonly lost: 'refused' | 'closed' };
 
 /** For each address. A burst of queries opens more, and closes them afterwards. */
@@ -106,7 +106,7 @@ export class ShardLinks implements ModulePart {
       onData: (chunk) => decoder.push(bytesToByteString(chunk)),
       onClose() {
         idle.delete(link);
-        finish({ lost: link.unsent === null ? 'closed' : 'refused' });
+        finish({ lost: link.unsent === null && greetingReplies <= 0 ? 'closed' : 'refused' });
       },
     });
     if (stream === null) return null;

@@ -66,6 +66,12 @@ it('accepts a list of 10,000 tags and an expression of 1,000 terms', async () =>
   ]);
 });
 
+it('takes no exponential time for backslashes, or for nested brackets with SLOP', async () => {
+  expect(await keysOf(server.primary, `${'\\'.repeat(200)} red`)).toEqual([]);
+  const nested = `${'red ('.repeat(50)}shoes${')'.repeat(50)}`;
+  expect(await run(server.primary, `FT.SEARCH shop '${nested}' SLOP 5 INORDER NOCONTENT`)).toEqual([1, 'a']);
+});
+
 it.each([
   ['timefmt(@n, "%a %d %b %Y %T")', 'Tue 14 Nov 2023 22:13:20'],
   ['month(@n)', '1698796800'],

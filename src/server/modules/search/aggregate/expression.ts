@@ -90,6 +90,8 @@ class Parser {
     for (const { 0: all, 1: text = '', index } of source.matchAll(TOKEN)) {
       if (this.#tokens.push({ text, offset: index + all.length - text.length }) > MAX_EXPRESSION_TOKENS)
         overLimit('The number of tokens in the expression', MAX_EXPRESSION_TOKENS);
+      // A quote without an end is a syntax error, and each further one would be scanned to the end too.
+      if (text === '"' || text === "'") break;
     }
   }
 

@@ -44,7 +44,8 @@ export function matchesOf({ root }: JsonValue, path: ByteString): Json[] {
     return steps === null ? [] : select(root, steps).map(({ value }) => value);
   } catch (error) {
     // The path exceeds a limit of the JSON module.
-    return error instanceof JsonError ? fail(error.message) : fail(String(error));
+    if (error instanceof JsonError) fail(error.message);
+    throw error;
   }
 }
 

@@ -10,7 +10,7 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
 );
 
 const NOT_ASCII = /[\x80-\xff]/;
-const WORD = /(?:[\w\x80-\xff]|\\[\s\S]?)+/g;
+const WORD = /(?:[\w\x80-\xff]+|\\[\s\S]?)+/g;
 const ESCAPE = /\\([^A-Za-z0-9\x80-\xff])/g;
 
 export function lowerCase(bytes: ByteString): ByteString {

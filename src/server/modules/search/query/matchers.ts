@@ -77,19 +77,27 @@ export function intersection(children: readonly Matcher[], slop = -1, inOrder = 
   const smallest = children.reduce((best, child) => (child.size < best.size ? child : best));
   const worded = slop < 0 && !inOrder ? [] : children.filter(({ positions }) => positions !== undefined);
   const maxGaps = slop < 0 ? Number.POSITIVE_INFINITY : slop;
+  const scoreOf = (document: Document): number => {
+    let sum = 0;
+    for (const child of children) {
+      const score = child.score(document);
+      if (score === NO_MATCH) return NO_MATCH;
+      sum += score;
+    }
+    if (worded.length < 2) return sum;
+    const lists = worded.map((child) => child.positions!(document)).filter(({ length }) => length > 0);
+    return lists.length < 2 || (inOrder ? areInSequence : areNear)(lists, maxGaps) ? sum : NO_MATCH;
+  };
+  // A parent asks again when it needs the positions, which would double the work with each level.
+  let lastDocument: Document | undefined;
+  let lastScore = NO_MATCH;
   return {
     size: smallest.size,
     candidates: () => smallest.candidates(),
     score(document) {
-      let sum = 0;
-      for (const child of children) {
-        const score = child.score(document);
-        if (score === NO_MATCH) return NO_MATCH;
-        sum += score;
-      }
-      if (worded.length < 2) return sum;
-      const lists = worded.map((child) => child.positions!(document)).filter(({ length }) => length > 0);
-      return lists.length < 2 || (inOrder ? areInSequence : areNear)(lists, maxGaps) ? sum : NO_MATCH;
+      if (document !== lastDocument) lastScore = scoreOf(document);
+      lastDocument = document;
+      return lastScore;
     },
     positions: positionsOf(children),
   };
