@@ -35,7 +35,8 @@ const WORK: Record<string, Work> = {
 };
 
 export async function benchSearch(): Promise<Row[]> {
-  return [...(await benchDocuments()), ...(await benchVectors())];
+  // In this order, so that the garbage of the documents is not collected during a KNN query.
+  return [...(await benchVectors()), ...(await benchDocuments())];
 }
 
 async function benchDocuments(): Promise<Row[]> {

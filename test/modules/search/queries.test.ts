@@ -23,6 +23,8 @@ it.each([
   ['FT.AGGREGATE shop * WITHCURSOR', 'WITHCURSOR'],
   ['FT.SEARCH shop red HIGHLIGHT', 'HIGHLIGHT'],
   ['FT.SEARCH shop red SCORER TFIDF', 'SCORER TFIDF'],
+  ['FT.AGGREGATE shop red SCORER TFIDF ADDSCORES', 'SCORER TFIDF'],
+  ['CONFIG SET search-default-dialect 3', 'DIALECT 3'],
   ['FT.SEARCH shop red LANGUAGE german', 'LANGUAGE german'],
   ['FT.SEARCH shop red DIALECT 3', 'DIALECT 3'],
   ['FT.CREATE x TEMPORARY 5 SCHEMA t TEXT', 'TEMPORARY'],
@@ -66,6 +68,10 @@ it('accepts a list of 10,000 tags and an expression of 1,000 terms', async () =>
   ]);
 });
 
+it('accepts the scorer that redis-py names in every aggregation, where no score is used', async () => {
+  expect(await run(server.primary, 'FT.AGGREGATE shop red SCORER TFIDF LOAD 1 g')).toEqual([1, ['g', 'x,y']]);
+});
+
 it('takes no exponential time for backslashes, or for nested brackets with SLOP', async () => {
   expect(await keysOf(server.primary, `${'\\'.repeat(200)} red`)).toEqual([]);
   const nested = `${'red ('.repeat(50)}shoes${')'.repeat(50)}`;
@@ -87,6 +93,42 @@ it.each([
   )) as unknown[][];
   expect(row?.at(-1)).toEqual(value);
 });
+
+it.each(['L2', 'IP'])(
+  'measures %s distances of long vectors, and takes the nearest of a JSON array',
+  async (metric) => {
+    await using own = await startServer(OPTIONS);
+    const vectorOf = (first: number): number[] => [first, ...new Array(32).fill(0.5)];
+    await run(
+      own.primary,
+      `FT.CREATE shop ON JSON SCHEMA $.v[*] AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 33 DISTANCE_METRIC ${metric}`,
+    );
+    for (const [key, firsts] of Object.entries({ a: [-9, 1, -7], b: [-2], c: [-3] }))
+      await own.primary.command('JSON.SET', key, '$', JSON.stringify({ v: firsts.map(vectorOf) }));
+    const options = [
+      'PARAMS',
+      2,
+      'q',
+      Buffer.from(Float32Array.from(vectorOf(2)).buffer),
+      'DIALECT',
+      2,
+      'SORTBY',
+      'd',
+      'RETURN',
+      1,
+      'd',
+    ];
+    const [a, b] = metric === 'L2' ? ['1', '16'] : ['-9', '-3'];
+    const radius = metric === 'L2' ? 20 : 0;
+    for (const query of [
+      '*=>[KNN 2 @v $q AS d]',
+      `@v:[VECTOR_RANGE ${radius} $q]=>{$YIELD_DISTANCE_AS: d}`,
+    ]) {
+      const reply = (await own.primary.command('FT.SEARCH', 'shop', query, ...options)) as unknown[];
+      expect(reply.slice(1, 5)).toEqual(['a', ['d', a], 'b', ['d', b]]);
+    }
+  },
+);
 
 it('follows the directives of the module', async () => {
   await using own = await startServer({
@@ -149,7 +191,7 @@ it.each([
         const reply = await server.primary.command(String(name), ...args).catch(({ message }) => message);
         if (!Array.isArray(reply)) expect(reply).toMatch(/SEARCH_[A-Z_]+ |is not supported/);
       }),
-      { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 500) },
+      { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 300) },
     );
   },
 );

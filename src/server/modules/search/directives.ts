@@ -2,13 +2,22 @@
 // https://redis.io/docs/latest/develop/ai/search-and-query/administration/configuration/
 
 import type { Config } from '../../config/config.js';
-import { directiveTable } from '../../config/directive.js';
+import { type Directive, directiveTable } from '../../config/directive.js';
 import { integer } from '../../config/number-directives.js';
 
 const MAX_INT = 2 ** 31 - 1;
 
+const anyDialect = integer(1, 1, 4);
+const dialect: Directive<number> = {
+  ...anyDialect,
+  parse: (args, ...rest) =>
+    args[0] === '3' || args[0] === '4'
+      ? { refused: `DIALECT ${args[0]} is not supported by redis-test-cluster` }
+      : anyDialect.parse(args, ...rest),
+};
+
 export const SEARCH_DIRECTIVES = directiveTable({
-  'search-default-dialect': integer(1, 1, 2),
+  'search-default-dialect': dialect,
   'search-timeout': integer(500, 0, MAX_INT),
   'search-min-prefix': integer(2, 1, MAX_INT),
   'search-max-prefix-expansions': integer(200, 1, MAX_INT),

@@ -2,7 +2,7 @@
 import type { CommandContext } from '../../../commands/context.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Reply } from '../../../resp/reply.js';
-import { SearchError } from '../errors.js';
+import { SearchError, unsupported } from '../errors.js';
 import { loadAll, sourceOf } from '../indexing/source.js';
 import { compareDistances, type Found, find, type Match } from '../query/find.js';
 import { Request } from '../query/request.js';
@@ -14,6 +14,8 @@ import { type Step, takeStep } from './steps.js';
 type LoadedRow = readonly [distance: number | undefined, fields: readonly (readonly [ByteString, Value])[]];
 type Part = readonly [rows: readonly LoadedRow[], warnings: readonly string[]];
 
+const OTHER_SCORERS = 'TFIDF TFIDF.DOCNORM BM25 BM25STD.NORM BM25STD.TANH DISMAX DOCSCORE HAMMING'.split(' ');
+
 export class Aggregate implements ShardedRead<Part> {
   readonly timeout: { readonly ms: number; reply(): Reply };
   readonly #context: CommandContext;
@@ -23,12 +25,17 @@ export class Aggregate implements ShardedRead<Part> {
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
     const steps: Step[] = [];
+    let scorer = 'BM25STD';
     this.#context = context;
     this.#request = new Request(context.node, argv, (args) => {
-      if (!args.accept('ADDSCORES')) return takeStep(args, steps);
-      this.#addsScores = true;
+      if (args.accept('ADDSCORES')) this.#addsScores = true;
+      else if (args.accept('SCORER')) scorer = args.text('SCORER');
+      else return takeStep(args, steps);
       return true;
     });
+    // redis-py always names TFIDF. Without ADDSCORES no scorer changes the result.
+    const isUnused = !this.#addsScores && OTHER_SCORERS.includes(scorer);
+    if (scorer !== 'BM25STD' && !isUnused) unsupported(`SCORER ${scorer}`);
     const { index, query, timeoutMs } = this.#request;
     const given = [
       ...query.targets.flatMap(({ distanceName }) => distanceName ?? []),

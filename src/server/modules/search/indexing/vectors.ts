@@ -29,48 +29,70 @@ export function vectorOf(
   if (typeof source === 'string') Buffer.from(vector.buffer).write(source, 'latin1');
   else vector.set(source);
   if (metric !== 'COSINE') return vector;
-  const exactNorm = Math.sqrt(dotProduct(vector, vector));
+  let squares = 0;
+  for (let at = 0; at < dimensions; at++) squares += vector[at]! * vector[at]!;
+  const exactNorm = Math.sqrt(squares);
   const norm = type === 'FLOAT32' ? Math.fround(exactNorm) : exactNorm;
   for (let at = 0; at < dimensions; at++) vector[at] = vector[at]! / norm;
   return vector;
 }
 
-export function distanceOf({ type, metric }: VectorOptions, one: Vector, other: Vector): number {
+/** The distance of each vector from the query. */
+export function distancesOf(
+  { type, metric }: VectorOptions,
+  query: Vector,
+  vectors: readonly Vector[],
+): number[] {
   const isSingle = type === 'FLOAT32';
-  let sum = 0;
-  if (isSingle && one.length <= MAX_STEPWISE_DIMENSIONS) {
-    for (let at = 0; at < one.length; at++) {
-      const term = metric === 'L2' ? Math.fround(one[at]! - other[at]!) ** 2 : one[at]! * other[at]!;
-      sum = Math.fround(sum + Math.fround(term));
-    }
+  const sums: number[] = [];
+  if (isSingle && query.length <= MAX_STEPWISE_DIMENSIONS) {
+    for (const vector of vectors) sums.push(stepwiseSum(query, vector, metric === 'L2'));
   } else {
-    sum = metric === 'L2' ? squaredDistance(one, other) : dotProduct(one, other);
+    // Four at a time take half as long: they share the query's elements, and no addition waits for another.
+    const sumsOf = metric === 'L2' ? squaredDistances : dotProducts;
+    for (let at = 0; at < vectors.length; at += 4) {
+      const [a = query, b = a, c = a, d = a] = vectors.slice(at, at + 4);
+      sums.push(...sumsOf(query, a, b, c, d));
+    }
+    sums.length = vectors.length;
   }
-  const distance = metric === 'L2' ? sum : 1 - sum;
-  return isSingle ? Math.fround(distance) : distance;
+  const distances = metric === 'L2' ? sums : sums.map((sum) => 1 - sum);
+  return isSingle ? distances.map(Math.fround) : distances;
 }
 
-// Two sums, so that an addition need not wait for the one before it.
-function dotProduct(one: Vector, other: Vector): number {
-  let even = 0;
-  let odd = 0;
-  let at = 1;
-  for (const { length } = one; at < length; at += 2) {
-    even += one[at - 1]! * other[at - 1]!;
-    odd += one[at]! * other[at]!;
+function stepwiseSum(query: Vector, vector: Vector, isSquared: boolean): number {
+  let sum = 0;
+  for (let at = 0; at < query.length; at++) {
+    const term = isSquared ? Math.fround(query[at]! - vector[at]!) ** 2 : query[at]! * vector[at]!;
+    sum = Math.fround(sum + Math.fround(term));
   }
-  return even + odd + (at === one.length ? one[at - 1]! * other[at - 1]! : 0);
+  return sum;
 }
 
-function squaredDistance(one: Vector, other: Vector): number {
-  let even = 0;
-  let odd = 0;
-  let at = 1;
-  for (const { length } = one; at < length; at += 2) {
-    const first = one[at - 1]! - other[at - 1]!;
-    const second = one[at]! - other[at]!;
-    even += first * first;
-    odd += second * second;
+function dotProducts(query: Vector, a: Vector, b: Vector, c: Vector, d: Vector): number[] {
+  let [sumA, sumB, sumC, sumD] = [0, 0, 0, 0];
+  for (let at = 0, { length } = query; at < length; at++) {
+    const element = query[at]!;
+    sumA += element * a[at]!;
+    sumB += element * b[at]!;
+    sumC += element * c[at]!;
+    sumD += element * d[at]!;
   }
-  return even + odd + (at === one.length ? (one[at - 1]! - other[at - 1]!) ** 2 : 0);
+  return [sumA, sumB, sumC, sumD];
+}
+
+function squaredDistances(query: Vector, a: Vector, b: Vector, c: Vector, d: Vector): number[] {
+  let [sumA, sumB, sumC, sumD] = [0, 0, 0, 0];
+  for (let at = 0, { length } = query; at < length; at++) {
+    const element = query[at]!;
+    const toA = element - a[at]!;
+    const toB = element - b[at]!;
+    const toC = element - c[at]!;
+    const toD = element - d[at]!;
+    sumA += toA * toA;
+    sumB += toB * toB;
+    sumC += toC * toC;
+    sumD += toD * toD;
+  }
+  return [sumA, sumB, sumC, sumD];
 }

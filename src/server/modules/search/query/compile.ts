@@ -9,7 +9,7 @@ import type { Document, Occurrences } from '../indexing/document.js';
 import type { Field } from '../indexing/schema.js';
 import type { NumberEntry, SearchIndex } from '../indexing/search-index.js';
 import type { Term, TermTable } from '../indexing/term-table.js';
-import { distanceOf, type Vector } from '../indexing/vectors.js';
+import { distancesOf, type Vector } from '../indexing/vectors.js';
 import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
 import { among, EMPTY, intersection, type Matcher, NO_MATCH, union, weighted } from './matchers.js';
 import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.js';
@@ -28,14 +28,25 @@ export interface MatchOptions {
 /** The TEXT fields that words have to be in; null for any. */
 type Scope = readonly Field[] | null;
 
-/** The smallest distance of the document's vectors; undefined if it has none. */
-export function distanceTo({ field, vector }: VectorTarget, document: Document): number | undefined {
-  let best: number | undefined;
-  for (const item of document.values.get(field)?.items ?? []) {
-    const distance = distanceOf(field.vector!, vector, item as Vector);
-    if (best === undefined || distance < best) best = distance;
+/** For each document that has vectors in the field, the smallest of their distances. */
+export function distancesTo(
+  { field, vector }: VectorTarget,
+  documents: Iterable<Document>,
+): Map<Document, number> {
+  const owners: Document[] = [];
+  const vectors: Vector[] = [];
+  for (const document of documents) {
+    for (const item of document.values.get(field)?.items ?? []) {
+      owners.push(document);
+      vectors.push(item as Vector);
+    }
   }
-  return best;
+  const smallest = new Map<Document, number>();
+  distancesOf(field.vector!, vector, vectors).forEach((distance, at) => {
+    const owner = owners[at]!;
+    if (owner !== owners[at - 1] || distance < smallest.get(owner)!) smallest.set(owner, distance);
+  });
+  return smallest;
 }
 
 export class Compiler {
@@ -234,12 +245,24 @@ export class Compiler {
     const distances = new Map<Document, number>();
     this.distances.set(target, distances);
     const limit = target.field.vector?.type === 'FLOAT32' ? Math.fround(radius) : radius;
-    return among(this.#index.documents, (document) => {
-      const distance = distances.get(document) ?? distanceTo(target, document);
-      if (distance === undefined || !(distance <= limit)) return NO_MATCH;
-      distances.set(document, distance);
-      return 0;
-    });
+    const { documents } = this.#index;
+    let isComplete = false;
+    const measure = (measured: Iterable<Document>): void => {
+      for (const [document, distance] of distancesTo(target, measured))
+        if (distance <= limit) distances.set(document, distance);
+    };
+    return {
+      size: documents.size,
+      candidates() {
+        if (!isComplete) measure(documents);
+        isComplete = true;
+        return distances.keys();
+      },
+      score(document) {
+        if (!isComplete) measure([document]);
+        return distances.has(document) ? 0 : NO_MATCH;
+      },
+    };
   }
 }
 

@@ -3,7 +3,7 @@ import type { CommandContext } from '../../../commands/context.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Document } from '../indexing/document.js';
 import { firstSorted } from '../values.js';
-import { Compiler, distanceTo } from './compile.js';
+import { Compiler, distancesTo } from './compile.js';
 import { EMPTY, intersection, NO_MATCH } from './matchers.js';
 import type { Request } from './request.js';
 
@@ -13,7 +13,7 @@ export interface Match {
   readonly document: Document;
   readonly score: number;
   /** To the vector of the KNN clause. */
-  readonly distance: number | undefined;
+  distance: number | undefined;
 }
 
 export interface Found {
@@ -50,24 +50,28 @@ export function find({ node, nowMs }: CommandContext, request: Request): Found {
       ? [EMPTY]
       : [query.root, ...request.filters].map((part) => compiler.compile(part, scope));
   const matcher = parts.length === 1 ? parts[0]! : intersection(parts);
-  const isScored = nearest === null || query.root?.kind !== 'all';
+  const isScored = nearest === null || query.root?.kind !== 'all' || parts.length > 1;
   const hasExpired = database.firstExpired(nowMs) !== null;
   let matches: Match[] = [];
-  for (const document of inKeys === null
-    ? matcher.candidates()
-    : [...inKeys].flatMap((key) => index.documentOf(key) ?? [])) {
-    const score = matcher.score(document);
-    if (score === NO_MATCH || (hasExpired && database.isExpired(document.key))) continue;
-    const distance = nearest === null ? undefined : distanceTo(nearest.target, document);
-    if (nearest === null || distance !== undefined)
-      matches.push({ document, score: isScored ? score * document.score : 0, distance });
+  const candidates =
+    inKeys === null ? matcher.candidates() : [...inKeys].flatMap((key) => index.documentOf(key) ?? []);
+  for (const document of candidates) {
+    const score = isScored ? matcher.score(document) : 0;
+    if (score !== NO_MATCH && !(hasExpired && database.isExpired(document.key)))
+      matches.push({ document, score: score * document.score, distance: undefined });
   }
-  if (nearest !== null)
+  if (nearest !== null) {
+    const distances = distancesTo(
+      nearest.target,
+      matches.map(({ document }) => document),
+    );
+    for (const match of matches) match.distance = distances.get(match.document);
     matches = firstSorted(
-      matches,
+      matches.filter(({ distance }) => distance !== undefined),
       nearest.count,
       (one, other) => compareDistances(one.distance, other.distance) || one.document.id - other.document.id,
     );
+  }
   return {
     matches,
     warnings: compiler.isTruncated ? [TRUNCATED] : [],
