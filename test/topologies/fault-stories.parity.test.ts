@@ -1,4 +1,4 @@
-/** One seed of `npm run stories -- --faults`: a crash with a lag or behind a blackhole, while clients write. The stories mostly wait. */
+/** Three stories of `npm run stories -- --faults`: a crash with a lag or during a partition, while clients write. They mostly wait. */
 import { execFile } from 'node:child_process';
 import { beforeAll, it } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
@@ -17,16 +17,16 @@ const namespaces: Need = {
 
 beforeAll(() => bundle('scripts/stories/main.ts', { file: PROGRAM, codeSplitting: false }), 120_000);
 
-for (const [topology, reference] of [
-  ['standalone', 'engine'],
-  ['cluster', 'packet-loss'],
-  ['sentinel', 'engine'],
+for (const [topology, reference, seed] of [
+  ['standalone', 'engine', '1'],
+  ['cluster', 'packet-loss', '17'],
+  ['sentinel', 'engine', '15'],
 ] as const) {
   it.concurrent(`loses the same writes as real servers: ${topology} against ${reference}`, {
     ...needs(serverOfRelease(VERSION), ...(reference === 'packet-loss' ? [namespaces] : [])),
     timeout: 600_000,
   }, async ({ expect }) => {
-    const story = ['--topologies', topology, '--against', reference, '--from', '15', '--seeds', '1'];
+    const story = ['--topologies', topology, '--against', reference, '--from', seed, '--seeds', '1'];
     const output = await new Promise<string>((resolve) => {
       execFile(
         process.execPath,

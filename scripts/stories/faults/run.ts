@@ -11,7 +11,7 @@ import { Worker } from './worker.js';
 const VERDICTS = ['agree', 'agree on a retry', 'have a known difference', 'differ', 'skipped'] as const;
 type Verdict = (typeof VERDICTS)[number];
 
-export interface FaultStoryOptions {
+interface FaultStoryOptions {
   readonly topologies: readonly Topology[];
   readonly seeds: readonly number[];
   /** The seeds take the releases in turn. */
