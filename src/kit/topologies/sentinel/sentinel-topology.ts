@@ -1,6 +1,6 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
-import type { SentinelView, UnderWay } from '../../backends/backend.js';
+import { directive, type SentinelView, type UnderWay } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import {
@@ -143,10 +143,15 @@ export class SentinelTopology implements Topology {
   #noContact(sentinel: TestNode, node: TestNode): string {
     const symptom = `the Sentinel ${sentinel.name} has no contact with ${node.name}`;
     const seen = this.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port);
-    if (seen?.refusal != null)
-      return `${symptom}, which refuses its login (${seen.refusal}). Set auth-user and auth-pass in sentinelConfig: { sentinel: [...] }.`;
+    const remedy = 'Set auth-user and auth-pass in sentinelConfig: { sentinel: [...] }.';
+    if (seen?.refusal != null) return `${symptom}, which refuses its login (${seen.refusal}). ${remedy}`;
     const cause = node === this.primary ? null : this.roster.announcementProblem(node);
-    return cause === null ? symptom : `${symptom}: ${cause}`;
+    if (cause !== null) return `${symptom}: ${cause}`;
+    // A real Sentinel does not report why its connection was closed.
+    const hasUsers = ['user', 'aclfile'].some((name) => directive(this.shape.config, name) !== '');
+    return node.instance.builtIn === null && hasUsers
+      ? `${symptom}, which may refuse its login (see its ACL LOG). ${remedy}`
+      : symptom;
   }
 
   whatIsPending(): UnderWay | null {
