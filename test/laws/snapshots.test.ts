@@ -85,7 +85,7 @@ describe('a refused restore() changes nothing', () => {
     ['checksum is wrong', withKey(['aw==', `/${value.slice(1)}`, null])],
     ['twice', withKey([name, value, null])],
     ['keys[6] must be', withKey(['aw==', value, 'soon'])],
-    ['needs a newer version', () => ({ format: 'redis-test-cluster snapshot 3' })],
+    ['needs a newer version', () => ({ format: 'redis-test-cluster snapshot 99' })],
     ['libraries are damaged', () => ({ ...FORMAT_1, functions: 'AAAA' })],
     [
       'Error compiling',

@@ -5,7 +5,7 @@ import { msWithCpu, type Row } from '../report.js';
 
 const SIZES = { small: 1000, large: 100_000 };
 const REPEATS = 200;
-const ROUNDS = 9;
+const ROUNDS = 15;
 const VECTORS = 10_000;
 const DIMENSIONS = 1536;
 

@@ -28,23 +28,23 @@ export interface MatchOptions {
 /** The TEXT fields that words have to be in; null for any. */
 type Scope = readonly Field[] | null;
 
-/** For each document that has vectors in the field, the smallest of their distances. */
+/** For each document, the smallest distance of its vectors in the field; undefined if it has none. */
 export function distancesTo(
   { field, vector }: VectorTarget,
-  documents: Iterable<Document>,
-): Map<Document, number> {
-  const owners: Document[] = [];
+  documents: readonly Document[],
+): (number | undefined)[] {
+  const owners: number[] = [];
   const vectors: Vector[] = [];
-  for (const document of documents) {
-    for (const item of document.values.get(field)?.items ?? []) {
-      owners.push(document);
+  documents.forEach(({ values }, owner) => {
+    for (const item of values.get(field)?.items ?? []) {
+      owners.push(owner);
       vectors.push(item as Vector);
     }
-  }
-  const smallest = new Map<Document, number>();
+  });
+  const smallest = new Array<number | undefined>(documents.length).fill(undefined);
   distancesOf(field.vector!, vector, vectors).forEach((distance, at) => {
-    const owner = owners[at]!;
-    if (owner !== owners[at - 1] || distance < smallest.get(owner)!) smallest.set(owner, distance);
+    const known = smallest[owners[at]!];
+    if (known === undefined || distance < known) smallest[owners[at]!] = distance;
   });
   return smallest;
 }
@@ -247,14 +247,15 @@ export class Compiler {
     const limit = target.field.vector?.type === 'FLOAT32' ? Math.fround(radius) : radius;
     const { documents } = this.#index;
     let isComplete = false;
-    const measure = (measured: Iterable<Document>): void => {
-      for (const [document, distance] of distancesTo(target, measured))
-        if (distance <= limit) distances.set(document, distance);
+    const measure = (measured: readonly Document[]): void => {
+      distancesTo(target, measured).forEach((distance, at) => {
+        if (distance !== undefined && distance <= limit) distances.set(measured[at]!, distance);
+      });
     };
     return {
       size: documents.size,
       candidates() {
-        if (!isComplete) measure(documents);
+        if (!isComplete) measure([...documents]);
         isComplete = true;
         return distances.keys();
       },

@@ -65,7 +65,7 @@ export function find({ node, nowMs }: CommandContext, request: Request): Found {
       nearest.target,
       matches.map(({ document }) => document),
     );
-    for (const match of matches) match.distance = distances.get(match.document);
+    for (let at = 0; at < matches.length; at++) matches[at]!.distance = distances[at];
     matches = firstSorted(
       matches.filter(({ distance }) => distance !== undefined),
       nearest.count,
