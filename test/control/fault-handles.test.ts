@@ -31,6 +31,7 @@ const CASES: Readonly<Record<string, Case>> = {
   pauseReplication: ['node.pauseReplication', (node) => ({ node: node(3) })],
   refuseConnections: ['node.refuseConnections', (node) => ({ node: node(0), how: 'reset' })],
   offerMaintenanceNotices: ['offerMaintenanceNotices', () => ({})],
+  failHostname: ['failHostname', () => ({ hostname: 'gone.test' })],
   staleView: ['staleView', (node) => ({ node: node(1) })],
   disputeSlot: ['disputeSlot', (node) => ({ slot: 5, claimants: [node(0), node(1)] })],
   'inject on a node': ['node.inject', (node) => ({ node: node(0), fault: { hold: 'command' } })],
@@ -56,6 +57,12 @@ async function trigger(cluster: Cluster, name: string): Promise<Fault> {
   const fault = cluster.faults.at(-1)!;
   if (name === 'staleView')
     await cluster.nodes[2]!.command('CLUSTER', 'SETSLOT', 9, 'NODE', cluster.nodes[2]!.id);
+  if (name === 'failHostname') {
+    await cluster.nodes[0]!.command('SET', KEY, 'value');
+    await expect(cluster.nodes[0]!.command('MIGRATE', 'gone.test', 6379, KEY, 0, 10)).rejects.toThrow(
+      'IOERR',
+    );
+  }
   await cluster.advance('10s');
   if (!NEVER_HIT.includes(name)) await fault.whenHit();
   return fault;

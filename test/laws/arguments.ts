@@ -84,6 +84,8 @@ function arbitraryOfForm(form): fc.Arbitrary<unknown> {
 function fieldOf(name: string, schema): fc.Arbitrary<unknown> {
   // The default of these would be waited out in full.
   if (name === 'timeout') return fc.constant(/real time/i.test(notesOf(schema).about ?? '') ? 1 : '8s');
+  // Only announce() has an optional one. The others enter it into the deployment's own table, which refuses localhost.
+  if (name === 'hostname' && !isOptional(schema)) return fc.constant('moving.invalid');
   const value = BY_NAME[name] ?? arbitraryOf(schema);
   return isOptional(schema)
     ? fc.oneof({ weight: 3, arbitrary: fc.constant(undefined) }, { weight: 2, arbitrary: value })

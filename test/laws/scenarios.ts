@@ -39,13 +39,8 @@ export function methodNames(topology): string[] {
   });
 }
 
-const named = (params) => ({ ...params, hostname: 'moving.invalid' });
-
 /** Arguments that fit the schema are mostly refused by these methods. Three calls in four get plausible ones instead. */
 const PLAUSIBLE = {
-  pointHostname: named,
-  followPrimary: named,
-  failHostname: named,
   migrateSlot: ({ key = 'a' }, n) => ({ key, to: { $: 'otherMaster', n, key }, ...PAUSES[n] }),
   failover: ({ after: _, ...params }) => params,
   addNode: ({ replicaOf }, n) => (replicaOf ? { replicaOf: { $: 'master', n } } : {}),
