@@ -18,7 +18,7 @@ const ON_SERVER: Record<string, Work<Server>> = {
   'inject({ delay }) of replies': pipelineUnder({ delay: 1 }),
   'inject({ delay }) of replies, by up to 1 s': pipelineUnder({ delay: { min: 1, max: 1000 } }),
   'inject({ delay }) of commands': pipelineUnder({ delay: 1, at: 'command' }),
-  'inject({ delay }), one command per connection': async (server, size) => {
+  'inject({ delay }) on a quarter as many connections': async (server, size) => {
     const fault = server.inject({ delay: { min: 1, max: 1000 } });
     const answered = Promise.all(Array.from({ length: size / 4 }, () => ping(server.connect(), 1)));
     await fault.whenHit(size / 4);
@@ -31,7 +31,7 @@ const ON_SERVER: Record<string, Work<Server>> = {
     for (const held of fault.held) held.release();
     await answered;
   },
-  'inject({ reset }), one command per connection': async (server, size) => {
+  'inject({ reset }) on a quarter as many connections': async (server, size) => {
     const fault = server.inject({ reset: 'reply' });
     for (let left = size / 4; left > 0; left--) server.connect().on('error', ignore).write('PING\r\n');
     await fault.whenHit(size / 4);
