@@ -5,6 +5,7 @@ import type { CommandGroupTable } from './command.js';
 import type { NodeContext } from './context.js';
 import type { KnownModule } from './known-module.js';
 import type { Definition } from './modules-port.js';
+import type { InfoSection } from './server/info/section.js';
 
 /** Marks a command that a module knows only to refuse it by name. */
 export const REFUSED_SUMMARY = 'Not supported: it needs a real server.';
@@ -30,4 +31,6 @@ export interface ModuleCode {
 
 export interface RedisModule extends KnownModule, ConfigurableModule {
   readonly load: () => ModuleCode;
+  /** Its sections of INFO, by their titles, which start with the module's name. */
+  readonly infoSections?: Readonly<Record<string, InfoSection>>;
 }

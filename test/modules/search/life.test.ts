@@ -14,6 +14,14 @@ async function fill(node: TestNode): Promise<void> {
 
 const QUERY = 'shoe @n:[2 2]';
 
+it('counts the indexes in INFO search, but not in a bare INFO', async () => {
+  await using server = await startServer(OPTIONS);
+  await fill(server.primary);
+  for (const section of ['search', 'modules', 'everything'])
+    expect(await run(server.primary, `INFO ${section}`)).toContain('search_number_of_indexes:1\r\n');
+  expect(await run(server.primary, 'INFO')).not.toContain('search_number_of_indexes');
+});
+
 it('indexes the keys that exist in the background', async () => {
   await using server = await startServer(OPTIONS);
   await run(server.primary, 'HSET a n 1');

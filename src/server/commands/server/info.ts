@@ -98,21 +98,28 @@ const defaultSections = new Map<RedisVersion, readonly NamedSection[]>();
 
 function describeNode(context: CommandContext, asked: readonly ByteString[]): Reply {
   const { version } = context.node;
+  const names = asked.map((section) => toLowerAscii(asCString(section)));
   let chosen = asked.length === 0 ? defaultSections.get(version) : undefined;
-  chosen ??= sectionsFor(
-    asked.map((section) => toLowerAscii(asCString(section))),
-    version,
-  );
+  chosen ??= [...sectionsFor(names, version), ...moduleSectionsFor(names, context)];
   if (asked.length === 0) defaultSections.set(version, chosen);
   let all = '';
   for (const { title, text } of chosen) all += `${all === '' ? '' : '\r\n'}# ${title}\r\n${text(context)}`;
   return new VerbatimReply('txt', all);
 }
 
+/** They follow the others, and neither a bare INFO nor `all` shows them. */
+function moduleSectionsFor(asked: readonly string[], { node }: CommandContext): NamedSection[] {
+  const wantsAll = asked.includes('everything') || asked.includes('modules');
+  return node.commands.modules.flatMap(({ name: module, infoSections = {} }) =>
+    Object.entries(infoSections)
+      .filter(([name]) => wantsAll || asked.includes(module) || asked.includes(name))
+      .map(([name, section]) => ({ name, title: name, text: fromLines(section) })),
+  );
+}
+
 function sectionsFor(asked: readonly string[], version: RedisVersion): readonly NamedSection[] {
   const wantsAll = asked.includes('all') || asked.includes('everything');
   const wantsDefault = asked.length === 0 || asked.includes('default');
-  // The modules have a section of their own under that name too, and here there are none.
   const names = asked.map((name) => (name === 'modules' ? 'module_list' : name));
   return SECTIONS.filter(({ name, onDemand, byNameOnly, since }) => {
     if (since !== undefined && !isSince(version, since)) return false;

@@ -1,7 +1,7 @@
 /** The commands of the search module. https://redis.io/docs/latest/develop/ai/search-and-query/ */
 import type { Command, CommandHandler } from '../../commands/command.js';
 import type { AclCategory, CommandFlag } from '../../commands/command-facts.js';
-import type { CommandContext } from '../../commands/context.js';
+import type { CommandContext, NodeContext } from '../../commands/context.js';
 import { moduleCategory } from '../../commands/known-module.js';
 import { type ModuleCode, REFUSED_SUMMARY } from '../../commands/redis-module.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -127,6 +127,10 @@ function restore({ node }: CommandContext, [, ...definition]: Argv): Reply {
   DEFINITIONS.restore(node, definition);
   node.keyspace.dirty++;
   return OK;
+}
+
+export function countIndexes(node: NodeContext): number {
+  return Indexes.of(node).byName.size;
 }
 
 export function loadSearch(): ModuleCode {

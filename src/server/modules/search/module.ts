@@ -1,6 +1,6 @@
 import type { RedisModule } from '../../commands/redis-module.js';
 import { SEARCH_DIRECTIVES } from './directives.js';
-import { loadSearch } from './index.js';
+import { countIndexes, loadSearch } from './index.js';
 
 export const searchModule: RedisModule = {
   name: 'search',
@@ -17,4 +17,8 @@ export const searchModule: RedisModule = {
     'ft.dictdel ft.dictdump ft.synupdate ft.syndump ft.config ft.add ft.del ft.get ft.mget ft.drop',
   typeNames: [],
   load: () => loadSearch(),
+  infoSections: {
+    search_version: () => [['search_version', '8.8.0']],
+    search_indexes: ({ node }) => [['search_number_of_indexes', countIndexes(node)]],
+  },
 };
