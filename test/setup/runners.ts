@@ -245,6 +245,15 @@ export const onEngine = single(
   { REDIS_TEST_CLUSTER_ENGINE: 'redis-server' },
 );
 
+const LEAKS = `${COUNTS}
+  new Redis({ retryStrategy: () => 1 }).on('close', () => require('node:fs').writeSync(1, 'was closed'));`;
+
+const leakedClient: Project = {
+  ...twoFiles,
+  name: 'a client that is left open under the setup entry',
+  files: { 'a.cjs': LEAKS, 'b.cjs': LEAKS },
+};
+
 const brokenFile: Project = {
   name: 'a file that fails to load under the setup entry',
   // Jest starts with the larger file.
@@ -348,5 +357,6 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   jest({ ...fakeTimers, jestConfig: { fakeTimers: { enableGlobally: true }, injectGlobals: false } }),
   failing(jest(brokenFile, '--runInBand', '--no-cache', '--forceExit'), /Tests: +1 passed, 1 total/),
   olderJest(defaults),
+  { ...jest(leakedClient, '--runInBand', '--forceExit'), success: /^(?!.*was closed).*Tests: +2 passed/s },
   { ...jest(twoFiles, '--runInBand', '-t', 'nothing'), success: /^(?!.*did not exit).*Tests: +2 skipped/s },
 ];

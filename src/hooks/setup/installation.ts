@@ -5,7 +5,7 @@ import { setUpDeployments, setUpFile } from '../../kit/start/current-deployment.
 import { applyEverywhere } from '../../kit/virtual-time/named-sockets.js';
 import { Patches } from '../../kit/virtual-time/patches.js';
 import { ResetGuard } from '../reset-guard.js';
-import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
+import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { patchChildren } from './children.js';
 import { Deployments } from './deployments.js';
 import { FileTime } from './file-time.js';
@@ -82,11 +82,21 @@ export class Installation {
     });
   }
 
-  async close(): Promise<void> {
+  /** Whether a client is connected that has not been told to close. */
+  async hasClients(): Promise<boolean> {
+    const running = this.#deployments.handles.filter(({ parts }) => !parts.isStopped);
+    const isConnected = (): boolean =>
+      running.some(({ parts }) => parts.members.some((node) => node.connectionCount > 0));
+    if (isConnected()) for (const { parts } of running) await parts.time.settle();
+    return isConnected();
+  }
+
+  /** @param keepsNodes for clients that were left open. If the nodes stopped, they would reconnect to a real server. */
+  async close(keepsNodes = false): Promise<void> {
     await this.#lender.recall();
     this.#patches.undo();
     await this.time.close();
-    await Promise.all(this.#deployments.handles.map(stopAfterCalls));
+    await Promise.all(this.#deployments.handles.map(keepsNodes ? endCallsOf : stopAfterCalls));
   }
 }
 

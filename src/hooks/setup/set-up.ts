@@ -51,9 +51,9 @@ export async function setUp(given: unknown, hooks: TestHooks | undefined): Promi
     leaveParent();
     const installation = await Installation.start(options);
     installed = { installation, pending: null };
-    Reflect.set(Socket, CLOSE_LATEST, () => {
+    Reflect.set(Socket, CLOSE_LATEST, async () => {
       installed = null;
-      return installation.close();
+      await installation.close(await installation.hasClients());
     });
   }
   installed.pending = { file };
@@ -70,7 +70,9 @@ function register(runner: Runner, own: Installed): void {
   const end = async (): Promise<void> => {
     own.pending = null;
     installation.time.endTests();
-    if (endsWithFile && installed === own) await closeLatest();
+    if (!endsWithFile || installed !== own) return;
+    // Clients that were left open keep their addresses until the next file.
+    await ((await installation.hasClients()) ? installation.time.close() : closeLatest());
   };
   around(async () => installation.time.beginTests(), end);
   // Jest runs no hook in a file whose tests are all skipped.

@@ -58,15 +58,19 @@ export interface RealTimer {
 type Exit = <Result>(run: () => Result) => Result;
 
 let exitVirtualTime: Exit | null = null;
+/** On a function that all sandboxes share: the nodes of an earlier Jest file must stay out of the virtual time of the next. */
+const LATEST_EXIT = Symbol.for('redis-test-cluster.exit');
 
 /** Set while inVirtualTime() is in use. */
 export function setVirtualTimeExit(exit: Exit | null): void {
   exitVirtualTime = exit;
+  Reflect.set(nativeSetTimeout, LATEST_EXIT, exit);
 }
 
 /** Runs `run`, and all that it starts, with real timers and real randomness, also when called inside inVirtualTime(). */
 export function outsideVirtualTime<Result>(run: () => Result): Result {
-  return exitVirtualTime === null ? run() : exitVirtualTime(run);
+  const exit = exitVirtualTime ?? (Reflect.get(nativeSetTimeout, LATEST_EXIT) as Exit | null | undefined);
+  return exit ? exit(run) : run();
 }
 
 /** The sockets that nodes have opened to other nodes. */
