@@ -3,6 +3,7 @@ import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type ServerOptions, startCluster, startServer, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 
 const host = 'db.example.test';
@@ -59,7 +60,7 @@ describe('pointHostname()', () => {
     expect([await replica.command('GET', 'a'), replica.master]).toEqual(['moved', second]);
   });
 
-  it('is in the certificate, also for a CA that was read before', async () => {
+  it('is in the certificate, also for a CA that was read before', SLOW, async () => {
     await using server = await start({ tls: true });
     const ca = server.tls?.ca;
     server.followPrimary(host);
@@ -75,27 +76,31 @@ describe('pointHostname()', () => {
     });
   });
 
-  it('leads a cluster client to announced hostnames, through a failover and a rescheduled node', async () => {
-    await using cluster = await startCluster({ clock: 'manual', seed: 1, nodeTimeout: '2s' });
-    for (const [index, node] of cluster.nodes.entries()) {
-      cluster.pointHostname(`redis-${index}.test`, node);
-      await cluster.announce(node, { hostname: `redis-${index}.test`, preferredEndpointType: 'hostname' });
-      await node.command('CONFIG', 'REWRITE');
-    }
-    await cluster.inVirtualTime(async () => {
-      const redis = new Cluster([{ host: 'redis-0.test', port: 6379 }], {
-        redisOptions: { socketTimeout: 1000 },
+  it(
+    'leads a cluster client to announced hostnames, through a failover and a rescheduled node',
+    SLOW,
+    async () => {
+      await using cluster = await startCluster({ clock: 'manual', seed: 1, nodeTimeout: '2s' });
+      for (const [index, node] of cluster.nodes.entries()) {
+        cluster.pointHostname(`redis-${index}.test`, node);
+        await cluster.announce(node, { hostname: `redis-${index}.test`, preferredEndpointType: 'hostname' });
+        await node.command('CONFIG', 'REWRITE');
+      }
+      await cluster.inVirtualTime(async () => {
+        const redis = new Cluster([{ host: 'redis-0.test', port: 6379 }], {
+          redisOptions: { socketTimeout: 1000 },
+        });
+        await redis.on('error', () => undefined).set('a', 1);
+        expect(redis.nodes('master').map(({ options }) => options.host)).toContain('redis-1.test');
+        const { promoted } = await cluster.failover(cluster.nodeForKey('a'));
+        expect(await redis.incr('a')).toBe(2);
+        await cluster.reschedule(promoted, { data: 'kept' });
+        await cluster.waitFor('ok');
+        expect(await redis.incr('a')).toBe(3);
+        redis.disconnect();
       });
-      await redis.on('error', () => undefined).set('a', 1);
-      expect(redis.nodes('master').map(({ options }) => options.host)).toContain('redis-1.test');
-      const { promoted } = await cluster.failover(cluster.nodeForKey('a'));
-      expect(await redis.incr('a')).toBe(2);
-      await cluster.reschedule(promoted, { data: 'kept' });
-      await cluster.waitFor('ok');
-      expect(await redis.incr('a')).toBe(3);
-      redis.disconnect();
-    });
-  });
+    },
+  );
 
   it.each(['', 'localhost', 'LocalHost.', '10.0.0.1', '::1', 'a b', 'a..b', 'x'.repeat(64), 7])(
     'refuses the name %j',
@@ -150,23 +155,27 @@ describe('failHostname()', () => {
 });
 
 describe('reschedule()', () => {
-  it('leaves open connections silent until reset(), and swallows new ones to the old address', async () => {
-    await using server = await start({ replicas: 0 });
-    server.followPrimary(host);
-    await server.inVirtualTime(async () => {
-      using open = connect();
-      await open.set('a', 1);
-      await server.reschedule(server.primary, { data: 'kept', delay: '3s' });
-      using early = connect();
-      const reply = early.get('a');
-      expect([await within(9000, reply), await within(2000, reply)]).toEqual(['no reply', '1']);
-      expect([await within(600_000, open.ping()), open.status]).toEqual(['no reply', 'ready']);
-      const closed = new Promise((resolve) => open.once('close', () => resolve(open.disconnect())));
-      early.disconnect();
-      await server.reset();
-      await closed;
-    });
-  });
+  it(
+    'leaves open connections silent until reset(), and swallows new ones to the old address',
+    SLOW,
+    async () => {
+      await using server = await start({ replicas: 0 });
+      server.followPrimary(host);
+      await server.inVirtualTime(async () => {
+        using open = connect();
+        await open.set('a', 1);
+        await server.reschedule(server.primary, { data: 'kept', delay: '3s' });
+        using early = connect();
+        const reply = early.get('a');
+        expect([await within(9000, reply), await within(2000, reply)]).toEqual(['no reply', '1']);
+        expect([await within(600_000, open.ping()), open.status]).toEqual(['no reply', 'ready']);
+        const closed = new Promise((resolve) => open.once('close', () => resolve(open.disconnect())));
+        early.disconnect();
+        await server.reset();
+        await closed;
+      });
+    },
+  );
 
   it('closes the connections of a node that was killed first', async () => {
     await using server = await start({ replicas: 0 });

@@ -40,7 +40,7 @@ describe('announced addresses', () => {
   it.each([
     ['yes', 'localhost'],
     ['no', '127.0.0.1'],
-  ])('fails over to a resolved hostname with announce-hostnames %s', async (announces, host) => {
+  ])('fails over to a resolved hostname with announce-hostnames %s', SLOW, async (announces, host) => {
     await using group = await start({
       config: { 'replica-announce-ip': 'localhost' },
       sentinelConfig: { sentinel: ['resolve-hostnames yes', `announce-hostnames ${announces}`] },
@@ -50,7 +50,7 @@ describe('announced addresses', () => {
     expect(await ask(group, 'GET-MASTER-ADDR-BY-NAME')).toEqual([host, String(promoted.port)]);
   });
 
-  it('reaches no quorum if the Sentinels announce a wrong address', async () => {
+  it('reaches no quorum if the Sentinels announce a wrong address', SLOW, async () => {
     await using group = await start({ sentinelConfig: { sentinel: ['announce-ip 127.0.0.9'] } });
     await group.advance('5s');
     await group.primary.kill();
@@ -88,7 +88,7 @@ describe('mapAddresses() of a group', () => {
 });
 
 describe('the option domain', () => {
-  it('names the members, also added ones and after reset()', async () => {
+  it('names the members, also added ones and after reset()', SLOW, async () => {
     await using group = await start({ domain, replicas: 1, startTime: 1e12 });
     expect(group.now()).toBe(1e12);
     const added = await group.addNode();
@@ -100,7 +100,7 @@ describe('the option domain', () => {
     expect(Object.keys(group.natMap)).toHaveLength(5);
   });
 
-  it('finds a rescheduled replica again once its name has moved', async () => {
+  it('finds a rescheduled replica again once its name has moved', SLOW, async () => {
     await using group = await start({ domain, replicas: 1 });
     const [replica] = group.replicas as [TestNode];
     await group.reschedule(replica, { delay: '20s' });
@@ -108,7 +108,7 @@ describe('the option domain', () => {
     expect((await group.failover()).promoted).toBe(replica);
   });
 
-  it('enters TILT instead of failing over while lookups of the primary hang', async () => {
+  it('enters TILT instead of failing over while lookups of the primary hang', SLOW, async () => {
     await using group = await start({ domain, downAfter: '15s' });
     const outage = group.failHostname('redis-0.redis.test', { how: 'hang' });
     await group.primary.kill();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { connectSentinel, type SentinelOptions, shareCluster, startSentinel } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 
 const start = (options: SentinelOptions = {}) =>
   startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...options });
@@ -15,7 +16,7 @@ describe('the members of a Sentinel group', () => {
     expect([group.nodes.length, group.sentinels.length]).toEqual([2, 1]);
   });
 
-  it('counts an added Sentinel for the majority', async () => {
+  it('counts an added Sentinel for the majority', SLOW, async () => {
     await using group = await start({ replicas: 1 });
     const [added] = await Promise.all([group.addSentinel(), group.addNode({ version: '7.4' })]);
     expect(group.nodes[2]?.version).toBe('7.4');
@@ -24,7 +25,7 @@ describe('the members of a Sentinel group', () => {
     expect(group.problem('ok')).toContain('needs the votes of 3 Sentinels');
   });
 
-  it('changes and maps members from another process', async () => {
+  it('changes and maps members from another process', SLOW, async () => {
     await using group = await start({ replicas: 0, sentinels: 1 });
     await using shared = await connectSentinel((await shareCluster(group)).address);
     const [replica, sentinel] = [await shared.addNode(), await shared.addSentinel()];
@@ -48,7 +49,7 @@ describe('the members of a Sentinel group', () => {
 });
 
 describe('the messages of a Sentinel group', () => {
-  it('names a refused login', async () => {
+  it('names a refused login', SLOW, async () => {
     const user = ['default off', 'copy on >secret +psync +replconf +ping'];
     await expect(start({ config: { user, masteruser: 'copy', masterauth: 'secret' } })).rejects.toThrow(
       /refuses its login \(NOPERM .*auth-user and auth-pass/,
