@@ -11,6 +11,7 @@ import {
   startServer,
   type TestNode,
 } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { closed, openSocket, read, startStill } from '../testkit/testkit.js';
 
 type Handle = Cluster | Server | SentinelGroup;
@@ -93,7 +94,7 @@ describe.each(Object.entries(STARTS))('a %s', (kind, start) => {
   });
 });
 
-describe("'ok' during a partition", () => {
+describe("'ok' during a partition", SLOW, () => {
   it('leaves out the Sentinel on the side of a replaced primary', async () => {
     await using group = await STARTS['Sentinel group']();
     const old = group.primary;
@@ -127,7 +128,7 @@ describe("'ok' during a partition", () => {
   });
 });
 
-describe('a topology change', () => {
+describe('a topology change', SLOW, () => {
   type Change = (cluster: Cluster, master: TestNode, other: TestNode) => Promise<unknown>;
 
   it.each<[string, Change]>([
