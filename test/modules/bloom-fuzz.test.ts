@@ -86,7 +86,6 @@ it.each(CASES)(
     }
     expect(accepted).toBeGreaterThan(ROUNDS / 10);
   },
-  60_000,
 );
 
 it.each(CASES)(

@@ -5,6 +5,7 @@ import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string
 import { type Reply, VerbatimReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import type { RedisModule } from '../redis-module.js';
 import { hotkeysSection } from './hotkeys.js';
 import { commandStatsSection, errorStatsSection, latencyStatsSection } from './info/command-sections.js';
 import {
@@ -110,7 +111,9 @@ function describeNode(context: CommandContext, asked: readonly ByteString[]): Re
 /** They follow the others, and neither a bare INFO nor `all` shows them. */
 function moduleSectionsFor(asked: readonly string[], { node }: CommandContext): NamedSection[] {
   const wantsAll = asked.includes('everything') || asked.includes('modules');
-  return node.commands.modules.flatMap(({ name: module, infoSections = {} }) =>
+  // The node's context cannot name this type, which refers back to it.
+  const modules = node.commands.modules as readonly RedisModule[];
+  return modules.flatMap(({ name: module, infoSections = {} }) =>
     Object.entries(infoSections)
       .filter(([name]) => wantsAll || asked.includes(module) || asked.includes(name))
       .map(([name, section]) => ({ name, title: name, text: fromLines(section) })),
