@@ -2,7 +2,6 @@ import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, createServer as createHttp2Server } from 'node:http2';
-import { createRequire } from 'node:module';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../support/slow.js';
 import { client, listening, PATIENT, server, sleep, timed } from './helpers.js';
@@ -108,7 +107,8 @@ describe('spies and fake timers', () => {
 
 it("keeps Mocha's timeout in real time when the test sets it inside", async () => {
   const redis = await server();
-  const Mocha = createRequire(import.meta.url)('mocha').default;
+  // The package has no types.
+  const { default: Mocha } = await import('mocha' as string);
   const mocha = new Mocha({ reporter: class {} });
   mocha.suite.addTest(
     new Mocha.Test('waits a minute', function (this: { timeout(ms: number): void }) {
