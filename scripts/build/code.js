@@ -50,12 +50,18 @@ export async function buildCode(plugins) {
     EXTERNAL,
     [lazyImports({}, ['node:zlib']).plugin],
   );
+  // Every Node.js child of a test loads it, so it has its own copy of the little that it needs.
+  await bundle(
+    'src/hooks/setup/child.ts',
+    { ...PLAIN, file: `${TARGET}/redirects.cjs`, format: 'cjs' },
+    EXTERNAL,
+    plugins,
+  );
   await bundle(
     {
       ...FOR_BOTH,
       'of-hooks': OF_HOOKS,
       cli: 'src/cli/main.ts',
-      'setup-child': 'src/hooks/setup/child.ts',
       ...lazy.entries,
     },
     {

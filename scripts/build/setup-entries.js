@@ -29,7 +29,6 @@ module.exports = async () => {
 export = setUp;
 `,
   // NODE_OPTIONS names it for the child processes of a test.
-  'setup-child.cjs': `const name = 'setup-child.cjs';
-(require('./loader.cjs').loadBuilt(__filename, name) ?? require('./shared/setup-child.cjs')).followParent();
+  'setup-child.cjs': `require('./redirects.cjs').followParent();
 `,
 };

@@ -1,4 +1,5 @@
 /** In a Node.js child of a test, or in its worker thread: leads the application's addresses to the nodes of the parent. */
+import { Socket } from 'node:net';
 import { NameTable } from '../../kit/testkit/names/name-table.js';
 import { applyEverywhere } from '../../kit/virtual-time/named-sockets.js';
 import { AddressBook, type AddressBookData, nodeAt } from './address-book.js';
@@ -16,20 +17,22 @@ export interface Inheritance extends AddressBookData {
   readonly isBlocked: boolean;
 }
 
-let undo: (() => void) | null = null;
+/** On an object that all copies of this module share: the preloaded one is a bundle of its own. */
+const UNDO = Symbol.for('redis-test-cluster.child');
 
 /** @returns false if no test has started this process or thread. */
 export function followParent(): boolean {
   const text = process.env[INHERITED];
   if (!text) return false;
-  undo ??= applyEverywhere(tableOf(JSON.parse(text) as Inheritance));
+  if (!Reflect.has(Socket, UNDO))
+    Reflect.set(Socket, UNDO, applyEverywhere(tableOf(JSON.parse(text) as Inheritance)));
   return true;
 }
 
 /** For a test runner that a test has started, which has nodes of its own. */
 export function leaveParent(): void {
-  undo?.();
-  undo = null;
+  (Reflect.get(Socket, UNDO) as (() => void) | undefined)?.();
+  Reflect.deleteProperty(Socket, UNDO);
 }
 
 function tableOf(inherited: Inheritance): NameTable {
