@@ -18,6 +18,7 @@ export const LAZY_PARTS = {
   'cluster-node': ['server/cluster/index'],
   'cluster-topology': ['kit/topologies/cluster/cluster-topology'],
   standalone: ['kit/topologies/standalone/standalone-topology'],
+  'server-failover': ['kit/topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.
   moves: within('kit/topologies/cluster', 'cluster-members cluster-views migrate-slot moves/failover'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
@@ -31,6 +32,11 @@ export const LAZY_PARTS = {
   everyday: ['server/commands/server/everyday'],
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
   'blocking-connections': ['server/io/blocking-sockets', 'server/virtual-network/blocking-connection'],
+  // Every import would load it, with the formatting of numbers.
+  grisu: ['server/resp/grisu'],
+  // A start would reach the code of streams and strings through them.
+  increx: ['server/commands/string/increx/index'],
+  xnack: ['server/commands/stream/xnack/index'],
   codecs: within(
     'server/rdb/codecs',
     'array-codec hash-codec list-codec module-codec set-codec sorted-set-codec stream-codec',

@@ -7,8 +7,8 @@ import { Waits } from './waits.js';
  * and real sockets by as much, and fewer would add turns to a long advance. No run depends on it.
  */
 const MAX_INSTANTS = 2000;
-/** Deployments that flow with real time differ by a rounding. A larger difference between their dates is intended. */
-const ROUNDING_MS = 5;
+/** Flowing clocks stop one after the other, which takes a while on a busy machine. A larger difference between their dates is intended. */
+const MAX_DRIFT_MS = 1000;
 
 interface Part {
   readonly kit: Kit;
@@ -31,7 +31,7 @@ export class NodeClocks {
       const isFlowing = kit.pump.mode === 'flowing';
       const giveBack = kit.time.handOver(waits);
       const behindMs = this.#first.kit.pump.clock.nowMs() - kit.pump.clock.nowMs();
-      if (Math.abs(behindMs) <= ROUNDING_MS) kit.pump.shift(behindMs);
+      if (Math.abs(behindMs) <= MAX_DRIFT_MS) kit.pump.shift(behindMs);
       if (isFlowing) kit.restartUnusedRun();
       return giveBack;
     });
