@@ -37,7 +37,8 @@ module.createRequire(import.meta.url)('./shared/cli.cjs');
 export async function buildCode(plugins) {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS);
   const chunks = startChunks({
-    imported: [FOR_BOTH.index],
+    // The handle of a shared cluster needs the pending calls, but none of the nodes.
+    imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts'],
     started: sourcesOf(START),
     clusterStarted: sourcesOf([...START, ...CLUSTER_START]),
     clusterNode: sourcesOf(LAZY_PARTS['cluster-node']),

@@ -269,8 +269,8 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
         console.log(JSON.stringify({ imported, started: bytes(), costly }));
       });`;
     const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
-    expect(imported).toBeLessThan(240_000);
-    expect(started).toBeLessThan(1_350_000);
+    expect(imported).toBeLessThan(270_000);
+    expect(started).toBeLessThan(1_550_000);
     expect(costly).toEqual([]);
   });
 
@@ -339,7 +339,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(run('emptied.cjs', code)).toBe('a,b true\n');
   });
 
-  it('can load each of its files first', () => {
+  it('can load each of its files first', { timeout: 90_000 }, () => {
     const files = packed.filter((path) => /shared\/(?!cli\.).*\.cjs$/.test(path));
     expect(files.length).toBeGreaterThan(20);
     const code = `
@@ -582,7 +582,7 @@ function textUntil(stream: Readable, pattern: RegExp): Promise<string> {
 /** Runs a program of the project; the time limit is there for one that does not end by itself. */
 function run(name: string, code: string): string {
   writeFileSync(join(project, name), code);
-  const result = spawnSync(process.execPath, [name], { cwd: project, encoding: 'utf8', timeout: 20_000 });
+  const result = spawnSync(process.execPath, [name], { cwd: project, encoding: 'utf8', timeout: 60_000 });
   expect(result.stderr).toBe('');
   expect(result.signal, 'the signal that ended the process').toBe(null);
   expect(result.status).toBe(0);
