@@ -38,7 +38,7 @@ export async function buildCode(plugins) {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS);
   const chunks = startChunks({
     // The handle of a shared cluster needs the pending calls, but none of the nodes.
-    imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts'],
+    imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts', 'src/api/calls/cancellation.ts'],
     started: sourcesOf(START),
     clusterStarted: sourcesOf([...START, ...CLUSTER_START]),
     clusterNode: sourcesOf(LAZY_PARTS['cluster-node']),
