@@ -95,3 +95,22 @@ export function anchorsIn(markdown: string): string[] {
 export function failsOnPurpose({ name, code }: { name: string; code: string }): boolean {
   return name.startsWith('README') && code.includes('exploreTest(');
 }
+
+/** The outputs of explore() that the manual shows, each with the test that its text describes. */
+export function shownExplorations(root: string) {
+  const [tests, outputs] = [examplesIn(root, 'ts'), examplesIn(root, 'text')];
+  const codeOf = (examples: typeof tests, name: string): string =>
+    examples.find((one) => one.name === name)!.code;
+  const guide = codeOf(tests, 'explore-1');
+  const onSentinel = guide
+    .replace("standalone: true, faults: 'latest'", "sentinel: true, faults: ['failover']")
+    .replace('{ server,', '{ group,')
+    .replace(/new Redis\(.*/, 'new Redis({ name: group.name, sentinels: group.sentinels });')
+    .replace("charge(redis, 'order-1')", "redis.set('order', 'paid')")
+    .replace("get('charged')).toBe('1')", "get('order')).toBe('paid')");
+  return [
+    { name: 'README-1', code: tests.find(failsOnPurpose)!.code },
+    { name: 'explore-1', code: guide.replace(/redis\.eval\(.*/, "redis.incr('charged');") },
+    { name: 'explore-2', code: onSentinel },
+  ].map((one) => ({ ...one, shown: codeOf(outputs, one.name) }));
+}

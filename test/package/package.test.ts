@@ -30,6 +30,7 @@ import {
   isCompleteTest,
   linksIn,
   needsGlobalSetup,
+  shownExplorations,
   USED_BY_EXAMPLES,
 } from './examples.js';
 import { lifeCycle } from './life-cycle-runners.js';
@@ -490,8 +491,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(status, stderr).toBe(0);
   });
 
-  it('has a README that shows the real output of explore()', () => {
-    const { code } = examplesIn(root, 'ts').find(failsOnPurpose)!;
+  it.each(shownExplorations(root))('shows the real output of explore() in $name', ({ code, shown }) => {
     const command = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default'];
     const { stderr } = runProject(
       {
@@ -504,10 +504,8 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       project,
       root,
     );
-    const shown = examplesIn(root, 'text')[0]!.code.split('\n');
-    expect(shown[0]).toContain('ExplorationFailure');
-    // The replay string contains the seed.
-    for (const line of shown) expect(stderr).toContain(line.replace(/:\w+' \}$/, ''));
+    expect(stderr).toContain('ExplorationFailure');
+    for (const line of shown.split('\n')) expect(stderr).toContain(line);
   });
 
   it.each(examplesWithOwnSetup(root))('has an example for $name that passes as it stands', (runner) => {

@@ -129,7 +129,7 @@ export class ClusterState {
   /** Pings, pongs and meets built so far. */
   pingsBuilt = 0;
   /** Cached ping extensions, valid while this node's description is unchanged. */
-  told: { readonly description: NodeDescription; readonly extensions: PingExtensions } | null = null;
+  announced: { readonly description: NodeDescription; readonly extensions: PingExtensions } | null = null;
   /** Source of ClusterNode.shardOrder. */
   shardJoins = 0;
   /** Set when nodes.conf could not be written: the node has to stop. */

@@ -457,7 +457,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
       version: this.version,
       tls: session.tls,
       ipv6: session.address.startsWith('['),
-      told: this.advertisedAddresses,
+      announced: this.advertisedAddresses,
     });
   }
 

@@ -11,7 +11,7 @@ import {
 
 export interface NodeAddresses {
   /** Called with an empty id for an address that belongs to no known node. */
-  readonly told: AdvertisedAddresses;
+  readonly announced: AdvertisedAddresses;
   /** Whether host names are replaced as well as IP addresses. */
   readonly replacesNames: boolean;
   readonly nodes: readonly ClusterNode[];
@@ -31,7 +31,7 @@ export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddr
   );
   // Without a host, nodes that share a port differ only in their slots.
   const target = candidates.find(({ slots }) => slots.has(Number(slot))) ?? candidates[0];
-  const address = addresses.told(target?.id ?? '');
+  const address = addresses.announced(target?.id ?? '');
   if (address === null) return error;
   return `-${word} ${slot} ${endpointOf(host, target?.ip, address, addresses)}:${address.port}\r\n`;
 }
@@ -69,7 +69,7 @@ function endpointOf(
 function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
   for (const node of range.items?.slice(2) ?? []) {
     const [endpoint, port, id, metadata] = node.items ?? [];
-    const address = addresses.told(id?.text ?? '');
+    const address = addresses.announced(id?.text ?? '');
     if (address === null || endpoint === undefined || port === undefined) continue;
     // The metadata has the IP address exactly when the endpoint is something else. A null endpoint means "this host".
     const ip = fieldOf(metadata, 'ip')?.text ?? endpoint.text;
@@ -82,7 +82,7 @@ function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
 
 function rewriteShard(shard: ReplyItem, addresses: NodeAddresses): void {
   for (const node of fieldOf(shard, 'nodes')?.items ?? []) {
-    const address = addresses.told(fieldOf(node, 'id')?.text ?? '');
+    const address = addresses.announced(fieldOf(node, 'id')?.text ?? '');
     if (address === null) continue;
     const endpoint = fieldOf(node, 'endpoint');
     if (endpoint?.text != null)
@@ -103,9 +103,9 @@ function rewriteFields(
   }
 }
 
-function rewriteNodeLines(lines: ReplyItem, { told, replacesNames }: NodeAddresses): void {
+function rewriteNodeLines(lines: ReplyItem, { announced, replacesNames }: NodeAddresses): void {
   lines.text &&= lines.text.replace(NODE_LINE, (start, id: string, bus: string, name = '') => {
-    const address = told(id);
+    const address = announced(id);
     if (address === null) return start;
     return `${id} ${address.host}:${address.port}${bus}${replacesNames && name !== '' ? `,${address.host}` : name}`;
   });

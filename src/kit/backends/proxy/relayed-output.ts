@@ -134,7 +134,7 @@ export class RelayedOutput {
     return {
       replacesNames,
       nodes: host.node.cluster?.state.nodes.list ?? [],
-      told: (id) => {
+      announced: (id) => {
         const address =
           host.advertisedAddresses?.(id) ?? (replacesNames ? host.backend.relayOf(id) : null) ?? null;
         if (address === null && replacesNames) this.#sawUnknownNode = true;

@@ -18,9 +18,9 @@ export class Addresses {
   readonly #kit: Parts;
   #addresses: ClientAddresses | null = null;
   /** Also of nodes that have left, so that no address is given out twice. */
-  #told = new Map<TestNode, AdvertisedAddress>();
+  #announced = new Map<TestNode, AdvertisedAddress>();
   /** What reset() returns to. */
-  #first = { addresses: this.#addresses, told: this.#told };
+  #first = { addresses: this.#addresses, announced: this.#announced };
   /** Also former ids: peers go on listing a node that has left or lost its identity. */
   readonly #byId = new Map<string, TestNode>();
 
@@ -36,14 +36,14 @@ export class Addresses {
         CALL,
         `needs an address for each of the ${nodes.length} nodes${topology.dataNodes.length < nodes.length ? ' and Sentinels' : ''}, got ${addresses.length}`,
       );
-    const told = new Map<TestNode, AdvertisedAddress>();
+    const announced = new Map<TestNode, AdvertisedAddress>();
     if (addresses !== null)
-      for (const [index, node] of nodes.entries()) told.set(node, addressFor(addresses, node, index));
-    const map = mapOf(told);
-    if (Object.keys(map).length < told.size) invalid(CALL, 'two nodes have the same address');
+      for (const [index, node] of nodes.entries()) announced.set(node, addressFor(addresses, node, index));
+    const map = mapOf(announced);
+    if (Object.keys(map).length < announced.size) invalid(CALL, 'two nodes have the same address');
     pump.input(() => {
       this.#addresses = addresses;
-      this.#told = told;
+      this.#announced = announced;
     });
     this.#noteIds();
     return map;
@@ -52,44 +52,47 @@ export class Addresses {
   /** Gives a new node the address for the next unused index. An array has none for it, so it keeps its real one. */
   assign(node: TestNode): void {
     this.#noteIds();
-    if (typeof this.#addresses !== 'function' || this.#told.has(node)) return;
-    const address = addressFor(this.#addresses, node, this.#told.size);
+    if (typeof this.#addresses !== 'function' || this.#announced.has(node)) return;
+    const address = addressFor(this.#addresses, node, this.#announced.size);
     const name = `${fromByteString(address.host)}:${address.port}`;
     if (
       this.#kit.members.some(
         (other) =>
-          this.#told.get(other)?.host === address.host && this.#told.get(other)?.port === address.port,
+          this.#announced.get(other)?.host === address.host &&
+          this.#announced.get(other)?.port === address.port,
       )
     )
       invalid(
         CALL,
         `the function returned ${show(name)} for the new node ${node.name}, but another node has that address`,
       );
-    this.#told.set(node, address);
+    this.#announced.set(node, address);
   }
 
   /** Where clients find the nodes that there are now. */
   get natMap(): AddressMap {
-    const told = this.#kit.members.map((node) => [node, this.of(node.id)] as const);
-    return mapOf(told.filter((entry): entry is readonly [TestNode, AdvertisedAddress] => entry[1] !== null));
+    const announced = this.#kit.members.map((node) => [node, this.of(node.id)] as const);
+    return mapOf(
+      announced.filter((entry): entry is readonly [TestNode, AdvertisedAddress] => entry[1] !== null),
+    );
   }
 
   /** Whether clients have been given this address for some node. */
   isMapped(host: string, port: number): boolean {
-    for (const address of this.#told.values())
+    for (const address of this.#announced.values())
       if (address.port === port && address.host.toLowerCase() === host) return true;
     return false;
   }
 
   /** From now on reset() comes back to these. */
   remember(): void {
-    this.#first = { addresses: this.#addresses, told: new Map(this.#told) };
+    this.#first = { addresses: this.#addresses, announced: new Map(this.#announced) };
     this.#noteIds();
   }
 
   restore(): void {
     this.#addresses = this.#first.addresses;
-    this.#told = new Map(this.#first.told);
+    this.#announced = new Map(this.#first.announced);
     this.#byId.clear();
     this.#noteIds();
   }
@@ -105,8 +108,8 @@ export class Addresses {
         : this.#kit.hostnames.nodeAt(id.slice(0, colon), Number(id.slice(colon + 1)));
     if (node === undefined) return null;
     // Nodes of an attached cluster appear without addNode().
-    if (!this.#told.has(node) && this.#kit.members.includes(node)) this.assign(node);
-    return this.#told.get(node) ?? null;
+    if (!this.#announced.has(node) && this.#kit.members.includes(node)) this.assign(node);
+    return this.#announced.get(node) ?? null;
   };
 
   #noteIds(): void {
@@ -123,8 +126,8 @@ function addressFor(addresses: ClientAddresses, node: TestNode, index: number): 
   return { host: toByteString(host), port: Number(port) };
 }
 
-function mapOf(told: Iterable<readonly [TestNode, AdvertisedAddress]>): AddressMap {
+function mapOf(announced: Iterable<readonly [TestNode, AdvertisedAddress]>): AddressMap {
   return Object.fromEntries(
-    [...told].map(([node, { host, port }]) => [`${fromByteString(host)}:${port}`, node.address]),
+    [...announced].map(([node, { host, port }]) => [`${fromByteString(host)}:${port}`, node.address]),
   );
 }

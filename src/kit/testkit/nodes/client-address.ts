@@ -8,13 +8,13 @@ export function clientAddressOf(
   place: Place & { readonly id?: string; readonly instance?: Instance },
 ): Place {
   const { id = '', instance } = place;
-  const told = instance?.advertisedAddresses ?? null;
+  const announced = instance?.advertisedAddresses ?? null;
   const node = instance?.isRunning === true ? instance.builtIn?.node : undefined;
-  const mapped = told?.(id);
+  const mapped = announced?.(id);
   const fallback = mapped == null ? place : { host: fromByteString(mapped.host), port: mapped.port };
   if (node?.cluster == null) return fallback;
   const { myself } = node.cluster.state;
-  const audience = { version: node.version, tls: instance?.ports.isSecure === true, told };
+  const audience = { version: node.version, tls: instance?.ports.isSecure === true, announced };
   return {
     host: fromByteString(preferredEndpoint(node.config.values, myself, audience)) || fallback.host,
     port: clientPort(node.config.values, myself, audience),

@@ -46,9 +46,9 @@ export function noteExtensionSupport(message: PingMessage, link: BusLink, sender
 export function myExtensions(state: ClusterState): PingExtensions {
   if (state.nodes.hasBlacklisted) return buildExtensions(state);
   const { description } = state.myself;
-  if (state.told?.description !== description)
-    state.told = { description, extensions: buildExtensions(state) };
-  return state.told.extensions;
+  if (state.announced?.description !== description)
+    state.announced = { description, extensions: buildExtensions(state) };
+  return state.announced.extensions;
 }
 
 function buildExtensions(state: ClusterState): PingExtensions {

@@ -55,7 +55,7 @@ function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudi
   const tlsPort = knowsShards(audience.version) || state.host.config['tls-cluster'] ? node.tlsPort : 0;
   const offset = node.isMyself ? state.host.replication.offset() : node.replicationOffset;
   const entry: Reply[] = ['id', node.id];
-  const mapped = audience.told?.(node.id)?.port;
+  const mapped = audience.announced?.(node.id)?.port;
   if (node.port !== 0) entry.push('port', mapped ?? (node.clientPort || node.port));
   if (tlsPort !== 0) entry.push('tls-port', mapped ?? (node.clientTlsPort || tlsPort));
   entry.push('ip', clientIp(node, audience));

@@ -25,7 +25,7 @@ export interface ClusterAudience {
   /** ... and over IPv6. */
   readonly ipv6?: boolean;
   /** Addresses from `mapAddresses`. */
-  readonly told?: AdvertisedAddresses | null;
+  readonly announced?: AdvertisedAddresses | null;
 }
 
 export const PLAIN_CLIENT: ClusterAudience = { version: DEFAULT_VERSION, tls: false };
@@ -47,8 +47,8 @@ export function preferredEndpoint(
 }
 
 /** Valkey: clients may be told another address than nodes (cluster-announce-client-ipv4, -ipv6). */
-export function clientIp(node: ClusterNode, { ipv6, told }: ClusterAudience): ByteString {
-  const mapped = told?.(node.id);
+export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience): ByteString {
+  const mapped = announced?.(node.id);
   if (mapped != null) return mapped.host;
   return (ipv6 === true ? node.clientIpv6 : node.clientIpv4) || node.ip;
 }
@@ -57,7 +57,7 @@ const goesByTlsCluster = until('7.2');
 
 /** Redis 7.2 tells TLS ports to TLS clients only; 7.0 goes by tls-cluster and has no other port in a plain cluster. */
 export function clientPort(config: EndpointConfig, node: ClusterNode, audience: ClusterAudience): number {
-  const mapped = audience.told?.(node.id);
+  const mapped = audience.announced?.(node.id);
   if (mapped != null) return mapped.port;
   if (!goesByTlsCluster(audience.version)) {
     return audience.tls ? node.clientTlsPort || node.tlsPort : node.clientPort || node.port;

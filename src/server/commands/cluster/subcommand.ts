@@ -36,7 +36,7 @@ export function audienceOf({ node, session }: CommandContext): ClusterAudience {
     version: node.version,
     tls: session.tls === true,
     ipv6: session.address.startsWith('['),
-    told: node.advertisedAddresses ?? null,
+    announced: node.advertisedAddresses ?? null,
   };
 }
 

@@ -102,7 +102,7 @@ export class WaitingClients {
     return redirectForBlockedClient(
       cluster.state,
       { key: keyed.key, isWrite: keyed.isWrite, readonlyMode: session.readonlyMode },
-      { version, tls, told: this.#node.advertisedAddresses ?? null },
+      { version, tls, announced: this.#node.advertisedAddresses ?? null },
     );
   }
 
