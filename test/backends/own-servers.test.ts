@@ -3,8 +3,8 @@ import { afterAll, expect, it } from 'vitest';
 import { attachCluster } from '../../src/index.js';
 import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
 import { needs, program } from '../support/needs.js';
-import { startFor } from '../testkit/testkit.js';
 import { SLOW } from '../support/slow.js';
+import { startFor } from '../testkit/testkit.js';
 
 afterAll(removeCommandLine);
 

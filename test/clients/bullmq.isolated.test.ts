@@ -15,8 +15,8 @@ import {
 import { Cluster as IoRedis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
-import { SOON } from './node-counters.js';
 import { SLOW } from '../support/slow.js';
+import { SOON } from './node-counters.js';
 
 /** All keys of a queue have to be in one slot. */
 const PREFIX = '{bull}';
@@ -244,7 +244,7 @@ describe('BullMQ', () => {
     expect((await completed).returnvalue).toBe('saved');
   });
 
-  it('goes on after a failover', async () => {
+  it('goes on after a failover', SLOW, async () => {
     const queue = openQueue('failover');
     const { names } = await startRecorder('failover');
     await queue.add('before', {});

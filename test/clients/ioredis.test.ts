@@ -10,9 +10,9 @@ import {
   keysOnDistinctNodes,
   startCluster,
 } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { callCount, connectionCount, errorCount, SOON } from './node-counters.js';
 import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js';
-import { SLOW } from '../support/slow.js';
 
 /** A client that is gone after the test. */
 function connect(cluster: Cluster, protocol: 2 | 3, options: ClusterOptions = {}): IoRedis {

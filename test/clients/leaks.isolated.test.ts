@@ -15,9 +15,9 @@ import {
   shareCluster,
   startCluster,
 } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { connectionCount } from './node-counters.js';
 import { watchOpenResources } from './open-resources.js';
-import { SLOW } from '../support/slow.js';
 
 /** The code of the system's error when nobody listens; undefined when somebody does. */
 function refusal(port: number): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import { type Cluster, type ClusterOptions, keyForSlot, startCluster } from '../
 import { createCertificate } from '../../src/server/io/certificate.js';
 import { needs, redisServer } from '../support/needs.js';
 import { freePort, startRealRedis } from '../support/real-redis.js';
+import { SLOW } from '../support/slow.js';
 import { describeWithRedisCli, runRedisCli } from './redis-cli.js';
 
 /** Files of a certificate, gone after the test. */
@@ -99,7 +100,7 @@ describe('a cluster with TLS', () => {
   });
 });
 
-it('forms over the bus ports with TLS', async () => {
+it('forms over the bus ports with TLS', SLOW, async () => {
   const cluster = await startWithTls({ masters: 3, replicas: 1, bus: 'tcp', clock: 'manual' });
   expect(cluster.replicas).toHaveLength(3);
 });

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { NodeFlag } from '../../src/server/cluster/membership/node-flags.js';
 import { CorruptNodesConfError } from '../../src/server/cluster/nodes-conf/nodes-conf.js';
 import { Random } from '../../src/server/time/random.js';
-import { HarnessCluster, type TestNode } from './state-machine-harness.js';
 import { SLOW } from '../support/slow.js';
+import { HarnessCluster, type TestNode } from './state-machine-harness.js';
 
 const SEEDS = Array.from({ length: 30 }, (_, index) => index + 1);
 const NODE_TIMEOUT_MS = 1000;

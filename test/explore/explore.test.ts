@@ -23,7 +23,7 @@ const fourWrites = async (redis: Redis) => {
 };
 
 describe('findings', () => {
-  it('tells the story once for all faults with the same cause', async () => {
+  it('tells the story once for all faults with the same cause', SLOW, async () => {
     const failure = await failureOf(
       explore({ standalone: true, replicas: 1, faults: ['lost-request', 'lost-reply', 'crash'] }, counter),
     );

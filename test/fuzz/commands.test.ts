@@ -80,18 +80,22 @@ const WORDS =
     ' ',
   );
 
-describe.each(['7.0', '7.2'] as const)('a node of Redis %s', (version) => {
+describe.each([
+  ['7.2', 1],
+  ['7.0', CALLS],
+  ['7.2', CALLS],
+] as const)('a node of Redis %s, with %i calls of each command', (version, calls) => {
   for (const cluster of [false, true]) {
     const seed = SEED + (cluster ? 1 : 0);
     it(`survives any arguments ${cluster ? 'in' : 'outside of'} cluster mode (seed ${seed})`, {
       timeout: 60_000,
-      ...(cluster && version === '7.2' ? {} : SLOW),
+      ...(cluster && calls === 1 ? {} : SLOW),
     }, () => {
       const dice = new Dice(new Random(seed));
       for (const command of everyCommand(version)) {
         const world = new World();
         const machine = world.start({ version, cluster });
-        for (let call = 0; call < CALLS; call++) {
+        for (let call = 0; call < calls; call++) {
           const client = connected(machine, dice);
           const argv = [...command.fullName.split('|'), ...someArguments(dice, command)];
           client.sendBytes(encodeRequest(argv));

@@ -3,8 +3,8 @@ import { Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, startCluster, type TestNode } from '../../src/index.js';
 import { RealConnection } from '../support/real-redis.js';
-import { closed, openSocket, read } from '../testkit/testkit.js';
 import { SLOW } from '../support/slow.js';
+import { closed, openSocket, read } from '../testkit/testkit.js';
 
 async function startOne(options: ClusterOptions = {}): Promise<{ cluster: Cluster; node: TestNode }> {
   const cluster = await startCluster({ masters: 1, replicas: 0, clock: 'manual', seed: 1, ...options });

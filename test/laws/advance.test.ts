@@ -1,8 +1,8 @@
 /** How virtual time is moved makes no difference to data, events and notifications. */
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
 import { SLOW } from '../support/slow.js';
+import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
 
 /** When it is detected depends on the heartbeats before it. */
 const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };

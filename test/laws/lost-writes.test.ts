@@ -91,6 +91,7 @@ function lawsOf(seed: number): void {
 
   it.each(['standalone', 'cluster', 'sentinel'])(
     'lostWrites() of a %s is what a client finds missing',
+    SLOW,
     async (kind) => {
       const random = new Random(seed);
       const config = { appendonly: pick(random, ['no', 'no', 'yes']), 'repl-diskless-sync-delay': 0 };

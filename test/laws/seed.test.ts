@@ -2,12 +2,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { simulate, startCluster, startServer } from '../../src/index.js';
-import { assertSame, play, runs, setups, start, stories } from './timing.js';
 import { SLOW } from '../support/slow.js';
+import { assertSame, play, runs, setups, start, stories } from './timing.js';
 
 const CRASH = { what: 'kill', node: 0, thenMs: 25_000 };
 
-it('repeats a run on any date and on any ports', async () => {
+it('repeats a run on any date and on any ports', SLOW, async () => {
   const dates = fc.noBias(fc.integer({ min: 1e11, max: 4e12 }));
   await fc.assert(
     fc.asyncProperty(setups, stories, dates, async (setup, story, startTime) => {

@@ -90,6 +90,7 @@ it.each(CASES)(
 
 it.each(CASES)(
   'a damaged $family payload is refused or gives a usable value (seed $seed)',
+  SLOW,
   async ({ seed, commands }) => {
     const { redis, accepts, checkReload, random } = await start(seed);
     for (const argv of commands.slice(0, 2)) expect(await accepts(argv)).toBe(true);

@@ -4,8 +4,8 @@ import { luaEngine } from '../../src/server/io/lua-interpreter.js';
 import type { Reply } from '../../src/server/resp/reply.js';
 import { encodeReply } from '../../src/server/resp/reply-encoder.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
-import { type Client, World } from './world.js';
 import { SLOW } from '../support/slow.js';
+import { type Client, World } from './world.js';
 
 const ENDLESS = 'while true do end';
 const COUNTING = 'local n = 0 for i = 1, 3000000 do n = n + 1 end return n';

@@ -4,8 +4,8 @@ import { StartError } from '../../src/server/persistence/start-error.js';
 import { Random } from '../../src/server/time/random.js';
 import type { Machine } from '../node/world.js';
 import { World } from '../node/world.js';
-import { startWith, textOf } from './machine.js';
 import { SLOW } from '../support/slow.js';
+import { startWith, textOf } from './machine.js';
 
 const ROUNDS = 150;
 const COMMANDS = [

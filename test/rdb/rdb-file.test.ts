@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { RdbFormatError } from '../../src/server/rdb/rdb-format-error.js';
 import { writeRdb } from '../../src/server/rdb/write-rdb.js';
 import { Random } from '../../src/server/time/random.js';
-import { databaseOf, hashOf, hex, load, plain, WRITE_OPTIONS } from './rdb-fixtures.js';
 import { SLOW } from '../support/slow.js';
+import { databaseOf, hashOf, hex, load, plain, WRITE_OPTIONS } from './rdb-fixtures.js';
 
 const big = hashOf(
   Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`f${index}`, String(index)])),

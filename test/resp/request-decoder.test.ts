@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { RequestDecoder } from '../../src/server/resp/request-decoder.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
+import { SLOW } from '../support/slow.js';
 import { decodeAll, inPieces, type Limits } from './decode-all.js';
 
 const everyByte = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join('');
@@ -28,7 +29,7 @@ describe('multibulk requests', () => {
     expect(decoded.error).toBeNull();
   });
 
-  it('are decoded when the chunk ends after any byte', () => {
+  it('are decoded when the chunk ends after any byte', SLOW, () => {
     for (let split = 1; split < pipelineBytes.length; split++) {
       const chunks = [pipelineBytes.slice(0, split), pipelineBytes.slice(split)];
       expect(decodeAll(chunks).requests).toEqual(pipeline);

@@ -2,6 +2,7 @@
 // https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#the-cluster-bus
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keysForNode, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import {
   agreeOnSlots,
   atOwner,
@@ -17,7 +18,6 @@ import {
   stateOf,
   viewOf,
 } from './scenario.js';
-import { SLOW } from '../support/slow.js';
 
 describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus) => {
   it(

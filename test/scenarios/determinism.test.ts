@@ -7,6 +7,7 @@ import {
   keysForNode,
   type TestNode,
 } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { atOwner, masters, nodesOf, replicaOf, START_TIME, startScenario } from './scenario.js';
 
 /** Everything that can be told of a run: events, log lines and what the nodes say in the end. Ports are those of the first node, second node... */
@@ -101,7 +102,7 @@ describe('a run with a seed', () => {
     expect(second.nodes).toBe(first.nodes);
   });
 
-  it('does not depend on the steps in which time is moved', async () => {
+  it('does not depend on the steps in which time is moved', SLOW, async () => {
     const first = await run({ seed: 7 });
     const second = await run({ seed: 7 }, inSmallSteps);
     expect(second.events).toBe(first.events);

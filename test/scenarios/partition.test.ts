@@ -2,6 +2,7 @@
 // https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import {
   agreeOnSlots,
   atOwner,
@@ -142,7 +143,7 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
 });
 
 describe('failover during a partition ("Availability")', () => {
-  it('does not happen if the replica is with its master, and nothing is lost', async () => {
+  it('does not happen if the replica is with its master, and nothing is lost', SLOW, async () => {
     const cluster = await startScenario();
     const [master, b] = masters(cluster);
     const replica = replicaOf(master);

@@ -3,8 +3,8 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster, writeReport } from '../../src/index.js';
-import { failure, START_TIME, startFor, startStill } from '../testkit/testkit.js';
 import { SLOW } from '../support/slow.js';
+import { failure, START_TIME, startFor, startStill } from '../testkit/testkit.js';
 
 const ids = (cluster: Cluster): string[] => cluster.nodes.map(({ id }) => id);
 

@@ -3,9 +3,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../src/index.js';
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { ClientLimits } from '../../src/server/node/clients/client-limits.js';
+import { SLOW } from '../support/slow.js';
 import { fieldsOf, stateOf } from './idle-states.js';
 import { START_TIME } from './testkit.js';
-import { SLOW } from '../support/slow.js';
 
 const STILL = { clock: 'manual', seed: 2, startTime: START_TIME } as const;
 

@@ -9,9 +9,9 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
+import { SLOW } from '../support/slow.js';
 import { DISTURBANCES, fieldsOf, stateOf } from './idle-states.js';
 import { failure, START_TIME, startStill } from './testkit.js';
-import { SLOW } from '../support/slow.js';
 
 const DAY_MS = 86_400_000;
 const key = keyForSlot(0);
@@ -205,7 +205,7 @@ it('time ends where Dates end, and says so', async () => {
   expect(await node.command('GET', key)).toBeNull();
 });
 
-describe('no time is skipped', () => {
+describe('no time is skipped', SLOW, () => {
   it.each<[string, (cluster: Cluster) => unknown]>([
     [
       'under a fault between nodes that may strike',
@@ -253,7 +253,7 @@ describe('no time is skipped', () => {
   });
 });
 
-it('advanceTo() and shared clusters skip idle time too', async () => {
+it('advanceTo() and shared clusters skip idle time too', SLOW, async () => {
   const cluster = await startStill();
   const day = cluster.now() + DAY_MS;
   await cluster.advanceTo(new Date(day));

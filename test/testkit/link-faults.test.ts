@@ -1,6 +1,7 @@
 /** Faults between nodes: cuts of all kinds, delays, losses, held messages, and what their handles tell. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { failure, openSocket, read, startStill } from './testkit.js';
 
 /** Ids of the nodes that somebody marked as failing or possibly failing since then. */
@@ -13,7 +14,7 @@ function suspects(cluster: Cluster, kind: 'pfail' | 'fail' = 'pfail'): Set<strin
 }
 
 describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
-  it('a one-way partition is noticed by both sides', async () => {
+  it('a one-way partition is noticed by both sides', SLOW, async () => {
     const cluster = await startStill({ bus, nodeTimeout: '2s' });
     const [victim] = cluster.masters;
     using cut = cluster.partition([victim!], { oneWay: true, scope: 'bus' });
@@ -40,7 +41,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
     expect(slow).toMatchObject({ isActive: false, hits: slow.log.length });
   });
 
-  it('a lost vote is asked for again', async () => {
+  it('a lost vote is asked for again', SLOW, async () => {
     const cluster = await startStill({ bus, nodeTimeout: '2s' });
     const victim = cluster.nodeForSlot(0);
     using lost = cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', times: 2 });

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startServer, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import { START_TIME, startStill } from './testkit.js';
 
 const KEYS = ['a', 'b', 'c'].map((prefix) => keyForSlot(0, { prefix }));
@@ -81,7 +82,7 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites()).toMatchObject([{ args: [KEYS[1], `${'x'.repeat(256)}...`] }]);
   });
 
-  it('reports many writes with arbitrary bytes', async () => {
+  it('reports many writes with arbitrary bytes', SLOW, async () => {
     const { cluster, master, replica } = await start();
     await cluster.waitFor('in-sync');
     replica.pauseReplication();

@@ -1,6 +1,7 @@
 /** kill(), restart(), pause(), resume(), and the commands by which a node ends, restarts or sleeps by itself. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, type CommandReply, keyForNode, keyForSlot, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
 import {
   closed,
   failure,
@@ -128,6 +129,7 @@ describe('restart()', () => {
 
   it.each(['port', 'busPort'] as const)(
     'says so when another process took its %s meanwhile',
+    SLOW,
     async (which) => {
       const { node } = await startOne();
       await node.kill();

@@ -2,8 +2,8 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { dial } from '../laws/wire.js';
-import { startStill } from './testkit.js';
 import { SLOW } from '../support/slow.js';
+import { startStill } from './testkit.js';
 
 const startTime = Date.UTC(2030, 0, 1);
 

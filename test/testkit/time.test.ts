@@ -1,6 +1,7 @@
 /** Moving virtual time: advance(), waitFor() and the durations they take. */
 import { describe, expect, it, test, vi } from 'vitest';
 import { toMilliseconds } from '../../src/base/duration.js';
+import { SLOW } from '../support/slow.js';
 import { failure, openSocket, START_TIME, startStill } from './testkit.js';
 
 describe('a duration', () => {
@@ -142,7 +143,7 @@ describe('advance()', () => {
 });
 
 describe('waitFor()', () => {
-  it('counts events while the log drops old ones', async () => {
+  it('counts events while the log drops old ones', SLOW, async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const node = cluster.nodes[0]!;
     // The log drops its older half at 20,000 entries.

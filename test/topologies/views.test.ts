@@ -1,8 +1,8 @@
 /** announce(), changeAddress(), rollingReplace(), staleView(), disputeSlot(), and reset() after them. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, type ClusterOptions, keyForNode, keyForSlot, type TestNode } from '../../src/index.js';
-import { failure, isListening, startStill } from '../testkit/testkit.js';
 import { SLOW } from '../support/slow.js';
+import { failure, isListening, startStill } from '../testkit/testkit.js';
 
 function ownerBy(cluster: Cluster, viewer: TestNode, slot: number): TestNode {
   return cluster.node(viewer.process.node.cluster!.state.slots.ownerOf(slot)!.id);

@@ -3,6 +3,7 @@ import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectCluster, shareCluster } from '../../src/index.js';
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
+import { SLOW } from '../support/slow.js';
 import { client, cluster, PATIENT, server, sleep, timed } from './helpers.js';
 
 describe('inVirtualTime() fails', () => {
@@ -21,7 +22,7 @@ describe('inVirtualTime() fails', () => {
     );
   });
 
-  it('fails early when nothing can happen any more', async () => {
+  it('fails early when nothing can happen any more', SLOW, async () => {
     const redis = await server({ clock: 'manual' });
     const startMs = redis.now();
     await expect(redis.inVirtualTime(() => client(redis).blpop('jobs', 0))).rejects.toThrow(

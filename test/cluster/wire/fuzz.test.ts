@@ -4,8 +4,8 @@ import { decodeMessage } from '../../../src/server/cluster/wire/decode-message.j
 import { encodeMessage } from '../../../src/server/cluster/wire/encode-message.js';
 import { PacketReader } from '../../../src/server/cluster/wire/packet-reader.js';
 import { Random } from '../../../src/server/time/random.js';
-import { comparable, pick, randomMessage } from './random-message.js';
 import { SLOW } from '../../support/slow.js';
+import { comparable, pick, randomMessage } from './random-message.js';
 
 const RUNS = 4000;
 /** Fields that steer the decoder: lengths, version, type, counts, message flags. */

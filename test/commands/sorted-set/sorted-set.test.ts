@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DoubleReply } from '../../../src/server/resp/reply.js';
-import { FakeNode } from '../fake-node.js';
 import { SLOW } from '../../support/slow.js';
+import { FakeNode } from '../fake-node.js';
 
 let node: FakeNode;
 beforeEach(() => {

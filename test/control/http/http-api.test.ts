@@ -7,9 +7,9 @@ import { METHODS } from '../../../src/api/methods/index.js';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
 import type { UiState } from '../../../src/kit/report/ui-state.js';
 import { type UiStateChanges, withChanges } from '../../../src/kit/report/ui-state-changes.js';
+import { SLOW } from '../../support/slow.js';
 import { START_TIME } from '../../testkit/testkit.js';
 import { type ControlClient, openStill } from './control-client.js';
-import { SLOW } from '../../support/slow.js';
 
 interface Description {
   readonly openapi: string;

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { tagLongIntegers } from '../../../src/base/json.js';
-import { openStill } from './control-client.js';
 import { SLOW } from '../../support/slow.js';
+import { openStill } from './control-client.js';
 
 const ONE_NODE = { masters: 1, replicas: 0 };
 

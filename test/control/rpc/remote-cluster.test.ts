@@ -12,6 +12,7 @@ import {
   type TestNode,
   writeReport,
 } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { failure, START_TIME, startStill } from '../../testkit/testkit.js';
 
 const key = keyForSlot(0);
@@ -261,7 +262,7 @@ describe('a remote cluster', () => {
     expect(await shared.inFlight({ scope: ['bus', 'replication'] })).toEqual([]);
   });
 
-  it('moves slots, masters and nodes', async () => {
+  it('moves slots, masters and nodes', SLOW, async () => {
     const { shared } = await share();
     const source = shared.nodeForSlot(0);
     const [target] = shared.masters.filter((master) => master !== source) as [RemoteNode];

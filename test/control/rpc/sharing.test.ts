@@ -10,8 +10,8 @@ import {
   shareCluster,
   startServer,
 } from '../../../src/index.js';
-import { closed, failure, startStill } from '../../testkit/testkit.js';
 import { SLOW } from '../../support/slow.js';
+import { closed, failure, startStill } from '../../testkit/testkit.js';
 
 /** What an address has before its host. */
 function secretOf(address: string): string {

@@ -2,6 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, keysForSlot, type TestNode } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
@@ -112,7 +113,7 @@ describe('22. connection leaks and reconnect storms', () => {
     expect(await redis.set(key, 1)).toBe('OK');
   });
 
-  it('a node restarts with twenty clients: they reconnect without a storm', async () => {
+  it('a node restarts with twenty clients: they reconnect without a storm', SLOW, async () => {
     const cluster = await start({ masters: 3, replicas: 0 });
     const clients = Array.from({ length: 20 }, () => ioredis(cluster));
     await Promise.all(clients.map((redis) => redis.set(key, 1)));

@@ -1,6 +1,7 @@
 // Recipes: partitions, and what they do to writes that were acknowledged.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 import { ioredis, needsVirtualTime, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
@@ -101,6 +102,7 @@ describe('16. CLUSTERDOWN windows', () => {
     ['no', null],
   ] as const)(
     'commands while a slot is unassigned, with cluster-require-full-coverage %s',
+    SLOW,
     async (coverage, elsewhere) => {
       const cluster = await start({ config: { 'cluster-require-full-coverage': coverage } });
       await withoutWaiting(cluster, async () => {

@@ -3,6 +3,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type SentinelGroup, startSentinel } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
 
 const start = () => startSentinel({ clock: 'manual', seed: 1, downAfter: '2s' });
 
@@ -88,7 +89,7 @@ describe('ioredis with Sentinel', () => {
 });
 
 describe('node-redis with Sentinel', () => {
-  it.each(['crash', 'force'] as const)('follows a failover of mode %s, and a reset()', async (mode) => {
+  it.each(['crash', 'force'] as const)('follows a failover of mode %s, and a reset()', SLOW, async (mode) => {
     await using group = await start();
     const client = createSentinel({ name: group.name, sentinelRootNodes: group.sentinels });
     client.on('error', () => undefined);

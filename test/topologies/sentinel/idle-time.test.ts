@@ -7,6 +7,7 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { Random } from '../../../src/server/time/random.js';
+import { SLOW } from '../../support/slow.js';
 
 /** SENTINEL_SEEDS=200 makes it a long run. */
 const seeds = Array.from({ length: Number(process.env['SENTINEL_SEEDS'] ?? 3) }, (_, index) => index + 1);
@@ -68,9 +69,13 @@ async function commandsOn(node: TestNode): Promise<number> {
 }
 
 describe('idle time of a Sentinel group', () => {
-  it.each(seeds)('gives the same events and states whether it is skipped or not (seed %i)', async (seed) => {
-    expect(await randomStory(seed, true)).toEqual(await randomStory(seed, false));
-  });
+  it.each(seeds)(
+    'gives the same events and states whether it is skipped or not (seed %i)',
+    SLOW,
+    async (seed) => {
+      expect(await randomStory(seed, true)).toEqual(await randomStory(seed, false));
+    },
+  );
 
   it.each<[string, SentinelOptions, (group: SentinelGroup) => (TestNode | undefined)[]]>([
     ['a dead replica', {}, ({ nodes }) => [nodes[1]]],
@@ -100,7 +105,7 @@ describe('idle time of a Sentinel group', () => {
     expect(await commandsOn(group.sentinels[0] as TestNode)).toBeLessThan(40);
   });
 
-  it('is skipped while the old primary is partitioned away', async () => {
+  it('is skipped while the old primary is partitioned away', SLOW, async () => {
     await using group = await startSentinel({ clock: 'manual', seed: 1 });
     const { primary } = group;
     group.isolate(primary);
