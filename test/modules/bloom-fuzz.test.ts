@@ -110,5 +110,4 @@ it.each(CASES)(
     expect(accepted).toBeGreaterThan(0);
     expect(accepted).toBeLessThan(ROUNDS / 2);
   },
-  60_000,
 );

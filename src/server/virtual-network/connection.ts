@@ -230,6 +230,11 @@ class End implements ConnectionEnd {
     this.#connection.onEndClosed();
   }
 
+  /** For a bus link that is given up after use: see lazy-links.ts. */
+  forget(): void {
+    this.#connection.network.forget(this.#connection);
+  }
+
   /**
    * Its process has died, and with it the part of a stream that a lag or a hold kept from leaving. What only a partition holds is
    * the kernel's, which goes on retransmitting it. Delayed bus messages stand for packets on their way, and arrive too.

@@ -135,7 +135,7 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
     return !this.#closed && this.#queue === null && this.#owner.isCaughtUp;
   }
 
-  /** Its node goes back to a link that is created when needed (late-links.ts). */
+  /** Its node goes back to a link that is created when needed (lazy-links.ts). */
   release(): void {
     this.node?.releaseLazyLink(this);
     this.#transport?.forget?.();

@@ -411,6 +411,31 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
     },
   ],
   [
+    'pointHostname',
+    async ({ call, cluster }) => {
+      await call('pointHostname', { hostname: 'redis.test', node: cluster.nodes.at(-1)?.port });
+      expect(cluster.eventsWith({ kind: 'hostname' })).toHaveLength(1);
+    },
+  ],
+  [
+    'reschedule',
+    async ({ call, cluster }) => {
+      const before = cluster.eventsWith({ kind: 'stopped' }).length;
+      await call('reschedule', { node: cluster.nodes.at(-1)?.port });
+      expect(cluster.eventsWith({ kind: 'stopped' })).toHaveLength(before + 1);
+    },
+  ],
+  [
+    'failHostname',
+    async ({ call, cluster }) => {
+      expect(await call('failHostname', { hostname: 'redis.test' })).toMatchObject({
+        description: expect.stringContaining('redis.test'),
+      });
+      cluster.heal();
+      await cluster.waitFor('ok');
+    },
+  ],
+  [
     'removeNode',
     async ({ call, cluster }) => {
       await call('removeNode', { node: cluster.nodes.at(-1)?.port });
