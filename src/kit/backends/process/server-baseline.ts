@@ -121,7 +121,7 @@ async function clear(initial: InitialState): Promise<void> {
   const { server, files } = initial;
   const { control, node, disk } = server;
   // Not in the pipeline below: the server would run the commands that it has held back only after all of it.
-  await control.run('CLIENT', 'UNPAUSE');
+  await control.runAll([['CLIENT', 'UNPAUSE']]);
   const current = await settingsOf(server);
   const changed = [...initial.directives].filter(([name, value]) => current.directives.get(name) !== value);
   await control.runAll([
