@@ -153,7 +153,10 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
     const views = [...this.servers].filter(({ isRunning, state }) => isRunning && state === 'running');
     const known = new Map(
       views.flatMap(
-        ({ node }) => node.cluster?.state.nodes.list.map((seen) => [seen.id, seen] as const) ?? [],
+        ({ node }) =>
+          node.cluster?.state.nodes.list
+            .filter(({ isMyself, ip }) => isMyself || ip !== '')
+            .map((seen) => [seen.id, seen] as const) ?? [],
       ),
     );
     for (const [id, seen] of known) {

@@ -72,7 +72,11 @@ async function keysOf(server: ServerCommands, slot: number, info: string): Promi
 }
 
 function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost): ClusterState {
-  const lines = memberLines(String(nodes));
+  // A master that lost its nodes.conf has no address in the others' views, but still owns its slots there.
+  const lines = [
+    ...memberLines(String(nodes)),
+    ...(String(nodes).match(/^\S+ \S+ \S+,noaddr(?: \S+){6,}$/gm) ?? []),
+  ];
   const state = readNodesConf(
     `${lines.join('\n')}\nvars currentEpoch ${infoField(info, 'cluster_current_epoch')} lastVoteEpoch 0\n`,
     host,
