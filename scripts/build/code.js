@@ -2,11 +2,11 @@
 import { readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { bundle, PACKAGES } from './bundle.js';
 import { startChunks } from './chunks.js';
 import { lazyImports } from './lazy-imports.js';
-import { CLUSTER_START, FIRST_COMMANDS, LAZY_BUILTINS, LAZY_PARTS, START } from './lazy-parts.js';
+import { CLUSTER_START, FIRST_COMMANDS, LAZY_BUILTINS, LAZY_PARTS, PER_THREAD, START } from './lazy-parts.js';
 import { SETUP_ENTRIES } from './setup-entries.js';
 
 export const TARGET = 'dist/src';
@@ -15,10 +15,12 @@ export const FOR_VITEST = {
   vitest: 'src/hooks/vitest.ts',
   'vitest-global-setup': 'src/hooks/vitest-global-setup.ts',
 };
+/** The first is an entry of its own, and the second runs only outside the sandboxes. */
+const APART = [FOR_BOTH.hooks, 'src/runners/test-files.ts'];
 /** What the entries for vitest share with the hooks for other runners. */
 const OF_HOOKS = '\0of-hooks';
 /** These modules may import vitest, so they are built only as ES modules. */
-const IMPORTS_VITEST = /\/vitest[\w-]*\.[jt]s$/;
+const IMPORTS_VITEST = /(^\.|hooks)\/vitest[\w-]*\.[jt]s$/;
 /** All other libraries are bundled. */
 const EXTERNAL = /^(redis-parser|wasmoon-lua5\.1)/;
 /** Comments are for the declarations; characters beyond ASCII would double what V8 has to read. */
@@ -35,7 +37,7 @@ module.createRequire(import.meta.url)('./shared/cli.cjs');
 
 /** @param {import('rolldown').Plugin[]} plugins */
 export async function buildCode(plugins) {
-  const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS);
+  const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, PER_THREAD);
   const chunks = startChunks({
     // The handle of a shared cluster needs the pending calls, but none of the nodes.
     imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts', 'src/api/calls/cancellation.ts'],
@@ -51,12 +53,18 @@ export async function buildCode(plugins) {
     EXTERNAL,
     [lazyImports({}, ['node:zlib']).plugin],
   );
-  // Every Node.js child of a test loads it, so it has its own copy of the little that it needs.
+  // Every Node.js child of a test loads the guard, so these have their own copy of the little else that they need.
   await bundle(
-    'src/hooks/setup/child.ts',
-    { ...PLAIN, file: `${TARGET}/redirects.cjs`, format: 'cjs' },
+    Object.fromEntries(PER_THREAD.map((path) => [basename(path), `src/${path}.ts`])),
+    {
+      ...PLAIN,
+      dir: `${TARGET}/thread`,
+      format: 'cjs',
+      entryFileNames: '[name].cjs',
+      chunkFileNames: 'part-[name].cjs',
+    },
     EXTERNAL,
-    plugins,
+    [portableComments(), ...plugins],
   );
   await bundle(
     {
@@ -124,9 +132,10 @@ function portableComments() {
 
 /** All modules of the hooks, for the entries that are ES modules. @returns {import('rolldown').Plugin} */
 function ofHooks() {
-  const modules = ['src/hooks', 'src/hooks/runners']
+  const modules = ['src/hooks', 'src/runners', 'src/session']
     .flatMap((folder) => readdirSync(folder).map((name) => `${folder}/${name}`))
-    .filter((path) => path.endsWith('.ts') && path !== FOR_BOTH.hooks && !IMPORTS_VITEST.test(path))
+    .filter((path) => path.endsWith('.ts') && !APART.includes(path) && !IMPORTS_VITEST.test(path))
+    .concat('src/setup/set-up-tests.ts')
     .map((path) => resolve(path));
   return {
     name: 'of-hooks',

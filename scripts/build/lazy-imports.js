@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { parseSync } from 'rolldown/utils';
 
 const PART = '\0part:';
@@ -13,9 +13,11 @@ const STUB = '\0stub:';
 /**
  * @param {Readonly<Record<string, readonly string[]>>} parts modules below src/, by the name of the file they share
  * @param {readonly string[]} builtins modules of Node.js
+ * @param {readonly string[]} perThread modules below src/ that are built apart, into the folder `thread`
  * @returns the plugin, and an entry point for each part
  */
-export function lazyImports(parts, builtins) {
+export function lazyImports(parts, builtins, perThread = []) {
+  const apart = perThread.map((path) => resolve('src', `${path}.ts`));
   const modules = Object.entries(parts).flatMap(([part, paths]) =>
     paths.map((path) => ({ part, file: resolve('src', `${path}.ts`) })),
   );
@@ -32,7 +34,7 @@ export function lazyImports(parts, builtins) {
       if (builtins.includes(source)) return stubId(source);
       if (!source.startsWith('.')) return null;
       const file = resolve(dirname(importer), source.replace(/\.js$/, '.ts'));
-      return partOf.has(file) && partOf.get(file) !== partOf.get(importer)
+      return apart.includes(file) || (partOf.has(file) && partOf.get(file) !== partOf.get(importer))
         ? stubId(relative('.', file))
         : null;
     },
@@ -45,6 +47,8 @@ export function lazyImports(parts, builtins) {
           .join('\n');
       if (!id.startsWith(STUB)) return null;
       const target = id.slice(STUB.length, -'.cjs'.length);
+      if (apart.includes(resolve(target)))
+        return stub(`require('../thread/${basename(target, '.ts')}.cjs')`, ...exportsOf(target));
       const index = modules.findIndex(({ file }) => file === resolve(target));
       return index < 0
         ? stub(`require('${target}')`, Object.keys(createRequire(import.meta.url)(target)))

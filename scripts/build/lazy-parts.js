@@ -21,6 +21,8 @@ export const LAZY_PARTS = {
   'server-failover': ['kit/topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.
   moves: within('kit/topologies/cluster', 'cluster-members cluster-views migrate-slot moves/failover'),
+  // The entry guards the addresses before it awaits anything.
+  'set-up': ['setup/set-up'],
   remote: within('kit/remote', 'remote-nodes remote-time'),
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'slot-keys': ['../fixtures/slot-keys'],
@@ -55,6 +57,16 @@ export const LAZY_PARTS = {
     ...within('server/scripting', 'environment function-environment library-header shebang'),
   ],
 };
+
+/**
+ * Modules that outlive a test file. They are built into dist/src/thread, and Node.js loads each on first use, outside the sandboxes
+ * of Jest and vitest: a function of a sandbox keeps all of it in memory. The modules that they import are copied.
+ */
+export const PER_THREAD = [
+  ...within('runtime', 'registry errors'),
+  ...within('kit', 'routing/router guard/guard'),
+  'server/io/free-port',
+];
 
 /** Each takes milliseconds to load, and few clusters need them. */
 export const LAZY_BUILTINS = ['node:child_process', 'node:crypto', 'node:tls'];

@@ -14,21 +14,28 @@ export declare const mochaHooks: Awaited<ReturnType<typeof setUpTests>>['mochaHo
     'UNSUPPORTED',
     'redis-test-cluster/setup/jest: before Jest 30, setupFilesAfterEnv does not wait for the nodes. Move this entry to setupFiles.',
   );
-module.exports = async () => {
+let hooks;
+try {
+  hooks = require('@jest/globals');
+} catch {}
+const withRealTimers = async (run) => {
   const hasFakes = setTimeout.clock !== undefined;
-  let hooks;
-  try {
-    hooks = require('@jest/globals');
-  } catch {}
   if (hasFakes) hooks?.jest.useRealTimers();
-  await require('./hooks.cjs').setUpTests({}, hooks);
+  const result = run();
+  if (result !== undefined) await result;
   if (hasFakes) hooks?.jest.useFakeTimers();
+};
+let isCalled = false;
+withRealTimers(() => require('./of-hooks.cjs').expectSetUp(hooks, () => isCalled));
+module.exports = () => {
+  isCalled = true;
+  return withRealTimers(() => require('./hooks.cjs').setUpTests({}, hooks));
 };
 `,
   'setup-jest.d.cts': `declare const setUp: () => Promise<void>;
 export = setUp;
 `,
   // NODE_OPTIONS names it for the child processes of a test.
-  'setup-child.cjs': `require('./redirects.cjs').followParent();
+  'setup-child.cjs': `require('./thread/guard.cjs').followParent();
 `,
 };

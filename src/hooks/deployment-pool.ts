@@ -1,8 +1,8 @@
 /** The deployments behind a fixture. Each running test has its own, and tests that run one after the other reuse the first. */
 
 import { type Deployment, RedisTestClusterError } from '../index.js';
-import { outsideTests } from './runners/fixture-lifetime.js';
-import { stopAfterCalls } from './runners/running-test.js';
+import { outsideTests } from '../runners/fixture-lifetime.js';
+import { stopAfterCalls } from '../runners/running-test.js';
 
 export interface Loan<Handle> {
   /** Resolves when the deployment has been reset. */

@@ -1,9 +1,11 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
+
+export type { FileTimeOptions } from '../session/file-time.js';
+export type { BetweenTests, TestHooks } from '../session/test-hooks.js';
+export type { SetupAddresses, SetupOptions } from '../setup/options.js';
+export { setUpTests } from '../setup/set-up-tests.js';
 export type { SharedClusterSetup } from './global-setup.js';
 export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';
-export type { FileTimeOptions } from './setup/file-time.js';
-export type { SetupAddresses, SetupOptions } from './setup/options.js';
-export { setUpTests } from './setup/set-up-tests.js';
 export {
   sharedCluster,
   sharedSentinel,
@@ -13,6 +15,5 @@ export {
   useSharedSentinel,
   useSharedServer,
 } from './shared-cluster.js';
-export type { BetweenTests, TestHooks } from './test-hooks.js';
 export { type UseClusterOptions, useCluster } from './use-cluster.js';
 export { type UseSentinelOptions, type UseServerOptions, useSentinel, useServer } from './use-server.js';

@@ -17,9 +17,9 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
+import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { globalSetup, type SharedClusterSetup } from './global-setup.js';
 import { type Connect, type Remote, takeLease } from './shared-lease.js';
-import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from './test-hooks.js';
 import { resetsBetweenTests, useDeployment } from './use-deployment.js';
 
 /** Real time for which a file waits for its lease. */

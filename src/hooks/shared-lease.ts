@@ -10,7 +10,7 @@ import {
   type RemoteSentinelGroup,
   type RemoteServer,
 } from '../index.js';
-import { endCallsOf } from './runners/running-test.js';
+import { endCallsOf } from '../runners/running-test.js';
 
 export type Remote = RemoteCluster | RemoteServer | RemoteSentinelGroup;
 export type Connect<Handle extends Remote> = (address: string | undefined) => Promise<Handle>;

@@ -1,8 +1,8 @@
 /** A cluster for a test file (or a suite), started and stopped by the hooks of any test runner. */
 
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
-import { stopAfterCalls } from './runners/running-test.js';
-import { areHooks, type BetweenTests, type TestHooks } from './test-hooks.js';
+import { stopAfterCalls } from '../runners/running-test.js';
+import { areHooks, type BetweenTests, type TestHooks } from '../session/test-hooks.js';
 import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions, UseOptions {

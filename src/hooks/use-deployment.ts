@@ -5,12 +5,12 @@ import { checkValue } from '../api/check-value.js';
 import { noted, oneOf, text } from '../api/schema.js';
 import { startOptions } from '../api/start-options.js';
 import type { Cluster } from '../index.js';
+import { isInConcurrentJestTest } from '../runners/jest.js';
+import type { WithCalls } from '../runners/running-test.js';
+import { FileTime, type FileTimeOptions } from '../session/file-time.js';
+import { Session } from '../session/session.js';
+import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { handleProxy } from './handle-proxy.js';
-import { ResetGuard } from './reset-guard.js';
-import { isInConcurrentJestTest } from './runners/in-jest.js';
-import type { WithCalls } from './runners/running-test.js';
-import { FileTime, type FileTimeOptions } from './setup/file-time.js';
-import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from './test-hooks.js';
 
 /** The options that useCluster(), useServer() and useSentinel() have besides `betweenTests` and those of the start. */
 export interface UseOptions {
@@ -55,6 +55,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
   const time = FileTime.of(call, virtualTime);
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
+  let session: Session | null = null;
   let beginning: Promise<Handle> | null = null;
   const start = async (): Promise<void> => {
     const own = begin();
@@ -63,38 +64,36 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     // The hook timed out, and the suite has ended.
     if (beginning !== own) return await end(handle);
     current = handle;
-    await time?.open([handle]);
+    const prepare = async (): Promise<void> => {
+      await (betweenTests === 'flush' ? handle.flush() : handle.reset({ rewind: true }));
+      if (typeof betweenTests === 'object') await handle.restore(betweenTests);
+    };
+    session = await Session.open([handle], {
+      call,
+      time,
+      prepare: betweenTests === 'nothing' ? undefined : prepare,
+    });
     // Another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests))
-      await ResetGuard.of(handle).cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
+      await session.resetGuard.cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
   };
   const stop = async (): Promise<void> => {
     beginning = null;
-    await time?.close();
+    await session?.close();
     if (current !== null) await end(current);
     current = null;
+    session = null;
   };
   around(start, stop, timeoutMs);
   // A hook of its own, because the runner is recognised by the stack.
   if (time !== null)
     around(
-      async () => time.beginTests(),
+      async () => session?.beginTests(),
       async () => undefined,
     );
-  beforeEach(async (test, isInHook) => {
-    const handle = current;
-    if (handle === null) return;
-    time?.beginTest(test);
-    await test.use(handle);
-    if (betweenTests === 'nothing' || !isInHook) return;
-    await ResetGuard.of(handle).begin(call, test, async () => {
-      await (betweenTests === 'flush' ? handle.flush() : handle.reset({ rewind: true }));
-      if (typeof betweenTests === 'object') await handle.restore(betweenTests);
-    });
-  });
+  beforeEach(async (test, isInHook) => await session?.beginTest(test, isInHook));
   return handleProxy(call, prototype, () => {
-    if (current !== null && betweenTests !== 'nothing' && isInConcurrentJestTest())
-      ResetGuard.of(current).warnOfConcurrency(call);
+    if (betweenTests !== 'nothing' && isInConcurrentJestTest()) session?.resetGuard.warnOfConcurrency(call);
     return current;
   });
 }

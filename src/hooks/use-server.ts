@@ -8,8 +8,8 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
-import { stopAfterCalls } from './runners/running-test.js';
-import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from './test-hooks.js';
+import { stopAfterCalls } from '../runners/running-test.js';
+import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions, UseOptions {

@@ -3,9 +3,10 @@
 import { randomUUID } from 'node:crypto';
 import type { RunnerTestSuite, TestAPI, TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
+import { vitestTestOf } from '../runners/vitest-adapter.js';
+import { Session } from '../session/session.js';
 import { DeploymentPool } from './deployment-pool.js';
 import { reportFailedTest } from './report-failed-test.js';
-import { vitestTestOf } from './runners/in-vitest.js';
 import { afterHooksOf, internals } from './vitest-internals.js';
 import { inVirtualTimeOf } from './vitest-virtual-time.js';
 
@@ -115,7 +116,8 @@ async function lend<Handle extends Deployment>(
   handle = await loan.handle;
   if (isFinished) return await use(handle);
   holders++;
-  await test.use(handle);
+  // The pool has prepared it, and no other test shares it.
+  await (await Session.open([handle], { call: 'the fixture' })).beginTest(test);
   await use(handle);
   release();
 }

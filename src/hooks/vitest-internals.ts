@@ -1,6 +1,8 @@
 /** What vitest 3.2 exports from `vitest/suite` and `vitest/runners`, and later releases as members of `TestRunner`. */
 import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
 import * as vitest from 'vitest';
+import { warningAboutVitest } from '../runners/vitest-adapter.js';
+import { vitestWorker } from '../runners/vitest-worker.js';
 
 interface SuiteHooks {
   readonly afterAll: (() => Promise<void>)[];
@@ -15,22 +17,20 @@ interface Internals {
   currentCollector(): { readonly suite?: RunnerTestSuite };
 }
 
-/** The part of a worker's state that is used here. Vitest 3 to 5 have no public way to get the running file. */
-interface WorkerState {
-  readonly current?: RunnerTask;
-  readonly config: { readonly sequence: { readonly hooks: string } };
-}
+const warning = warningAboutVitest();
+if (warning !== undefined) process.emitWarning(warning, 'RedisTestClusterWarning');
 
 export const internals: Internals = await loadInternals();
 
-export function workerState(): WorkerState | undefined {
-  return Reflect.get(globalThis, '__vitest_worker__') as WorkerState | undefined;
+/** Vitest 3 to 5 have no public way to get the running file. */
+export function currentTask(): RunnerTask | undefined {
+  return vitestWorker()?.current as RunnerTask | undefined;
 }
 
 /** Runs `stop` after the suite's own afterAll() hooks. Unlike afterAll(), it works while tests run. */
 export function afterHooksOf(suite: RunnerTestSuite, stop: () => Promise<void>): void {
   const { afterAll } = internals.hooksOf(suite);
-  if (workerState()?.config.sequence.hooks === 'stack') afterAll.unshift(stop);
+  if (vitestWorker()?.config.sequence.hooks === 'stack') afterAll.unshift(stop);
   else afterAll.push(stop);
 }
 

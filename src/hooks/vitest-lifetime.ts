@@ -5,12 +5,12 @@
 import type { RunnerTask, RunnerTestCase, RunnerTestFile, TestContext } from 'vitest';
 import * as vitest from 'vitest';
 import type { Deployment } from '../index.js';
+import { FixtureLifetime, watchScopedFixtures } from '../runners/fixture-lifetime.js';
+import { stopAfterCalls } from '../runners/running-test.js';
+import { beforeVitestFunctions, ownVitestFunctions, vitestTestOf } from '../runners/vitest-adapter.js';
 import { reportFailedTest } from './report-failed-test.js';
-import { FixtureLifetime, watchScopedFixtures } from './runners/fixture-lifetime.js';
-import { beforeVitestFunctions, ownVitestFunctions, vitestTestOf } from './runners/in-vitest.js';
-import { stopAfterCalls } from './runners/running-test.js';
 import type { Remote } from './shared-lease.js';
-import { afterHooksOf, internals, workerState } from './vitest-internals.js';
+import { afterHooksOf, currentTask, internals } from './vitest-internals.js';
 
 ownVitestFunctions(internals.Runner, internals.functionOf);
 watchScopedFixtures(vitest.test);
@@ -19,7 +19,7 @@ type Started = Promise<Deployment | null>;
 
 /** Calls `start` and arranges the stop. The owner is determined first, because other tests begin and end meanwhile. */
 export async function startOwned<Handle extends Deployment>(start: () => Promise<Handle>): Promise<Handle> {
-  const file = workerState()?.current?.file;
+  const file = currentTask()?.file;
   if (file?.result?.startTime === undefined) {
     // Vitest is still collecting the tests.
     const handle = await start();

@@ -23,6 +23,7 @@ import {
   startSentinel as startUnmanagedSentinel,
   startServer as startUnmanagedServer,
 } from '../index.js';
+import type { TestHooks } from '../session/test-hooks.js';
 import { exploreTimeoutMs } from './explore-timeout.js';
 import { PROVIDED } from './global-setup.js';
 import { type ClusterMatchers, clusterMatchers } from './matchers.js';
@@ -33,7 +34,6 @@ import {
   useSharedServer as useSharedServerWith,
 } from './shared-cluster.js';
 import type { Remote } from './shared-lease.js';
-import type { TestHooks } from './test-hooks.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
 import {
   type UseSentinelOptions,

@@ -2,7 +2,8 @@
  * Loads CommonJS files into a test runner's sandbox (Jest, vitest's vmThreads) without the runner's require(), which mocks
  * modules, forgets them, and fails between tests and after the environment is torn down. The code still sees the globals of
  * the sandbox, so fake timers work and its arrays and errors are those that assertions expect. Only our own files and our
- * dependencies load this way. A package of the user, such as testcontainers, is left to Node.js.
+ * dependencies load this way. A package of the user, such as testcontainers, is left to Node.js, and so are those of our
+ * files that outlive the sandbox.
  */
 import { runInThisContext } from 'node:vm';
 
@@ -56,8 +57,10 @@ export class SandboxLoader {
     const require = (id: string): unknown => {
       const builtin = this.#builtin(id);
       if (builtin !== undefined) return builtin;
-      if (/^\..*\.cjs$/.test(id)) return this.#loadFile(join(folder, id));
+      const isPerThread = id.startsWith('../thread/');
+      if (/^\..*\.cjs$/.test(id) && !isPerThread) return this.#loadFile(join(folder, id));
       const requireOutside = this.#builtin('node:module').createRequire(filename);
+      if (isPerThread) return requireOutside(id);
       if (id.startsWith('.') || DEPENDENCIES.test(id)) return this.#loadFile(requireOutside.resolve(id));
       shareContainerSettings();
       return requireOutside(id);

@@ -29,9 +29,11 @@ const core = {
 /** The synchronous folders, which have no IO, real time or randomness. */
 export const CORE = Object.keys(core);
 
-const belowKit = ['base', 'fixtures', 'loading', ...CORE, 'io', 'api'];
+const belowKit = ['base', 'fixtures', 'loading', ...CORE, 'io', 'runtime', 'api', 'runners'];
 /** Each of these may import those before it. */
 const kit = [
+  'routing',
+  'guard',
   'backends',
   'testkit',
   'virtual-time',
@@ -50,22 +52,26 @@ const ALLOWED: Record<string, readonly string[]> = {
   fixtures: ['base'],
   loading: ['base'],
   ...core,
-  io: ['base', 'fixtures', ...CORE],
+  // These two share the real timers of natives.ts, and the state of runtime/thread.ts.
+  io: ['base', 'fixtures', ...CORE, 'runtime'],
+  runtime: ['base', 'io'],
   'redis-server': ['base', 'fixtures', ...CORE, 'io'],
   // From node/ it takes only the type of the events that nodes report, and from modules/ their names.
-  api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node'],
+  api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node', 'runtime'],
+  runners: ['base', 'runtime', 'api'],
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
   // From the last two it takes only types: see forbiddenImports().
   remote: ['base', 'fixtures', 'releases', 'io', 'api', 'testkit', 'topologies'],
   index: library,
-  hooks: ['base', 'api', 'index', 'setup'],
-  setup: [...library, 'index', 'hooks'],
+  session: [...library, 'index'],
+  setup: [...library, 'index', 'session'],
+  hooks: ['base', 'api', 'runners', 'index', 'session', 'setup'],
   cli: [...library, 'redis-server'],
   'web-ui': library,
 };
 
 function layerOf(path: string): string {
-  return path.replace(/^src\/(?:server\/|kit\/|hooks\/(?=setup\/))?/, '').replace(/[/.].*/, '');
+  return path.replace(/^src\/(?:server\/|kit\/)?/, '').replace(/[/.].*/, '');
 }
 
 /** The shared parts and the topologies see only the interface of a backend. */

@@ -1,6 +1,6 @@
 /** A first test that the runner gives up on, with a call of the handle pending. */
 
-import { RunningTest } from '../../src/hooks/runners/running-test.js';
+import { RunningTest } from '../../src/runners/running-test.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { runSteps, STEPS } from './kept-clients.js';
 

@@ -4,12 +4,12 @@ import net from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { RunningTest } from '../../src/hooks/runners/running-test.js';
-import { Installation } from '../../src/hooks/setup/installation.js';
-import type { SetupOptions } from '../../src/hooks/setup/options.js';
 import { currentDeployment } from '../../src/index.js';
+import { RunningTest } from '../../src/runners/running-test.js';
+import { Installation } from '../../src/setup/installation.js';
+import type { SetupOptions } from '../../src/setup/options.js';
 import { SLOW } from '../support/slow.js';
-import { server } from '../virtual-time/helpers.js';
+import { listening, server } from '../virtual-time/helpers.js';
 
 function closed<Client extends { disconnect(): void }>(redis: Client): Client {
   onTestFinished(() => redis.disconnect());
@@ -23,7 +23,8 @@ const errorAt = async (port: number, host: string) => (await once(net.connect(po
 for (const virtualTime of [true, false])
   describe(`the setup entry with virtualTime: ${virtualTime}`, () => {
     async function install(options: SetupOptions = {}): Promise<Installation> {
-      const installation = await Installation.start({ ...options, virtualTime });
+      const installation = new Installation({ ...options, virtualTime });
+      await installation.start();
       onTestFinished(async () => {
         vi.unstubAllEnvs();
         await installation.close();
@@ -57,6 +58,20 @@ for (const virtualTime of [true, false])
       const own = await server();
       vi.stubEnv('REDIS_URL', own.url);
       expect(await portAt(own.url)).toBe(own.port);
+    });
+
+    it('leaves the other ports of a redirected host to the real world', async () => {
+      await install({ addresses: ['both.test:7000'] });
+      const port = await listening(net.createServer((socket) => socket.end('real')));
+      const { address } = await dns.promises.lookup('both.test');
+      expect(await portAt(`redis://${address}:7000`)).toBe(currentDeployment('server').port);
+      const asked: string[] = [];
+      const lookup: net.LookupFunction = (name, options, done) => {
+        asked.push(name);
+        dns.lookup('127.0.0.1', options, done);
+      };
+      expect(String(await once(net.connect({ host: address, port, lookup }), 'data'))).toBe('real');
+      expect(asked).toEqual(['both.test']);
     });
 
     it('gives independent servers and replicas their addresses', async () => {

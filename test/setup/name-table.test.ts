@@ -4,11 +4,11 @@ import net from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Server } from '../../src/index.js';
-import { client, listening, server, sleep } from '../virtual-time/helpers.js';
+import { client, server, sleep } from '../virtual-time/helpers.js';
 
 function named(handle: Server, name: string): string {
   const { nameTable } = handle.parts;
-  const address = nameTable.newAddress();
+  const address = '127.77.0.1';
   nameTable.setRecord(name, () => ({ address }));
   nameTable.setRoute(address, (port) =>
     port === 7000 ? handle.primary : port === 7001 ? 'swallowed' : 'refused',
@@ -63,27 +63,6 @@ describe('the name table inside inVirtualTime()', () => {
       const redis = new Redis({ host: 'cache.test', port: 7000, tls: { ca: handle.tls?.ca } });
       onTestFinished(() => redis.disconnect());
       expect((await once(redis, 'error'))[0]).toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
-    });
-  });
-
-  it('leaves the other ports of a redirected host to the real world', async () => {
-    const handle = await server();
-    const port = await listening(net.createServer((socket) => socket.end('real')));
-    handle.parts.nameTable.redirects = {
-      routeOf: (_host, wanted) => (wanted === 7000 ? handle.primary : undefined),
-      hasName: (name) => name === 'both.test',
-      tlsAt: () => undefined,
-    };
-    await handle.inVirtualTime(async () => {
-      const { address } = await dns.promises.lookup('both.test');
-      expect(await client({ host: address, port: 7000 }).ping()).toBe('PONG');
-      const asked: string[] = [];
-      const lookup: net.LookupFunction = (name, options, done) => {
-        asked.push(name);
-        dns.lookup('127.0.0.1', options, done);
-      };
-      expect(String(await once(net.connect({ host: address, port, lookup }), 'data'))).toBe('real');
-      expect(asked).toEqual(['both.test']);
     });
   });
 });

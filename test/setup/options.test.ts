@@ -2,9 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { addressesIn, withAddressesReplaced } from '../../src/hooks/setup/environment.js';
-import { readOptions } from '../../src/hooks/setup/options.js';
 import { currentDeployment } from '../../src/index.js';
+import { readOptions } from '../../src/setup/options.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -22,7 +21,7 @@ describe('the options of the setup entry', () => {
   it('takes each field from the code, else the variable, else package.json', () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"roundTrip":2,"maxHold":2,"cluster":{}}');
     const folder = workspace({ timeouts: 'both', roundTrip: 1, servers: 3 });
-    expect(readOptions({ maxHold: 3, roundTrip: undefined }, folder)).toEqual({
+    expect(readOptions({ maxHold: 3, roundTrip: undefined }, [folder])).toEqual({
       timeouts: 'both',
       roundTrip: 2,
       maxHold: 3,
@@ -43,51 +42,19 @@ describe('the options of the setup entry', () => {
     ],
     [null, /package\.json/],
   ])('refuses %j, and names its source', (options, message) => {
-    expect(() => readOptions({}, workspace(options))).toThrow(
+    expect(() => readOptions({}, [workspace(options)])).toThrow(
       expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringMatching(message) }),
     );
   });
 
   it('does not quote a variable that is not JSON', () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{requirepass: secret}');
-    expect(() => readOptions({}, workspace({}))).toThrow(
+    expect(() => readOptions({}, [workspace({})])).toThrow(
       /^(?!.*secret)REDIS_TEST_CLUSTER_SETUP: is not valid JSON/,
     );
   });
 
   it('says how to get a deployment when the entry is not running', () => {
     expect(currentDeployment).toThrow(expect.objectContaining({ code: 'NOT_STARTED' }));
-  });
-});
-
-describe('addresses in the environment', () => {
-  const variables = {
-    NODES: 'redis://a:7000,valkeys://me:p%40ss@B.test/3',
-    JSON: '{"url":"redis://[::1]:7001"}',
-    CACHE_REDIS_PORT: '6380',
-    REDIS_SENTINEL_PORT: '26380',
-    REDIS_PORT: 'tcp://10.0.0.1:6379',
-    DATABASE: 'postgres://a:5432',
-  };
-
-  it('finds URLs and pairs of host and port', () => {
-    expect(addressesIn(variables)).toEqual([
-      { host: 'a', port: 7000, login: null },
-      { host: 'b.test', port: 6379, login: { username: 'me', password: 'p@ss' } },
-      { host: 'localhost', port: 7001, login: null },
-      { host: 'localhost', port: 6380, login: null },
-    ]);
-  });
-
-  it('replaces them for a child, and keeps credentials and databases', () => {
-    expect(
-      withAddressesReplaced(variables, ({ port }) => ({ host: '::1', port: port + 1, isSecure: false })),
-    ).toEqual({
-      ...variables,
-      NODES: 'redis://[::1]:7001,valkey://me:p%40ss@[::1]:6380/3',
-      JSON: '{"url":"redis://[::1]:7002"}',
-      CACHE_REDIS_HOST: '::1',
-      CACHE_REDIS_PORT: '6381',
-    });
   });
 });

@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RunningTest } from '../../src/hooks/runners/running-test.js';
 import { connectServer, type Server, shareCluster, startServer } from '../../src/index.js';
+import { RunningTest } from '../../src/runners/running-test.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { failure, openSocket, START_TIME, startStill } from './testkit.js';
 

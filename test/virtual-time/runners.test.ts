@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { CallSites } from '../../src/kit/virtual-time/call-sites.js';
-import { type RunnerTimer, runnerTimerOf } from '../../src/kit/virtual-time/runners.js';
+import type { RunnerTimer } from '../../src/runners/adapter.js';
+import { runnerTimerOf } from '../../src/runners/runners.js';
+import type { CallSites } from '../../src/runtime/call-sites.js';
 
 const CHUNKS = '/app/node_modules/vitest/dist/chunks';
 const PROMISE = 'Promise@';

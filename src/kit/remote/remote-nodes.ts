@@ -18,7 +18,7 @@ import { tracedAsync } from '../../base/call-site.js';
 import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
-import { startRealTimer } from '../../server/io/natives.js';
+import { portsOfHandles, startRealTimer } from '../../server/io/natives.js';
 import { DEFAULT_VERSION } from '../../server/releases/releases.js';
 import { ControlConnection } from './control-connection.js';
 import type { Call } from './forward.js';
@@ -93,6 +93,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       members.splice(0, members.length, ...nodes.map((state) => this.#updated(state)));
       const sentinels = group?.sentinels.map((state) => this.#updated(state)) ?? [];
       withSentinels.splice(0, withSentinels.length, ...members, ...sentinels);
+      for (const { port } of [...withSentinels, ...(server ? [server] : [])]) portsOfHandles.add(port);
     });
   }
 

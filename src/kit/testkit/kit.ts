@@ -8,6 +8,8 @@ import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { startRealTimer } from '../../server/io/natives.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
 import type { Instance } from '../backends/backend.js';
+import { NameTable } from '../routing/name-table.js';
+import type { Rule } from '../routing/rule.js';
 import { Clients } from './clients/clients.js';
 import { Pushes } from './clients/pushes.js';
 import { Core, type Foundation } from './core.js';
@@ -17,7 +19,6 @@ import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
 import { describeBlocked } from './lifecycle/waiting-report.js';
 import { Hostnames } from './names/hostnames.js';
-import { NameTable } from './names/name-table.js';
 import { Addresses } from './nodes/addresses.js';
 import { TestNode } from './nodes/test-node.js';
 import { whatIsInProgress } from './time/in-progress.js';
@@ -35,6 +36,8 @@ export class Kit<Formed extends Topology = Topology> extends Core {
   readonly pushes: Pushes = new Pushes(this);
   readonly addresses: Addresses = new Addresses(this);
   readonly nameTable: NameTable = new NameTable();
+  /** Where the connections of its clients go, in the order in which the router asks. */
+  readonly rules: Rule[] = [this.nameTable];
   readonly hostnames: Hostnames = new Hostnames(this);
   readonly life: Lifecycle = new Lifecycle(this);
   readonly topology: Formed;

@@ -1,34 +1,42 @@
 /** The user's code in virtual time: its clock, timers, connections and real work. It can outlive a scope and enter the next one. */
-import { syncBuiltinESMExports } from 'node:module';
 import type { Socket } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
+import { patchClocks } from '../../runtime/clocks/clocks.js';
+import { patchHiddenWork } from '../../runtime/hidden-work.js';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { Patches } from '../../runtime/patches.js';
+import { patchRandomness } from '../../runtime/randomness.js';
 import { nextTurn } from '../../server/io/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
-import type { NameTable } from '../testkit/names/name-table.js';
+import { reaches } from '../routing/hosts.js';
+import type { Rule } from '../routing/rule.js';
 import { ApplicationClock } from './application-clock.js';
-import { patchClocks } from './clocks.js';
 import { Connections, type Destination } from './connections.js';
-import { type ApplicationParts, active, enterCallback, inside, trackAsyncResources } from './context.js';
-import { patchRandomness, patchWebAssembly, patchWebCrypto } from './globals.js';
-import { patchNames } from './named-sockets.js';
-import { wireStateOf } from './node-internals.js';
+import {
+  type ApplicationParts,
+  active,
+  current,
+  enterCallback,
+  inside,
+  trackAsyncResources,
+} from './context.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
-import { Patches } from './patches.js';
+import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
 import { RealWork } from './real-work.js';
 import { SeededRandomness } from './seeded-randomness.js';
-import { leadsTo, patchSockets } from './sockets.js';
+import { patchSockets } from './sockets.js';
 import { patchThreads, patchVitest } from './threads.js';
 import { Timers } from './timers.js';
 import { Transit } from './transit.js';
 
 /** The scope that an application is in. */
-export interface Host {
+export interface ScopePort {
   readonly clock: VirtualClock;
   readonly seed: number;
   /** The nodes' start time, if the monotonic clocks must show the same values in every run. */
   readonly fixedStartMs: number | null;
-  readonly nameTables: readonly NameTable[];
+  readonly rules: readonly Rule[];
   destinationAt(port: number): Destination | null;
   /** The socket is a node's end of a connection. */
   belongsToNodes(socket: Socket): boolean;
@@ -45,10 +53,7 @@ const lastingPatches = new Patches();
 const present = new Set<Application>();
 
 export class Application implements ApplicationParts {
-  /** Connections to the nodes belong to it wherever they are opened, also by a client that was created outside. */
-  readonly adoptsConnections: boolean;
-  /** It is that of a whole file. */
-  readonly isAmbient: boolean;
+  readonly policy: Policy;
   /** Grows with each setImmediate() and each new timer. */
   activity = 0;
   isActive = false;
@@ -62,16 +67,15 @@ export class Application implements ApplicationParts {
     () => this.#exchangeWithoutScope(),
     new Transit(this.clock),
   );
-  #host: Host | null = null;
+  #host: ScopePort | null = null;
   /** Also between scopes, while it lingers. */
-  #lastHost: Host | null = null;
+  #lastHost: ScopePort | null = null;
   #lingers = false;
   #keepers = 0;
   #isExchanging = false;
 
-  constructor({ adoptsConnections = false, isAmbient = false } = {}) {
-    this.adoptsConnections = adoptsConnections;
-    this.isAmbient = isAmbient;
+  constructor(policy: keyof typeof POLICIES = 'call') {
+    this.policy = POLICIES[policy];
   }
 
   /**
@@ -100,7 +104,7 @@ export class Application implements ApplicationParts {
     };
   }
 
-  enter(host: Host): void {
+  enter(host: ScopePort): void {
     if (this.#host !== null)
       throw new RedisTestClusterError(
         'IN_USE',
@@ -112,9 +116,9 @@ export class Application implements ApplicationParts {
     this.clock.attach(host.clock, this.isActive, host.fixedStartMs);
     this.timers.longestMs = 0;
     if (this.isActive) return;
-    if (present.size === 0) installLasting();
+    if (present.size === 0) lastingPatches.apply(installLasting);
     present.add(this);
-    if (active.size === 0) install();
+    if (active.size === 0) patches.apply(install);
     active.add(this);
     this.isActive = true;
     this.timers.readopt();
@@ -129,8 +133,8 @@ export class Application implements ApplicationParts {
     this.#exchangeWithoutScope();
   }
 
-  get nameTables(): readonly NameTable[] {
-    return this.#lastHost?.nameTables ?? [];
+  get rules(): readonly Rule[] {
+    return this.#lastHost?.rules ?? [];
   }
 
   destinationAt(port: number | undefined): Destination | null {
@@ -144,8 +148,8 @@ export class Application implements ApplicationParts {
   onRealWrite(socket: Socket): void {
     if (wireStateOf(socket) === null || this.belongsToNodes(socket)) return;
     // A whole file has no call to refuse. The nodes are then a peer outside, and time passes at real speed.
-    if (this.adoptsConnections || this.isAmbient || !this.#leadsToNode(socket)) {
-      if (!this.isAmbient) noteClient(socket, this);
+    if (!this.policy.refusesEarlierClients || !this.#leadsToNode(socket)) {
+      if (!this.policy.ownsThread) noteClient(socket, this);
       this.sockets.onWrite(socket);
       return;
     }
@@ -169,7 +173,7 @@ export class Application implements ApplicationParts {
 
   #leadsToNode({ remoteAddress = '', remotePort }: Socket): boolean {
     const destination = this.destinationAt(remotePort);
-    return destination !== null && leadsTo(remoteAddress, destination);
+    return destination !== null && reaches(remoteAddress, destination.host);
   }
 
   #deactivate(): void {
@@ -204,21 +208,16 @@ export class Application implements ApplicationParts {
 }
 
 function installLasting(): void {
-  lastingPatches.onUndo(syncBuiltinESMExports);
   trackAsyncResources(lastingPatches);
   patchSockets(lastingPatches);
   patchOutsidePeers(lastingPatches, active);
-  patchNames(lastingPatches);
 }
 
 function install(): void {
-  patches.onUndo(syncBuiltinESMExports);
-  patchClocks(patches);
-  patchRandomness(patches);
-  patchWebAssembly(patches);
-  patchWebCrypto(patches);
+  patchClocks(patches, () => current()?.clock);
+  patchRandomness(patches, current);
+  patchHiddenWork(patches, () => current()?.work);
   patchServers(patches);
   patchThreads(patches);
   patchVitest(patches);
-  syncBuiltinESMExports();
 }

@@ -3,9 +3,6 @@
  * Bytes move only in exchange(), so their order does not depend on the operating system.
  */
 import { isIPv6, Socket } from 'node:net';
-import { constants } from 'node:os';
-import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
-import type { NodePorts } from '../../server/io/node-ports.js';
 import {
   driveSocket,
   type Endpoint,
@@ -15,7 +12,10 @@ import {
   type SocketDriver,
   wasUnreferenced,
   withAddressesOf,
-} from './node-internals.js';
+} from '../../runtime/internals/sockets.js';
+import { connectError, systemError } from '../../runtime/net/system-errors.js';
+import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
+import type { NodePorts } from '../../server/io/node-ports.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 
@@ -36,7 +36,7 @@ export interface Destination {
   nextClientPort(): number;
 }
 
-interface Owner {
+interface Scheduler {
   /** Runs a callback in a later turn, inside the application. */
   later(context: SavedContext, run: () => void): void;
   /** The end has something to receive. */
@@ -51,7 +51,7 @@ export class Connections {
   readonly #ready = new Map<End, number>();
   readonly #open = new Set<Socket>();
   #nextId = 0;
-  readonly #owner: Owner = {
+  readonly #scheduler: Scheduler = {
     later: (context, run) => context.runInAsyncScope(() => this.#inside(() => nextTurn(run))),
     onReady: (end) => {
       if (!this.#ready.has(end)) this.#ready.set(end, this.transit.nowUs);
@@ -82,11 +82,11 @@ export class Connections {
 
   /** Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn. */
   connect(socket: Socket, destination: Destination): void {
-    const client = new End(socket, this.#nextId++, this.#owner);
+    const client = new End(socket, this.#nextId++, this.#scheduler);
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
     client.beforeData = () => this.#shakeHands(client, destination);
-    this.#owner.onReady(client);
+    this.#scheduler.onReady(client);
   }
 
   /**
@@ -112,11 +112,11 @@ export class Connections {
       isOver = true;
       const complete = (): void => {
         if (outcome === 'reached') this.#accept(client, destination);
-        else client.socket.destroy(connectError('ETIMEDOUT', destination));
+        else client.socket.destroy(connectError('ETIMEDOUT', destination.host, destination.port));
       };
       if (hasWaited) {
         client.beforeData = complete;
-        this.#owner.onReady(client);
+        this.#scheduler.onReady(client);
       } else complete();
     });
     hasWaited = true;
@@ -127,14 +127,14 @@ export class Connections {
     const { host, port } = destination;
     const ports = destination.ports();
     if (ports === null) {
-      client.socket.destroy(connectError('ECONNREFUSED', destination));
+      client.socket.destroy(connectError('ECONNREFUSED', host, port));
       return;
     }
     const family = isIPv6(host) ? 'IPv6' : 'IPv4';
     const remote: Endpoint = { address: host, port, family };
     const local: Endpoint = { address: host, port: destination.nextClientPort(), family };
     const socket = new Socket({ allowHalfOpen: true });
-    const server = new End(socket, this.#nextId++, this.#owner);
+    const server = new End(socket, this.#nextId++, this.#scheduler);
     server.join(client);
     markConnected(socket, remote, local);
     this.#open.add(socket.once('close', () => this.#open.delete(socket)));
@@ -156,7 +156,7 @@ class End implements SocketDriver {
   bytesWritten = 0;
   /** Completes the connection. */
   beforeData: (() => void) | null = null;
-  readonly #owner: Owner;
+  readonly #scheduler: Scheduler;
   readonly #context = new SavedContext();
   #peer: End | null = null;
   /** What was written, or ended, before the connection was complete. */
@@ -171,10 +171,10 @@ class End implements SocketDriver {
   #onDrained: (() => void) | null = null;
   #releaseProcess: (() => void) | null = null;
 
-  constructor(socket: Socket, id: number, owner: Owner) {
+  constructor(socket: Socket, id: number, scheduler: Scheduler) {
     this.socket = socket;
     this.id = id;
-    this.#owner = owner;
+    this.#scheduler = scheduler;
     driveSocket(socket, this);
   }
 
@@ -201,7 +201,7 @@ class End implements SocketDriver {
   read(): void {
     if (this.#isReading) return;
     this.#isReading = true;
-    if (this.#queuedBytes > 0 || this.#ending !== null) this.#owner.onReady(this);
+    if (this.#queuedBytes > 0 || this.#ending !== null) this.#scheduler.onReady(this);
   }
 
   write(bytes: Buffer, done: () => void): void {
@@ -216,7 +216,7 @@ class End implements SocketDriver {
     } else {
       peer.#chunks.push(bytes);
       peer.#queuedBytes += bytes.length;
-      if (peer.#isReading) this.#owner.onReady(peer);
+      if (peer.#isReading) this.#scheduler.onReady(peer);
     }
     if (peer.#queuedBytes > BUFFER_BYTES) peer.#onDrained = done;
     else done();
@@ -233,13 +233,13 @@ class End implements SocketDriver {
     this.holdProcess(false);
     if (this.#peer !== null) this.#peer.#onEnding(isReset || this.#queuedBytes > 0 ? 'reset' : 'end');
     this.#take();
-    this.#owner.later(this.#context, done);
+    this.#scheduler.later(this.#context, done);
   }
 
   deliver(): void {
     const { beforeData, socket } = this;
     const later = (run: () => void): void =>
-      this.#owner.later(this.#context, () => {
+      this.#scheduler.later(this.#context, () => {
         if (!this.#isClosed) run();
       });
     this.beforeData = null;
@@ -267,7 +267,7 @@ class End implements SocketDriver {
     this.#chunks = [];
     this.#queuedBytes = 0;
     this.#onDrained = null;
-    if (onDrained !== null && this.#peer !== null) this.#owner.later(this.#peer.#context, onDrained);
+    if (onDrained !== null && this.#peer !== null) this.#scheduler.later(this.#peer.#context, onDrained);
     return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
   }
 
@@ -276,18 +276,6 @@ class End implements SocketDriver {
     this.#hasEnded = true;
     // A write that crosses the peer's close is answered by a reset, but the reader sees the close first.
     this.#ending ??= ending;
-    this.#owner.onReady(this);
+    this.#scheduler.onReady(this);
   }
-}
-
-function connectError(code: 'ECONNREFUSED' | 'ETIMEDOUT', { host, port }: Destination): Error {
-  return Object.assign(systemError('connect', code, ` ${host}:${port}`), { address: host, port });
-}
-
-function systemError(syscall: string, code: 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT', detail = ''): Error {
-  return Object.assign(new Error(`${syscall} ${code}${detail}`), {
-    errno: -constants.errno[code],
-    code,
-    syscall,
-  });
 }

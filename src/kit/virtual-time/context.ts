@@ -1,12 +1,13 @@
 /** Tells whether the running code is inside virtual time. Its hooks are enabled only while some application is active or lingers. */
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
+import { socketOfHttp2Request } from '../../runtime/internals/http.js';
+import type { Patches } from '../../runtime/patches.js';
 import { setVirtualTimeExit } from '../../server/io/natives.js';
-import type { NameTable } from '../testkit/names/name-table.js';
+import type { Rule } from '../routing/rule.js';
 import type { ApplicationClock } from './application-clock.js';
 import type { Connections, Destination } from './connections.js';
-import { socketOfHttp2Request } from './node-internals.js';
-import type { Patches } from './patches.js';
+import type { Policy } from './policy.js';
 import type { RealSockets } from './real-sockets.js';
 import type { RealWork } from './real-work.js';
 import { SavedContext } from './saved-context.js';
@@ -16,8 +17,7 @@ import type { Timers } from './timers.js';
 /** What the hooks and the replaced functions need from an Application. */
 export interface ApplicationParts {
   readonly isActive: boolean;
-  readonly adoptsConnections: boolean;
-  readonly isAmbient: boolean;
+  readonly policy: Policy;
   readonly isLingering: boolean;
   activity: number;
   readonly clock: ApplicationClock;
@@ -26,7 +26,7 @@ export interface ApplicationParts {
   readonly work: RealWork;
   readonly sockets: RealSockets;
   readonly connections: Connections;
-  readonly nameTables: readonly NameTable[];
+  readonly rules: readonly Rule[];
   destinationAt(port: number | undefined): Destination | null;
   onRealWrite(socket: Socket): void;
   onRealRead(socket: Socket): void;
@@ -65,7 +65,9 @@ export function enterCallback(application: ApplicationParts): void {
 /** Runs work that has a clock of its own outside the scope of a whole file, whose clock runs at real speed meanwhile. */
 export function leaveFileScope<Result>(run: () => Promise<Result>): Promise<Result> {
   const file = current();
-  return file?.isAmbient === true ? file.work.waitForOtherClock(outside(run), 'another clock') : run();
+  return file?.policy.ownsThread === true
+    ? file.work.waitForOtherClock(outside(run), 'another clock')
+    : run();
 }
 
 export function inside<Result>(application: ApplicationParts, run: () => Result): Result {
@@ -109,7 +111,7 @@ export function trackAsyncResources(patches: Patches): void {
   const hook = createHook(callbacks).enable();
   setVirtualTimeExit(outside);
   // node-redis starts its command timeouts in the async context of its import. They belong to whoever sent the command.
-  patches.wrap(AsyncResource.prototype, 'runInAsyncScope', (real, self, args) => {
+  patches.intercept('async_hooks.AsyncResource.prototype.runInAsyncScope', (real, self, args) => {
     const before = caller;
     caller = self instanceof SavedContext ? undefined : (current() ?? caller);
     try {

@@ -2,6 +2,7 @@
  * Moves the clock when everything inside is waiting. Each round lets the application run until it is quiet, then does the first
  * of these that applies: wait for real work, deliver bytes and fire timers, end a wait of the test, move the clock.
  */
+import { debug } from '../../runtime/debug.js';
 import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
 import type { Application } from './application.js';
 import { inside } from './context.js';
@@ -52,6 +53,8 @@ export interface DriverHost {
   readonly msToTimeout: number | null;
   /** The clock must not jump, whatever the application does. */
   readonly wantsRealSpeed: boolean;
+  /** While it wants that: what completes "because of". */
+  readonly whyRealSpeed: string;
   /** Called when all is quiet, before the clock moves. @returns true if it has ended an action. */
   check(): boolean;
   onAdvanced(durationMs: number): void;
@@ -70,6 +73,8 @@ export class Driver {
   #stuckSinceMs: number | null = null;
   #flow: { readonly realMs: number; readonly steadyMs: number } | null = null;
   #probeMs = FIRST_PROBE_MS;
+  /** The latest line for NODE_DEBUG, which is not repeated in every round. */
+  #explanation = '';
 
   constructor(nodes: NodeClocks, application: Application, host: DriverHost) {
     this.#nodes = nodes;
@@ -140,6 +145,7 @@ export class Driver {
     if (wantsRealSpeed) this.#heldSinceMs = null;
     if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
     else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : (holding[0]?.what ?? peers[0]));
+    if (debug.enabled) this.#explain(isHeld, work[0] && (holding[0] ?? work[0]).what, peers[0]);
     if (isHeld && holding.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
 
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
@@ -154,6 +160,14 @@ export class Driver {
     this.#rounds = 0;
     if (this.#nodes.endDueWaits() || this.#host.check()) return 'acted';
     return isHeld ? 'sleep' : this.#jump();
+  }
+
+  #explain(isHeld: boolean, work: string | undefined, peer: string | undefined): void {
+    const cause = this.#host.wantsRealSpeed ? this.#host.whyRealSpeed : (work ?? peer);
+    const explanation =
+      cause === undefined ? '' : `${isHeld ? 'stands still' : 'runs at real speed'}, because of ${cause}`;
+    if (explanation !== this.#explanation && explanation !== '') debug('the clock %s', explanation);
+    this.#explanation = explanation;
   }
 
   /** Bytes take no time where the clock must not move: at real speed, and at the end of a wait, which they must not overshoot. */
@@ -212,6 +226,8 @@ export class Driver {
   #jump(): 'acted' | 'sleep' {
     let durationMs = this.#allowedMs();
     if (durationMs === 0) return 'sleep';
+    const startMs = this.#nodes.steadyMs;
+    const goal = debug.enabled && this.#flow === null ? this.#describeGoal() : null;
     if (this.#flow === null && this.#msToNextWakeUp() === Number.POSITIVE_INFINITY) {
       if (this.#nodes.hasNothingAhead()) return this.#onStuck();
       durationMs = Math.min(durationMs, this.#probeMs);
@@ -219,7 +235,15 @@ export class Driver {
     } else {
       this.#advance(durationMs);
     }
+    if (goal !== null)
+      debug('the clock jumped %d ms, because all code was waiting: %s', this.#nodes.steadyMs - startMs, goal);
     return 'acted';
+  }
+
+  #describeGoal(): string {
+    const ms = this.#msToNextWakeUp();
+    if (ms === Number.POSITIVE_INFINITY) return 'no timer is pending, so only the nodes can go on';
+    return `${ms === this.#nodes.msToNextWait ? 'a wait of the handle ends' : 'the next timer is due'} in ${ms} ms`;
   }
 
   #onStuck(): 'sleep' {

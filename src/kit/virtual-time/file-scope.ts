@@ -2,13 +2,14 @@
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import type { RunnerTimer } from '../../runners/adapter.js';
+import { assertCalledByRunner } from '../../runners/runners.js';
+import { RunningTimeout } from '../../runtime/internals/timers.js';
 import { nextTurn, realMonotonicMs } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
-import { RunningTimeout } from './node-internals.js';
-import { assertCalledByRunner, type RunnerTimer } from './runners.js';
-import { type Background, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
+import { type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
 
 /** Long enough for two timestamps around a command to differ, which suites assume. */
@@ -34,8 +35,8 @@ interface Deadline {
   readonly dueAtMs: number;
 }
 
-export class FileScope implements Background {
-  readonly application = new Application({ isAmbient: true });
+export class FileScope implements FileClockPolicy {
+  readonly application = new Application('file');
   readonly #kit: Kit;
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
@@ -166,6 +167,13 @@ export class FileScope implements Background {
 
   get wantsRealSpeed(): boolean {
     return !this.#areTestsRunning || ambients.at(-1) !== this.application || this.#budgetLeftMs <= 0;
+  }
+
+  get whyRealSpeed(): string {
+    if (!this.#areTestsRunning) return 'code that runs before the first hook or after the last';
+    return this.#budgetLeftMs <= 0
+      ? 'a test that has used up the option timeout'
+      : 'a suite with a clock of its own';
   }
 
   get msToLimit(): number {

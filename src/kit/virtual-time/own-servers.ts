@@ -1,10 +1,11 @@
 /** An HTTP server of this thread handles the requests of code inside virtual time inside, wherever it began to listen. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { EventEmitter } from 'node:events';
-import { Server, Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { socketOfRequest } from '../../runtime/internals/http.js';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import type { Patches } from '../../runtime/patches.js';
 import { type ApplicationParts, current, inside } from './context.js';
-import { socketOfRequest, wireStateOf } from './node-internals.js';
-import type { Patches } from './patches.js';
 
 /** The events of HTTP/1 and HTTP/2 servers whose first argument is a request. */
 const REQUESTS = new Set<unknown>([
@@ -32,10 +33,11 @@ export function isHandlerOfOutsideServer(): boolean {
 }
 
 export function patchServers(patches: Patches): void {
-  patches.wrap(Server.prototype, 'emit', (real, self, args) => {
+  patches.intercept('net.Server.prototype.emit', (real, self, args) => {
     const socket = REQUESTS.has(args[0]) ? socketOfRequest(args[1]) : null;
     const application = socket === null ? undefined : (applicationBehind(socket) ?? current());
-    if (socket === null || application === undefined || application.isAmbient) return real.apply(self, args);
+    if (socket === null || application === undefined || application.policy.ownsThread)
+      return real.apply(self, args);
     const isOutside = current() !== application || isHandlerOfOutsideServer();
     if (isOutside) application.sockets.add(socket, true);
     const enter = (run: () => unknown): unknown =>
@@ -45,9 +47,9 @@ export function patchServers(patches: Patches): void {
     return enter(() => real.apply(self, args));
   });
   // From Node.js 26 on, fetch() destroys a pooled socket that seems too old, and connects again when that has closed.
-  patches.wrap(Socket.prototype, 'destroy', (real, self, args) => {
+  patches.intercept('net.Socket.prototype.destroy', (real, self, args) => {
     const [socket, application] = [self as Socket, current()];
-    const isReal = application?.isAmbient === false && wireStateOf(socket) !== null;
+    const isReal = application?.policy.ownsThread === false && wireStateOf(socket) !== null;
     if (isReal && !application.belongsToNodes(socket)) emitInside(socket, application);
     return real.apply(socket, args);
   });

@@ -1,10 +1,10 @@
 /** The sockets of the operating system that code inside virtual time uses: to its own servers, and to peers outside. */
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
+import { type WireState, wireStateOf } from '../../runtime/internals/sockets.js';
+import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
+import type { Patches } from '../../runtime/patches.js';
 import { Databases, type DatabaseUser } from './databases/databases.js';
-import { patchTlsUpgrades } from './databases/socket-tap.js';
-import { SOCKET_WRITE, type WireState, wireStateOf } from './node-internals.js';
-import type { Patches } from './patches.js';
 import type { Work } from './real-work.js';
 
 interface Tracked {
@@ -36,7 +36,7 @@ export function patchOutsidePeers(
   active: Iterable<{ readonly sockets: RealSockets }>,
 ): void {
   patchTlsUpgrades(patches);
-  patches.wrap(Socket.prototype, SOCKET_WRITE, (real, self, args) => {
+  patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
     for (const { sockets } of active) sockets.onWriteAnywhere(self as Socket);
     return real.apply(self, args);
   });

@@ -1,16 +1,16 @@
 /** What the operating system or another thread is doing for code inside virtual time. The clock must not jump over it. */
 import { createHook } from 'node:async_hooks';
-import { realMonotonicMs } from '../../server/io/natives.js';
+import { isVitestImporting } from '../../runners/vitest-worker.js';
 import {
   collectGarbage,
   isAsyncCryptoJob,
   isCompressing,
   isFileStreamRead,
   isPipeOpen,
-  isVitestImporting,
   isZlibOpen,
   keepsProcessAlive,
-} from './node-internals.js';
+} from '../../runtime/internals/handles.js';
+import { realMonotonicMs } from '../../server/io/natives.js';
 
 export interface Work {
   /** For messages, such as "a file operation". */

@@ -3,16 +3,16 @@ import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/can
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
+import { assertKnownRuntime } from '../../runtime/internals/check.js';
 import { areTimersFaked, holdProcessFor } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
-import { Application, type Host } from './application.js';
+import { Application, type ScopePort } from './application.js';
 import { current, inside } from './context.js';
 import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js';
 import { Driver, type DriverHost } from './driver.js';
 import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
 import { NodeClocks } from './node-clocks.js';
-import { assertKnownRuntime } from './node-internals.js';
 import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
 
 const CALL = 'inVirtualTime()';
@@ -24,8 +24,9 @@ export const SPARE_MS = 3_600_000;
 const WARN_AFTER_MS = 2500;
 
 /** Decides about the clock of a whole file while no action and no wait of a handle is running. */
-export interface Background {
+export interface FileClockPolicy {
   readonly wantsRealSpeed: boolean;
+  readonly whyRealSpeed: string;
   readonly msToLimit: number;
   onAdvanced(durationMs: number): void;
   /** Called when all is quiet. @returns true if it has ended a test. */
@@ -38,7 +39,7 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   readonly application?: Application;
   /** Further deployments on the same clock. */
   readonly others?: readonly Kit[];
-  readonly background?: Background;
+  readonly background?: FileClockPolicy;
 }
 
 interface Action {
@@ -92,7 +93,7 @@ export class Scope implements DriverHost {
   readonly #kit: Kit;
   readonly #kits: readonly [Kit, ...Kit[]];
   readonly #nodes: NodeClocks;
-  readonly #background: Background | undefined;
+  readonly #background: FileClockPolicy | undefined;
   readonly #ownOptions: DriverOptions;
   readonly #actions = new Set<Action>();
   readonly #returnClocks: () => void;
@@ -160,7 +161,7 @@ export class Scope implements DriverHost {
     });
   }
 
-  #host(seed: number, isManual: boolean): Host {
+  #host(seed: number, isManual: boolean): ScopePort {
     const kits = this.#kits;
     const { pump, foundation } = this.#kit;
     const find = (port: number | undefined): Kit | undefined =>
@@ -169,7 +170,7 @@ export class Scope implements DriverHost {
       clock: pump.clock,
       seed,
       fixedStartMs: isManual && foundation.isSeedGiven === true ? (foundation.startTimeMs ?? null) : null,
-      nameTables: kits.map(({ nameTable }) => nameTable),
+      rules: kits.flatMap(({ rules }) => rules),
       destinationAt: (port) => destinationAt(find(port) ?? this.#kit, port),
       belongsToNodes: (socket) => kits.some((kit) => belongsToNodes(kit, socket)),
       rejectCommandsOf: ({ localAddress, localPort, remotePort }, reason) => {
@@ -267,6 +268,12 @@ export class Scope implements DriverHost {
     return ruler !== undefined && (this.#hasGlideClient || ruler.wantsRealSpeed);
   }
 
+  get whyRealSpeed(): string {
+    if (this.options.outsidePeers === 'always-real-time')
+      return "the option outsidePeers: 'always-real-time'";
+    return this.#hasGlideClient ? 'valkey-glide' : (this.#background?.whyRealSpeed ?? '');
+  }
+
   check(): boolean {
     const { size } = this.#actions;
     const { traffic } = this.#nodes;
@@ -314,7 +321,7 @@ export class Scope implements DriverHost {
   }
 
   /** The background, unless the test has asked for time to pass. */
-  get #ruler(): Background | undefined {
+  get #ruler(): FileClockPolicy | undefined {
     const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
     return isAsked ? undefined : this.#background;
   }

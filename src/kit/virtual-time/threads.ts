@@ -1,30 +1,30 @@
 /** Notes when code inside virtual time waits for another thread or process, also one that was started outside. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { vitestWorker } from '../../runners/vitest-worker.js';
+import type { Target } from '../../runtime/catalogue.js';
+import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
+import type { Patches } from '../../runtime/patches.js';
 import { current, ownPorts } from './context.js';
-import { handleOf, isLoaderThread, keepsProcessAlive, vitestWorker } from './node-internals.js';
-import type { Patches } from './patches.js';
 
 const WORKER = 'a worker thread';
 
 export function patchThreads(patches: Patches): void {
-  const { MessagePort, Worker } = process.getBuiltinModule('node:worker_threads');
-  const { ChildProcess } = process.getBuiltinModule('node:child_process');
   // Pools, and import() with module hooks such as those of tsx, call ref() for the duration of a task.
-  const holdWhileReferenced = (owner: object, method: string, what: string): void =>
-    patches.wrap(owner, method, (real, self, args) => {
+  const holdWhileReferenced = (target: Target, what: string): void =>
+    patches.intercept(target, (real, self, args) => {
       if (!ownPorts.has(self as object)) holdUntilUnref(self as object, what);
       return real.apply(self, args);
     });
-  holdWhileReferenced(Worker.prototype, 'ref', WORKER);
-  holdWhileReferenced(MessagePort.prototype, 'ref', WORKER);
-  for (const method of ['ref', 'kill'])
-    holdWhileReferenced(ChildProcess.prototype, method, 'a child process');
-  countReplies(patches, Worker.prototype);
+  holdWhileReferenced('worker_threads.Worker.prototype.ref', WORKER);
+  holdWhileReferenced('worker_threads.MessagePort.prototype.ref', WORKER);
+  for (const method of ['ref', 'kill'] as const)
+    holdWhileReferenced(`child_process.ChildProcess.prototype.${method}`, 'a child process');
+  countReplies(patches);
   subscribe('worker_threads', onWorkerStarted);
   patches.onUndo(() => unsubscribe('worker_threads', onWorkerStarted));
 
   // Within one thread a message arrives in the next turn of the event loop, like the callback of setImmediate().
-  patches.wrap(MessagePort.prototype, 'postMessage', (real, self, args) => {
+  patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
     const application = current();
     if (application !== undefined) application.activity++;
     return real.apply(self, args);
@@ -40,9 +40,9 @@ function onWorkerStarted(message: unknown): void {
 }
 
 /** Each message to a worker is taken for a request, until the worker has answered, has ended or is unref()ed. */
-function countReplies(patches: Patches, prototype: object): void {
+function countReplies(patches: Patches): void {
   const awaited = new Map<unknown, { count: number }>();
-  patches.wrap(prototype, 'postMessage', (real, self, args) => {
+  patches.intercept('worker_threads.Worker.prototype.postMessage', (real, self, args) => {
     const result = real.apply(self, args);
     const [application, worker] = [current(), self as { readonly threadId: number }];
     if (application === undefined || isLoaderThread(worker)) return result;
@@ -61,11 +61,11 @@ function countReplies(patches: Patches, prototype: object): void {
     const replies = awaited.get(worker);
     if (replies !== undefined) replies.count = Math.max(0, replies.count - by);
   };
-  patches.wrap(prototype, 'emit', (real, self, args) => {
+  patches.intercept('worker_threads.Worker.prototype.emit', (real, self, args) => {
     if (args[0] === 'message') reduce(self, 1);
     return real.apply(self, args);
   });
-  patches.wrap(prototype, 'unref', (real, self, args) => {
+  patches.intercept('worker_threads.Worker.prototype.unref', (real, self, args) => {
     reduce(self, Number.POSITIVE_INFINITY);
     return real.apply(self, args);
   });
@@ -96,5 +96,5 @@ export function patchVitest(patches: Patches): void {
       return typeof member === 'function' ? held(member) : member;
     },
   });
-  patches.set(worker, 'rpc', rpc);
+  patches.replace('__vitest_worker__.rpc', { value: rpc, writable: true });
 }

@@ -3,12 +3,13 @@
  * over, which also covers captured functions, node:timers/promises, AbortSignal.timeout() and socket timeouts.
  */
 import { isCancelled } from '../../api/calls/cancellation.js';
+import type { RunnerTimer } from '../../runners/adapter.js';
+import { runnerTimerOf } from '../../runners/runners.js';
+import { type CallSites, captureCallSites, stackOf } from '../../runtime/call-sites.js';
+import { DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
-import { type CallSites, captureCallSites, stackOf } from './call-sites.js';
-import { DetachedTimeout, RunningTimeout } from './node-internals.js';
-import { type RunnerTimer, runnerTimerOf } from './runners.js';
 import { SavedContext } from './saved-context.js';
 
 /** Frames to keep: enough to get from a client's internals to its caller. */

@@ -1,5 +1,6 @@
 /** Timers and clocks of the runtime, taken by value when this file is loaded, so that a test's fake timers do not stop the nodes. */
 import * as timers from 'node:timers';
+import { originalOf, perThread } from '../../runtime/thread.js';
 
 /** The clock object that fake-timers (sinon, Jest, vitest) attaches to the functions it replaces. */
 interface FakeClock {
@@ -27,7 +28,7 @@ const usualSetImmediate = fake?._setImmediate ?? globalThis.setImmediate;
 const NativeDate = fake?._Date ?? globalThis.Date;
 const nativeNextTick =
   (process.nextTick as typeof process.nextTick & MaybeFaked).clock?._nextTick ?? process.nextTick;
-const nativeNow = performance.now.bind(performance);
+const nativeNow = originalOf(performance.now).bind(performance);
 /** Not Date.now(), which a test may replace, even with the cluster's own now(). */
 const wallClockMs = (): number => new NativeDate().getTime();
 /** Unix milliseconds at the zero of the monotonic clock. */
@@ -58,23 +59,27 @@ export interface RealTimer {
 type Exit = <Result>(run: () => Result) => Result;
 
 let exitVirtualTime: Exit | null = null;
-/** On a function that all sandboxes share: the nodes of an earlier Jest file must stay out of the virtual time of the next. */
-const LATEST_EXIT = Symbol.for('redis-test-cluster.exit');
+/** Those of all sandboxes: the nodes of an earlier Jest file must stay out of the virtual time of the next. */
+const exits = perThread('exits', (realm) => new realm.Set<Exit>());
 
 /** Set while inVirtualTime() is in use. */
 export function setVirtualTimeExit(exit: Exit | null): void {
+  if (exitVirtualTime !== null) exits.delete(exitVirtualTime);
   exitVirtualTime = exit;
-  Reflect.set(nativeSetTimeout, LATEST_EXIT, exit);
+  if (exit !== null) exits.add(exit);
 }
 
 /** Runs `run`, and all that it starts, with real timers and real randomness, also when called inside inVirtualTime(). */
 export function outsideVirtualTime<Result>(run: () => Result): Result {
-  const exit = exitVirtualTime ?? (Reflect.get(nativeSetTimeout, LATEST_EXIT) as Exit | null | undefined);
+  const exit = exitVirtualTime ?? (exits.size === 0 ? null : [...exits].at(-1));
   return exit ? exit(run) : run();
 }
 
 /** The sockets that nodes have opened to other nodes. */
-export const nodeSockets = new WeakSet<object>();
+export const nodeSockets = perThread('node-sockets', (realm) => new realm.WeakSet<object>());
+
+/** The ports of nodes in other processes that this thread has a handle for. A client that connects to one has made no mistake. */
+export const portsOfHandles = perThread('ports-of-handles', (realm) => new realm.Set<number>());
 
 /** Opens a socket of a node, which inVirtualTime() must not take for one of a client. */
 export function openNodeSocket<Socket extends object>(open: () => Socket): Socket {

@@ -5,9 +5,9 @@
  */
 import { createServer, type Server } from 'node:net';
 import { threadId } from 'node:worker_threads';
-import getPort from 'get-port';
 import { RedisTestClusterError } from '../../base/error.js';
 import { Random } from '../time/random.js';
+import { findFreePort } from './free-port.js';
 import { onListening } from './listening.js';
 import { realNowMs, withRealTimers } from './natives.js';
 
@@ -61,7 +61,7 @@ export async function choosePort(attempt: number, host: string = HOST): Promise<
     const part = joinPart(round > ROUNDS_PER_PART ? 1 : 0);
     const range = await part.range;
     const offered: number[] = [];
-    const search = withRealTimers(() => getPort({ host, port: offer(part, range, offered) }));
+    const search = withRealTimers(() => findFreePort({ host, port: offer(part, range, offered) }));
     const found = await search.catch(() => null);
     // If get-port took none of them, all were in use or found lately, or the host is no address of this machine.
     const port = offered.at(-1);

@@ -26,6 +26,11 @@ export class AsyncLocalStorage {
 
 export const threadId = 0;
 
+/** It is asked only for the globals. */
+export function runInThisContext(): object {
+  return globalThis;
+}
+
 /** The playground has only IPv4 addresses. */
 export function isIP(text: string): number {
   return /^\d+\.\d+\.\d+\.\d+$/.test(text) ? 4 : 0;

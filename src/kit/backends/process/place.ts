@@ -1,6 +1,7 @@
 /** The address and TLS settings of a real server. */
 import { connect, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { portsOfHandles } from '../../../server/io/natives.js';
 
 export interface Place {
   readonly host: string;
@@ -11,6 +12,7 @@ export interface Place {
 
 /** The socket does not keep the process alive. The caller closes it. */
 export function dial({ host, port, tls }: Place): Socket {
+  portsOfHandles.add(port);
   const socket = tls === null ? connect({ host, port }) : connectTls({ ...tls, host, port });
   socket.setNoDelay(true);
   socket.unref();

@@ -1,11 +1,12 @@
 /** The fault `slow-task`: one timer, or the code that awaits one reply, waits while other commands run. */
+
+import { LatePromises } from '../../../runtime/late-promises.js';
 import { isOwnTimer } from '../../../server/io/natives.js';
 import type { Timers } from '../../virtual-time/timers.js';
 import { idText, type PlannedFault } from '../schedule.js';
 import type { Exchange, TriggeredFault } from '../trace.js';
 import type { CodeOwner } from './code-owner.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import { LatePromises } from './late-promises.js';
 import type { FaultTools } from './timed-faults.js';
 
 export class SlowTasks {

@@ -9,10 +9,12 @@ import { invalid } from '../../../base/arguments.js';
 import { toMilliseconds } from '../../../base/duration.js';
 import type { Timer } from '../../../server/time/clock.js';
 import type { Resolver } from '../../../server/virtual-network/resolver.js';
+import { canonicalHost } from '../../routing/hosts.js';
+import type { NameTable } from '../../routing/name-table.js';
+import type { Answer } from '../../routing/rule.js';
 import type { Core } from '../core.js';
 import { Fault, type FaultRegistry } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { type Answer, canonicalHost, type NameTable } from './name-table.js';
 import { NodeAddresses } from './node-addresses.js';
 
 /** A certificate's list of names has a 16-bit length. */

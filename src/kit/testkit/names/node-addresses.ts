@@ -1,6 +1,7 @@
 /** The made-up IP addresses that hostnames resolve to. A node has one at a time, and every port of it leads to that node. */
+import { madeUpAddress } from '../../routing/hosts.js';
+import type { NameTable } from '../../routing/name-table.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { NameTable } from './name-table.js';
 
 interface Parts {
   readonly nameTable: NameTable;
@@ -16,13 +17,11 @@ export class NodeAddresses {
     this.#kit = kit;
   }
 
-  /** They are numbered in the order of first use, so that a run repeats. Like those of the table, they are on loopback. */
+  /** They are numbered in the order of first use, so that a run repeats. */
   of(node: TestNode): string {
     const known = this.#current.get(node);
     if (known !== undefined) return known;
-    const index = this.#owners.size;
-    const block = Math.floor(index / 254);
-    const ip = `127.${76 - (block >> 8)}.${block & 255}.${(index % 254) + 1}`;
+    const ip = madeUpAddress((block) => 76 - block, this.#owners.size);
     this.#current.set(node, ip);
     this.#owners.set(ip, node);
     // After clear() the address stays in the table, so that a client which has kept it reaches no real server.

@@ -7,6 +7,9 @@ import { Duplex } from 'node:stream';
 import { nextTurn } from '../../../server/io/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
+import { canonicalHost } from '../../routing/hosts.js';
+import { presentRules } from '../../routing/router.js';
+import { firstAnswer } from '../../routing/rule.js';
 import { hangUp } from '../../testkit/clients/ioredis-connector.js';
 import type { Kit } from '../../testkit/kit.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
@@ -74,8 +77,10 @@ class SentinelConnector {
 
   /** Connects as a socket would. The Sentinels that the user has listed are also found by their port alone. */
   #open({ host, port }: Place): Duplex {
-    const { nameTable, hostnames, members } = this.#kit;
-    const outcome = nameTable.resolve(host, port);
+    const { rules, hostnames, members } = this.#kit;
+    const outcome = firstAnswer([...rules, ...presentRules()], (rule) =>
+      rule.route(canonicalHost(host), port, false),
+    );
     if (outcome === 'hangs') return new DeadEnd(`getaddrinfo EAI_AGAIN ${host}`, LOOKUP_TIMEOUT_MS);
     if (outcome !== undefined && 'error' in outcome)
       return new DeadEnd(`getaddrinfo ${outcome.error} ${host}`);

@@ -1,6 +1,7 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import { directive, type SentinelView, type UnderWay } from '../../backends/backend.js';
+import { behindNat } from '../../routing/nat.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import {
@@ -40,7 +41,7 @@ export class SentinelTopology implements Topology {
     this.roster = new Roster(kit, shape, this);
     this.dataNodes = this.roster.dataNodes;
     this.sentinels = this.roster.sentinels;
-    kit.nameTable.isBehindNat = (host, port) => kit.addresses.isMapped(host, port);
+    kit.rules.push(behindNat((host, port) => kit.addresses.isMapped(host, port)));
     this.heartbeats = new SentinelHeartbeats(kit);
     kit.log.onEvent((entry) => this.#onEvent(entry));
   }

@@ -1,10 +1,10 @@
 /** The databases that one application talks to: whether the clock may jump beside them, and how far their clocks are off. */
 import type { Socket } from 'node:net';
 import { escaped } from '../../../base/arguments.js';
+import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import type { ApplicationClock } from '../application-clock.js';
 import { Conversation } from './conversation.js';
-import { tapSocket } from './socket-tap.js';
 import { type Invitation, invitationIn, useOfClock } from './statements.js';
 
 /** A smaller difference between the clocks is not reported. */

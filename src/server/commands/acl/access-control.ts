@@ -41,6 +41,8 @@ export class AccessControl {
   readonly log = new AclLog();
   /** The user of a connection that did not log in. Never replaced: sessions hold it. */
   readonly defaultUser: User;
+  /** While the default user has no password, AUTH takes these without its usual error. Only the test kit adds any. */
+  readonly optionalPasswords = new Set<ByteString>();
   readonly #host: AccessControlHost;
   readonly #rules: RuleContext;
   #users = new Map<ByteString, User>();

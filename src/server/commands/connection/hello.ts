@@ -35,7 +35,9 @@ export const auth = {
   history: [['6.0.0', 'A user name may come before the password.']],
   run(context, argv) {
     if (argv.length > 3) return SYNTAX_ERROR;
-    if (argv.length === 2 && context.node.acl.defaultUser.noPassword) return AUTH_WITHOUT_PASSWORD;
+    const { defaultUser, optionalPasswords } = context.node.acl;
+    if (argv.length === 2 && defaultUser.noPassword && !optionalPasswords.has(argv[1]!))
+      return AUTH_WITHOUT_PASSWORD;
     const [userName, password] = argv.length === 2 ? [DEFAULT_USER, argv[1]!] : [argv[1]!, argv[2]!];
     // Only a link inside this process is not intercepted.
     if (userName === INTERNAL_USER && context.session.isIntercepted === false) {

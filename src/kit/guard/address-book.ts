@@ -1,0 +1,132 @@
+/** Decides which addresses are those of Redis, and which node each stands for. It is plain data, so that a child can get a copy. */
+import { type Address, canonicalHost, isSame, madeUpAddress } from '../routing/hosts.js';
+import { addressesIn, type NamedAddress, type Variables } from './environment.js';
+import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
+
+/**
+ * A node by the name of a list and its index there. An index past the end counts round, and an empty list refuses. `source` is
+ * `option`, `port`, or the name of an environment variable behind a dollar sign.
+ */
+export type Place = readonly [list: string, index: number, source: string];
+
+/** The list for port 6379 and for addresses from the environment. */
+export const USUAL = 'usual';
+export const SENTINELS = 'sentinels';
+export const NOWHERE = 'nowhere';
+/** The addresses of the option passThrough, which stay real. */
+export const REAL = 'real';
+
+/** `open` and `closed`: something has listened there, perhaps only to see that the port is free. `server`: it has had a client. */
+export type Ownership = 'open' | 'closed' | 'server';
+
+export interface AddressBookData {
+  /** By `host:port` or `*:port`. */
+  readonly places: Record<string, Place>;
+  /** The ports of this machine and the Unix sockets at which the suite has listened, by `host:port`. */
+  readonly own: Record<string, Ownership>;
+  /** The IP addresses that lookups have given to redirected names. */
+  readonly aliases: Record<string, string>;
+  hasSentinels: boolean;
+}
+
+export function keyOf({ host, port }: Address): string {
+  return `${host}:${port}`;
+}
+
+export class AddressBook {
+  readonly data: AddressBookData;
+  readonly #environments: () => readonly Variables[];
+
+  /** @param environments they are read at each connection, because a .env file is loaded after the setup. */
+  constructor(environments: () => readonly Variables[], data?: AddressBookData) {
+    this.#environments = environments;
+    this.data = data ?? { places: {}, own: {}, aliases: {}, hasSentinels: false };
+  }
+
+  /** The addresses in the environment at this moment. */
+  get named(): NamedAddress[] {
+    return this.#environments().flatMap(addressesIn);
+  }
+
+  /** Gives each address the next node of a list. */
+  list(addresses: readonly string[] | undefined, list: string): void {
+    for (const address of addresses ?? []) {
+      const colon = address.lastIndexOf(':');
+      const host = canonicalHost(address.slice(0, colon));
+      this.#add({ host, port: Number(address.slice(colon + 1)) }, list, 'option');
+    }
+  }
+
+  /** @param named in place of the environment. @returns undefined for an address that is not redirected. */
+  placeOf(address: Address, named?: readonly NamedAddress[]): Place | undefined {
+    const { port } = address;
+    // A proxy, a deployment or a real server that the suite has started.
+    const own = this.data.own[keyOf(address)];
+    if (own === 'open' || own === 'server') return undefined;
+    const known = this.#known(address);
+    if (known !== undefined) return known[0] === REAL ? undefined : known;
+    if (port === SENTINEL_PORT) return this.#add(address, SENTINELS, 'port');
+    if (port === REDIS_PORT) return this.#add(address, USUAL, 'port');
+    const found = own === undefined ? (named ?? this.named).find((one) => isSame(one, address)) : undefined;
+    if (found === undefined) return undefined;
+    const isOfSentinel = found.isOfSentinel === true && (this.data.hasSentinels || !found.isCertain);
+    return this.#add(address, isOfSentinel ? SENTINELS : USUAL, `$${found.variable}`);
+  }
+
+  /** Keeps the addresses of an environment that is about to end, or that a child does not get. */
+  remember(named: readonly NamedAddress[]): void {
+    for (const address of named) this.placeOf(address, [address]);
+  }
+
+  /** Whether the user means this address to be real. */
+  isMeantAsReal(address: Address): boolean {
+    return keyOf(address) in this.data.own || this.#known(address)?.[0] === REAL;
+  }
+
+  hasName(name: string): boolean {
+    const { places, aliases } = this.data;
+    if (Object.hasOwn(aliases, name)) return true;
+    if (Object.entries(places).some(([address, [list]]) => list !== REAL && address.startsWith(`${name}:`)))
+      return true;
+    return this.named.some((address) => address.host === name && !this.isMeantAsReal(address));
+  }
+
+  /** The IP address of a redirected name. */
+  aliasOf(name: string): string {
+    const { aliases } = this.data;
+    if (!Object.hasOwn(aliases, name))
+      aliases[name] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
+    return aliases[name] as string;
+  }
+
+  /** The name that an IP address stands for, or else the host itself. */
+  nameOf(host: string): string {
+    const { aliases } = this.data;
+    return (host.startsWith('127.') && Object.keys(aliases).find((name) => aliases[name] === host)) || host;
+  }
+
+  #known(address: Address): Place | undefined {
+    const { places } = this.data;
+    return places[keyOf(address)] ?? places[`*:${address.port}`];
+  }
+
+  #add(address: Address, list: string, source: string): Place {
+    const { places } = this.data;
+    const place = [list, Object.values(places).filter(([other]) => other === list).length, source] as const;
+    places[keyOf(address)] = place;
+    return place;
+  }
+}
+
+export function nodeAt<Node>([, index]: Place, list: readonly (Node | null)[] = []): Node | 'refused' {
+  return list[index % list.length] ?? 'refused';
+}
+
+/** Completes "because". */
+export function reasonFor([list, , source]: Place, port: number): string {
+  if (source === 'option')
+    return list === NOWHERE ? 'the option unreachable lists it' : 'the options list it';
+  return source === 'port'
+    ? `port ${port} is redirected on every host`
+    : `the variable ${source.slice(1)} names it`;
+}

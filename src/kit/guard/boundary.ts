@@ -1,0 +1,180 @@
+/**
+ * The redirects of one test file, or of a child. A connection to an address of Redis waits while the nodes start, goes to them while
+ * they run, and is refused afterwards. At no time does it reach the real network.
+ */
+import type { Socket } from 'node:net';
+import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
+import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
+import { AddressBook, type AddressBookData, NOWHERE } from './address-book.js';
+import { isCalledByRedisClient } from './clients.js';
+import { addressesIn, type Variables } from './environment.js';
+import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
+import { awaitNodes, NodesFile, readNodes } from './late-nodes.js';
+import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
+import { warnOnce } from './warnings.js';
+
+/** A child's variable has room for this many of the ports that the suite has closed again. */
+const MAX_CLOSED_PORTS = 200;
+
+export class Boundary implements Rule {
+  readonly book: AddressBook;
+  #secureLists: readonly string[];
+  /** Null while they are starting, and after close(). */
+  #nodes: Nodes | null = null;
+  #isClosed = false;
+  readonly #inherited: Inheritance | null;
+  readonly #waiting: (() => void)[] = [];
+  readonly #connecting = new Set<Socket>();
+  #file: NodesFile | null = null;
+
+  /** @param owner the `process` of the test file. Jest gives each file a copy, which must not keep the file in memory. */
+  constructor(owner: { readonly env: Variables }, inherited: Inheritance | null = null) {
+    const reference = new WeakRef(owner);
+    const environments = (): Variables[] => [
+      ...new Set([reference.deref()?.env ?? process.env, process.env]),
+    ];
+    this.book = new AddressBook(environments, inherited?.book);
+    this.#inherited = inherited;
+    this.#secureLists = inherited?.starting?.secureLists ?? [];
+    if (inherited !== null && (inherited.starting === undefined || inherited.isBlocked))
+      this.#inherit(inherited.nodes);
+  }
+
+  get rules(): Rule[] {
+    return [...(this.#nodes?.rules ?? []), this];
+  }
+
+  get isInherited(): boolean {
+    return this.#inherited !== null;
+  }
+
+  /** Whether a connection is on its way to the nodes, which have yet to notice it. */
+  get hasConnecting(): boolean {
+    return this.#connecting.size > 0;
+  }
+
+  /** @param lists those whose nodes will have TLS. */
+  expectTls(...lists: string[]): void {
+    this.#secureLists = lists;
+  }
+
+  serve(nodes: Nodes): void {
+    if (this.#isClosed) return;
+    this.#nodes = nodes;
+    this.#file?.write(nodes.describe());
+    this.#wake();
+  }
+
+  /** It keeps every address that it has known, and nothing of the nodes. */
+  close(): void {
+    const { book } = this;
+    book.remember(book.named);
+    book.list(Object.keys(this.#nodes?.describe().announced ?? {}), NOWHERE);
+    this.#nodes = null;
+    this.#isClosed = true;
+    this.#connecting.clear();
+    this.#file?.remove();
+    this.#wake();
+  }
+
+  noteConnecting(socket: Socket): void {
+    const forget = (): void => void this.#connecting.delete(socket);
+    if (!this.#isClosed) this.#connecting.add(socket.once('connect', forget).once('close', forget));
+  }
+
+  /** @param environment that of the child. @param isSynchronous this thread waits for the child. */
+  handOver(environment: Variables, isSynchronous: boolean): Inheritance {
+    const { book } = this;
+    book.remember([...addressesIn(environment), ...book.named]);
+    this.#lookForNodes();
+    const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
+    const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
+    const inheritance = {
+      book: trimmed(book.data),
+      nodes: this.#nodes?.describe(environment) ?? NO_NODES,
+      isBlocked,
+    };
+    if (!this.#isStarting || isBlocked) return inheritance;
+    if (this.#inherited === null) this.#file ??= new NodesFile();
+    const file = this.#inherited?.starting?.file ?? (this.#file as NodesFile).path;
+    return { ...inheritance, starting: { file, secureLists: this.#secureLists } };
+  }
+
+  // Rule
+
+  lookUp(name: string, isOfRedis: boolean): Answer | undefined {
+    if (isPlaceholder(name)) return { error: 'ENOTFOUND' };
+    if (!isName(name)) return undefined;
+    const isKnown = isOfRedis || this.book.hasName(name) || this.#nodes?.announces(name) === true;
+    return isKnown ? { address: this.book.aliasOf(name) } : undefined;
+  }
+
+  route(given: string, port: number, isTls: boolean): Outcome | undefined {
+    if (isPlaceholder(given)) return { error: 'ENOTFOUND' };
+    const { book } = this;
+    const host = book.nameOf(given);
+    this.#lookForNodes();
+    const found =
+      this.#nodes === null ? this.#withoutNodes({ host, port }, isTls) : this.#nodes.routeOf({ host, port });
+    if (found === undefined) return this.lookUp(host, false) && { realHost: host };
+    return 'wait' in found ? found : { address: isName(host) ? book.aliasOf(host) : ipOf(host), ...found };
+  }
+
+  tlsAt(host: string, port: number): TlsShortcut | undefined {
+    return this.#nodes?.tlsAt(host, port);
+  }
+
+  get #isStarting(): boolean {
+    return this.#nodes === null && !this.#isClosed;
+  }
+
+  #withoutNodes(
+    address: Address,
+    isTls: boolean,
+  ): ReturnType<Nodes['routeOf']> | Extract<Outcome, { isSecure: boolean }> {
+    const place = this.book.placeOf(address);
+    if (this.#isStarting) {
+      // The nodes may be going to announce its address. A TLS client cannot wait without knowing.
+      const mayBeAnnounced =
+        place === undefined && !isTls && !this.book.isMeantAsReal(address) && isCalledByRedisClient();
+      if (place === undefined && !mayBeAnnounced) return undefined;
+      return { wait: () => this.#started(), isSecure: this.#secureLists.includes(place?.[0] ?? '') };
+    }
+    if (place === undefined) return undefined;
+    warnOnce(
+      `A connection to ${textOf(address)} was refused, because the nodes of its test file are not running. Close every client in a hook of its file, and await its last commands there. A global teardown has no nodes.`,
+      'after the stop',
+    );
+    return { route: 'refused', why: 'the nodes of this test file are not running' };
+  }
+
+  async #started(): Promise<void> {
+    const file = this.#inherited?.starting?.file;
+    if (file !== undefined) this.#inherit(await awaitNodes(file));
+    else if (this.#isStarting) await new Promise<void>((wake) => this.#waiting.push(wake));
+  }
+
+  #lookForNodes(): void {
+    const file = this.#isStarting ? this.#inherited?.starting?.file : undefined;
+    const nodes = file === undefined ? null : readNodes(file);
+    if (nodes !== null) this.#inherit(nodes);
+  }
+
+  #inherit(nodes: NodesData): void {
+    for (const { ports } of nodes.deployments)
+      for (const port of ports) this.book.data.own[`localhost:${port}`] ??= 'open';
+    this.serve(inheritedNodes(this.book, nodes, this.#inherited?.isBlocked === true));
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+}
+
+/** A suite with an HTTP server for each request has listened at thousands of ports. */
+function trimmed(data: AddressBookData): AddressBookData {
+  const all = Object.entries(data.own);
+  const isOpen = ([, ownership]: (typeof all)[number]): boolean => ownership === 'open';
+  const closed = all.filter((entry) => !isOpen(entry)).slice(-MAX_CLOSED_PORTS);
+  return { ...data, own: Object.fromEntries([...all.filter(isOpen), ...closed]) };
+}

@@ -1,0 +1,74 @@
+/** What a child process is going to run, as far as its command line shows. */
+import { closeSync, openSync, readSync, realpathSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import type { Variables } from './environment.js';
+
+export interface Command {
+  /** The words of each program with its arguments. Only a shell has several. */
+  readonly steps: readonly (readonly string[])[];
+  readonly folder: string;
+  /** The index of the argument that a shell is to run; -1 without a shell. */
+  readonly scriptAt: number;
+}
+
+const SHELL = /^(sh|bash|dash|zsh|ash|ksh|cmd)$/;
+const TOKEN = /\d?>&\d|\$\(|[;&|()`\n]+|(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s;&|()`"'\\])+/gs;
+/** They run the words that follow. */
+const PREFIX = /^(\w+=.*|exec|env|nohup|nice|sudo|time)$/s;
+
+/** @param args with the program's name first. */
+export function commandOf(file: string, args: readonly string[], folder: string): Command {
+  const flag = SHELL.test(nameOfProgram(file)) ? args.findIndex((arg) => /^(-[a-z]*c|\/c)$/i.test(arg)) : -1;
+  const script = flag < 0 ? undefined : args[flag + 1];
+  if (script === undefined) return { steps: [[file, ...args.slice(1)]], folder, scriptAt: -1 };
+  const steps: string[][] = [[]];
+  // Node.js puts the command of cmd.exe in quotes.
+  for (const [token] of (args[flag] === '/c' ? script.replace(/^"(.*)"$/s, '$1') : script).matchAll(TOKEN)) {
+    const step = steps.at(-1) as string[];
+    if (/^(\$\(|[;&|()`\n]+)$/.test(token)) steps.push([]);
+    else if (step.length > 0 || !PREFIX.test(token))
+      step.push(token.replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/gs, '$1$2'));
+  }
+  return { steps: steps.filter(({ length }) => length > 0), folder, scriptAt: flag + 1 };
+}
+
+export function nameOfProgram(path: string): string {
+  return path.replace(/^.*[\\/]|\.(exe|cmd)$/gi, '').toLowerCase();
+}
+
+/** Whether the command runs nothing but Node.js, or a script for it. In doubt it does not. */
+export function runsOnlyNode({ steps, folder }: Command, variables: Variables): boolean {
+  const isNode = ([program = '']: readonly string[]): boolean => {
+    const path = pathOf(program, folder, variables);
+    if (path === null) return false;
+    return /^node(js)?[\d.]*$/.test(nameOfProgram(path)) || /^#!.*\bnode\b/.test(firstLineOf(path));
+  };
+  return steps.length > 0 && steps.every((words) => words[0] === 'cd' || isNode(words));
+}
+
+/** The real path, since Bun and Deno can be linked under the name `node`. */
+function pathOf(program: string, folder: string, variables: Variables): string | null {
+  const list = variables['PATH'] ?? variables['Path'] ?? process.env['PATH'] ?? '';
+  for (const place of /[\\/]/.test(program) ? [''] : list.split(delimiter))
+    for (const ending of process.platform === 'win32' ? ['.exe', ''] : [''])
+      try {
+        return realpathSync.native(resolve(folder, place, program + ending));
+      } catch {
+        // It is in another folder.
+      }
+  return null;
+}
+
+function firstLineOf(path: string): string {
+  const start = Buffer.alloc(128);
+  try {
+    const file = openSync(path, 'r');
+    try {
+      return start.toString('latin1', 0, readSync(file, start)).split('\n')[0] as string;
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,250 @@
+/** Finds the addresses and logins of Redis in environment variables, and rewrites the addresses for a child process. */
+import { canonicalHost, isSame } from '../routing/hosts.js';
+import {
+  addressesOfUrls,
+  addressesWithoutScheme,
+  addressOfClient,
+  type Login,
+  loginWith,
+  REDIS_PORT,
+  type Replacement,
+  SENTINEL_PORT,
+  type WrittenAddress,
+  withHostsAndPortsReplaced,
+  withUrlsReplaced,
+} from './urls.js';
+import { isOwnVariable, type Meaning, meaningOf } from './variable-names.js';
+
+export type Variables = Record<string, string | undefined>;
+
+export interface NamedAddress extends WrittenAddress {
+  readonly variable: string;
+  /** It is written as a `redis://` URL, or as a pair such as REDIS_HOST and REDIS_PORT. Its login is then required. */
+  readonly isCertain: boolean;
+}
+
+interface Variable extends Meaning {
+  readonly name: string;
+  readonly value: string;
+}
+
+/** The password beside such a pair is required. */
+const PLAIN_PAIR = /^(?!.*SENTINEL)([A-Z\d_]*(?:REDIS|VALKEY)[A-Z\d_]*?)(?:HOST|HOSTNAME|PORT)$/;
+const HTTP_URL = /\b(?:http|ws)s?:\/\/(?:[^\s/]*@)?(\[[\da-f:.]+\]|[\w.-]+):(\d+)/gi;
+/** Hosts and ports that have no partner are combined with all others, up to this many addresses. */
+const MAX_COMBINATIONS = 10_000;
+
+export function addressesIn(variables: Variables): NamedAddress[] {
+  const urls = textsOf(variables).flatMap(([variable, value]) =>
+    addressesOfUrls(value).map((address) => ({
+      ...address,
+      isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
+      variable,
+      isCertain: address.isOfSentinel !== true,
+    })),
+  );
+  const named = variablesOfRedis(variables);
+  if (named.length === 0) return urls;
+  const alone = named.flatMap((one) =>
+    addressesOfValue(one).map((address) => ({
+      ...address,
+      isOfSentinel: one.isOfSentinel,
+      variable: one.name,
+      isCertain: false,
+    })),
+  );
+  // REDIS_PROXY_PORT=8079 beside a URL http://localhost:8079 is no address of Redis.
+  const http = textsOf(variables).flatMap(([, value]) =>
+    value.includes('://')
+      ? [...value.matchAll(HTTP_URL)].map(([, host = '', port]) => ({ host, port: Number(port) }))
+      : [],
+  );
+  const others = [...pairsIn(named, variables), ...alone];
+  return [...urls, ...others.filter((one) => !http.some((address) => isSame(address, one)))];
+}
+
+/** The logins in variables of their own, such as REDIS_PASSWORD. They may belong to any address. */
+export function separateLoginsIn(variables: Variables): Login[] {
+  const named = variablesOfRedis(variables);
+  const users = named.filter(({ role }) => role === 'username');
+  const inUrls = textsOf(variables).flatMap(([, value]) => /^rediss?:\/\/([\w.-]+)@/.exec(value)?.[1] ?? []);
+  return named.flatMap(({ role, group, value }) => {
+    if (role !== 'password') return [];
+    const own = users.filter((user) => user.group === group);
+    const names =
+      own.length > 0
+        ? own.map((user) => user.value)
+        : ['default', ...users.map((user) => user.value), ...inUrls];
+    return names.flatMap((name) => loginWith(name, value) ?? []);
+  });
+}
+
+export function withAddressesReplaced(variables: Variables, replace: Replacement): Variables {
+  const result: Variables = { ...variables };
+  const named = variablesOfRedis(variables);
+  for (const [name, value] of textsOf(variables)) result[name] = withUrlsReplaced(value, replace);
+  for (const { name, role } of named)
+    if (role === 'host' || role === 'port' || role === 'location')
+      result[name] = withHostsAndPortsReplaced(result[name] as string, replace);
+  for (const { hosts, ports } of groupsOf(named)) {
+    const [host, port] = [hosts.at(-1), ports.at(-1)];
+    const [hostText, ...moreHosts] = host === undefined ? ['localhost'] : hostsIn(host);
+    const [number, ...morePorts] = port === undefined ? [defaultPortOf(host)] : portsIn(port);
+    const isPair = port !== undefined || host?.role === 'host';
+    if (!isPair || hostText === undefined || number === undefined || moreHosts.length + morePorts.length > 0)
+      continue;
+    const real = replace({ host: canonicalHost(hostText), port: number });
+    if (real === undefined) continue;
+    // A URL without a port has got that of the node above.
+    if (host === undefined) result[partnerOf(port as Variable, 'HOST')] = real.host;
+    else if (port !== undefined || !host.value.includes('://'))
+      result[host.name] = host.value
+        .trim()
+        .replace(new RegExp(`(?<=^|[/@"'])${escaped(hostText)}(?![^/]*@)`), () => real.host);
+    result[port?.name ?? partnerOf(host as Variable, 'PORT')] = String(real.port);
+  }
+  return result;
+}
+
+function textsOf(variables: Variables): [name: string, value: string][] {
+  return Object.entries(variables).flatMap(([name, value]) =>
+    value === undefined || isOwnVariable(name) ? [] : [[name, String(value)]],
+  );
+}
+
+function variablesOfRedis(variables: Variables): Variable[] {
+  return textsOf(variables).flatMap(([name, value]) => {
+    const meaning = value.trim() === '' ? undefined : meaningOf(name);
+    return meaning === undefined ? [] : [{ ...meaning, name, value }];
+  });
+}
+
+/** Those that one variable gives without a scheme of Redis. */
+function addressesOfValue(variable: Variable): WrittenAddress[] {
+  const { role, value } = variable;
+  if (role === 'username' || role === 'password') return [];
+  const isWhole = role === 'location' || (role === 'host' && value.startsWith('/'));
+  const whole =
+    isWhole && !/^\s*(rediss?|valkeys?)\b.{0,12}:\/\//i.test(value)
+      ? addressOfClient(unquoted(value))
+      : undefined;
+  // A name such as REDIS_CLUSTER may also have a switch or a list.
+  const isAddress = whole !== undefined && whole.port !== REDIS_PORT && !/^\s*\d\s*$/.test(value);
+  return [...(isAddress ? [whole] : []), ...addressesWithoutScheme(value), ...addressesInJson(value)];
+}
+
+/** Such as `[{ "host": "cache", "port": 7000 }]`. */
+function addressesInJson(text: string): WrittenAddress[] {
+  const found: WrittenAddress[] = [];
+  if (!/^\s*[[{]/.test(text)) return found;
+  try {
+    JSON.parse(text, (_key, value) => {
+      const { host = '', port, username, password } = Object(value);
+      const login = typeof password === 'string' ? loginWith(username && String(username), password) : null;
+      if (Number(port) > 0) found.push({ host: canonicalHost(String(host)), port: Number(port), login });
+      return value;
+    });
+  } catch {
+    // It is no JSON.
+  }
+  return found;
+}
+
+function groupsOf(named: readonly Variable[]): { hosts: Variable[]; ports: Variable[] }[] {
+  const groups = new Map<string, { hosts: Variable[]; ports: Variable[] }>();
+  // A variable that is only for the host comes last.
+  for (const role of ['location', 'host', 'port'])
+    for (const variable of named) {
+      if (variable.role !== role || (role === 'port' ? portsIn : hostsIn)(variable).length === 0) continue;
+      const group = groups.get(variable.group) ?? { hosts: [], ports: [] };
+      groups.set(variable.group, group);
+      group[role === 'port' ? 'ports' : 'hosts'].push(variable);
+    }
+  return [...groups.values()];
+}
+
+function pairsIn(named: readonly Variable[], variables: Variables): NamedAddress[] {
+  const groups = groupsOf(named);
+  const pairs: NamedAddress[] = [];
+  const guesses: NamedAddress[] = [];
+  const add = (
+    list: NamedAddress[],
+    source: Variable,
+    hosts: readonly string[],
+    ports: readonly number[],
+  ): void => {
+    const prefix = list === pairs ? PLAIN_PAIR.exec(source.name)?.[1] : undefined;
+    const username = variables[`${prefix}USERNAME`] ?? variables[`${prefix}USER`];
+    const login = prefix === undefined ? null : loginWith(username, variables[`${prefix}PASSWORD`]);
+    const { name: variable, isOfSentinel } = source;
+    for (const host of hosts)
+      for (const port of ports)
+        if (list.length < MAX_COMBINATIONS)
+          list.push({
+            host: canonicalHost(host),
+            port,
+            login,
+            isOfSentinel,
+            variable,
+            isCertain: prefix !== undefined,
+          });
+  };
+  for (const { hosts, ports } of groups) {
+    const [host, port] = [hosts.at(-1), ports.at(-1)];
+    // As REDIS_TLS_PORT uses REDIS_HOST, and REDIS_READ_HOST uses REDIS_PORT.
+    const allHosts = (): string[] => groups.flatMap((group) => group.hosts.flatMap(hostsIn));
+    if (port !== undefined) {
+      // An application that has a URL may still take localhost for its port.
+      const local = host?.role === 'host' ? [] : ['localhost'];
+      add(pairs, port, [...hosts.flatMap(hostsIn), ...local], ports.flatMap(portsIn));
+      if (host === undefined) add(guesses, port, allHosts(), ports.flatMap(portsIn));
+    } else if (host !== undefined && !host.value.includes('://')) {
+      add(pairs, host, hosts.flatMap(hostsIn), [defaultPortOf(host)]);
+      for (const other of groups.flatMap((group) => group.ports))
+        if (other.isOfSentinel === host.isOfSentinel)
+          add(guesses, other, hosts.flatMap(hostsIn), portsIn(other));
+    }
+  }
+  return [...pairs, ...guesses];
+}
+
+/** The hosts in a variable that have no port there, as they are written. */
+function hostsIn({ role, value }: Variable): string[] {
+  return unquoted(value.replace(/\s#.*/s, ''))
+    .split(/[\s,;]+/)
+    .flatMap(
+      (word) =>
+        /^(?:(?:rediss?|valkeys?|tcp|tls):\/\/)?(?:[^/]*@)?(\[[\da-f:.]+\]|[\da-f]*:[\da-f.]*:[\da-f:.]*|[\p{L}\p{N}_.-]+)(?:\/\d*)?$/iu.exec(
+          word,
+        )?.[1] ?? [],
+    )
+    .filter((host) => role === 'host' || !/^(\d+|true|false|yes|no|on|off)$/i.test(host));
+}
+
+/** As parseInt() reads them. Kubernetes sets REDIS_PORT to `tcp://10.0.0.1:6379`, which is an address of its own. */
+function portsIn({ value }: Variable): number[] {
+  const words = unquoted(value.replace(/\s#.*/s, '')).split(/[\s,;[\]]+/);
+  return words
+    .filter((word) => !/[.:]\d+[.:]/.test(word))
+    .map((word) => Number.parseInt(word, 10))
+    .filter((port) => port > 0 && port < 65_536);
+}
+
+function defaultPortOf(host: Variable | undefined): number {
+  return host?.isOfSentinel === true ? SENTINEL_PORT : REDIS_PORT;
+}
+
+/** The name of the variable that is missing from a pair. */
+function partnerOf({ name }: Variable, word: 'HOST' | 'PORT'): string {
+  return name.replace(/(.*)(?:HOSTNAMES?|HOSTS?|PORTS?|IP)/i, (all, start: string) =>
+    all === all.toUpperCase() ? start + word : start + word.toLowerCase(),
+  );
+}
+
+function unquoted(text: string): string {
+  return text.trim().replace(/^(["'])(.*)\1$/s, '$2');
+}
+
+function escaped(text: string): string {
+  return text.replace(/[.[\]]/g, '\\$&');
+}

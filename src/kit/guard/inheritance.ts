@@ -1,0 +1,74 @@
+/** The redirects that a child process or a worker thread gets from its parent, and what they mean there. */
+import type { Address } from '../routing/hosts.js';
+import type { TlsShortcut } from '../routing/rule.js';
+import { type AddressBook, type AddressBookData, keyOf, nodeAt, reasonFor } from './address-book.js';
+import type { Nodes, NodesData } from './nodes.js';
+import type { Replacement } from './urls.js';
+import { warnOnce } from './warnings.js';
+
+/** The variable of a process, and the key in the environment data of a thread. */
+export const INHERITED = 'REDIS_TEST_CLUSTER_REDIRECTS';
+/** It never resolves, and the client's error says why. */
+const BLOCKED_HOST = 'redis-test-cluster-cannot-answer-a-synchronous-child.invalid';
+const STARTING_HOST = 'redis-test-cluster-was-still-starting.invalid';
+
+/** The parent's redirects at the time when it started the child. */
+export interface Inheritance {
+  readonly book: AddressBookData;
+  readonly nodes: NodesData;
+  /** Set if the nodes were still starting: the file that gets their NodesData, and the lists whose nodes will have TLS. */
+  readonly starting?: { readonly file: string; readonly secureLists: readonly string[] };
+  /** An ancestor waits in spawnSync() or the like, so its nodes do not run. */
+  readonly isBlocked: boolean;
+  /** The NODE_OPTIONS that the child was given, without our preload; null if it had none. */
+  readonly nodeOptions?: string | null;
+}
+
+export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: boolean): Nodes {
+  const names = new Set(Object.keys(data.announced).map((key) => key.slice(0, key.lastIndexOf(':'))));
+  return {
+    rules: [],
+    runInThisThread: false,
+    routeOf(address) {
+      const announced = data.announced[keyOf(address)];
+      const place = announced ?? book.placeOf(address);
+      if (place === undefined) return undefined;
+      if (isBlocked) {
+        warnOnce(
+          `${keyOf(address)} is refused: the nodes run in the test's thread, which is waiting for this process. Start it with spawn() or exec(), not with their Sync forms.`,
+        );
+        return { route: 'refused', why: 'the nodes wait for this process' };
+      }
+      const node = nodeAt(place, data.lists[place[0]]);
+      const why = announced === undefined ? reasonFor(place, address.port) : 'the nodes announce it';
+      return { route: node === 'refused' ? node : { address: node }, why };
+    },
+    announces: (name) => names.has(name),
+    tlsAt: (host, port) => (host === 'localhost' ? tlsOf(data, port) : undefined),
+    describe: () => data,
+  };
+}
+
+/** For a program that has no guard. */
+export function replacementOf(book: AddressBook, { nodes, starting, isBlocked }: Inheritance): Replacement {
+  return (address: Address) => {
+    const place = nodes.announced[keyOf(address)] ?? book.placeOf(address);
+    if (place === undefined) return undefined;
+    // A client of nodes that cannot answer would hang for good.
+    if (isBlocked || starting !== undefined)
+      return { host: isBlocked ? BLOCKED_HOST : STARTING_HOST, port: address.port, isSecure: false };
+    const node = nodeAt(place, nodes.lists[place[0]]);
+    if (node === 'refused') return { host: '127.0.0.1', port: 1, isSecure: false };
+    return { ...node, isSecure: tlsOf(nodes, node.port) !== 'plain' };
+  };
+}
+
+/** The names that replacementOf() gives out. A lookup of one is not sent to DNS. */
+export function isPlaceholder(name: string): boolean {
+  return name === BLOCKED_HOST || name === STARTING_HOST;
+}
+
+function tlsOf({ deployments }: NodesData, port: number): TlsShortcut | undefined {
+  const ca = deployments.find(({ ports }) => ports.includes(port))?.ca;
+  return ca === undefined ? undefined : ca === null ? 'plain' : { ca };
+}

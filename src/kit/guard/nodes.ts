@@ -1,0 +1,30 @@
+/** What the guard needs from the nodes that it leads to, which run in this thread or in an ancestor. */
+import type { Address } from '../routing/hosts.js';
+import type { Route, Rule, TlsShortcut } from '../routing/rule.js';
+import type { Place } from './address-book.js';
+import type { Variables } from './environment.js';
+
+/** The nodes as plain data, for a child. */
+export interface NodesData {
+  /** By the names in the address book. Null refuses. */
+  readonly lists: Record<string, readonly (Address | null)[]>;
+  readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
+  /** The addresses of `mapAddresses`, which override those of the book. */
+  readonly announced: Record<string, Place>;
+}
+
+export const NO_NODES: NodesData = { lists: {}, deployments: [], announced: {} };
+
+export interface Nodes {
+  /** Their hostnames, which come before the redirects. */
+  readonly rules: readonly Rule[];
+  /** They cannot answer while this thread waits for a child. */
+  readonly runInThisThread: boolean;
+  /** Called for a connection that begins. @returns undefined for an address that is not redirected. */
+  routeOf(address: Address): { readonly route: Route; readonly why: string } | undefined;
+  /** Whether they announce this name. */
+  announces(name: string): boolean;
+  tlsAt(host: string, port: number): TlsShortcut | undefined;
+  /** @param environment that of the child, whose logins they accept from now on. */
+  describe(environment?: Variables): NodesData;
+}

@@ -1,0 +1,115 @@
+/** Notes the servers that the suite starts, in this thread or as a child process. Their addresses are not redirected. */
+import { subscribe } from 'node:diagnostics_channel';
+import { existsSync, readFileSync } from 'node:fs';
+import type { Server, Socket } from 'node:net';
+import { resolve } from 'node:path';
+import { isPortInUse } from '../../runtime/internals/sockets.js';
+import type { Patches } from '../../runtime/patches.js';
+import { type Address, canonicalHost, UNIX } from '../routing/hosts.js';
+import { type AddressBook, keyOf } from './address-book.js';
+import { type Command, nameOfProgram } from './commands.js';
+import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
+
+const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
+const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
+
+export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
+  const served = new WeakSet<object>();
+  subscribe('net.server.socket', (message) => {
+    served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
+  });
+  patches.intercept('net.Server.prototype.listen', (real, self, args) => {
+    const own = bookOf()?.data.own;
+    const listener = self as Server;
+    if (own === undefined) return real.apply(self, args);
+    listener.prependOnceListener('listening', () => {
+      const address = addressOf(listener, Number(Object(args[0]).port ?? args[0]) > 0);
+      if (address === undefined) return;
+      const key = keyOf(address);
+      const before = own[key];
+      own[key] = 'open';
+      listener.once('close', () => {
+        // The newest come last.
+        delete own[key];
+        own[key] = served.has(listener) || before === 'server' ? 'server' : 'closed';
+      });
+    });
+    return real.apply(self, args);
+  });
+}
+
+/** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
+export function serversStartedBy({ steps, folder }: Command): Address[] {
+  return steps
+    .flatMap((words) => listenersOf(words, folder))
+    .filter(({ host, port }) =>
+      port === 0 ? !existsSync(host.slice(UNIX.length)) : !isLocalPortInUse(port),
+    );
+}
+
+export function isLocalPortInUse(port: number): boolean {
+  return ['127.0.0.1', '::1', '0.0.0.0'].some((address) => isPortInUse(address, port));
+}
+
+/** @param isChosen the caller has asked for this port. @returns undefined if a client of that address could reach another server. */
+function addressOf(listener: Server, isChosen: boolean): Address | undefined {
+  const bound = listener.address();
+  if (bound === null) return undefined;
+  if (typeof bound === 'string') return { host: UNIX + bound, port: 0 };
+  const { address, port } = bound;
+  if (isChosen && address === '::1' && isPortInUse('127.0.0.1', port)) return undefined;
+  return { host: canonicalHost(address), port };
+}
+
+function listenersOf(words: readonly string[], folder: string): Address[] {
+  const [program = '', ...args] = words;
+  const name = nameOfProgram(program);
+  if (/^(docker|podman)$/.test(name)) return publishedBy(args);
+  const own = words.findIndex((word) => OWN_PROGRAM.test(word));
+  const [subcommand, ...rest] = own < 0 ? [] : words.slice(own + 1);
+  if (subcommand === 'start') return settingsOf(rest, folder).port.map(local);
+  if (subcommand !== 'server' && !SERVER.test(name)) return [];
+  const given = subcommand === 'server' ? rest : args;
+  if (given.some((word) => /^(-|-v|-h|--version|--help|--test-memory)$/.test(word))) return [];
+  const { port, 'tls-port': securePort, unixsocket } = settingsOf(given, folder);
+  const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
+  return [
+    ...[port.at(-1) ?? usual, ...securePort.slice(-1)].map(local).filter((address) => address.port > 0),
+    ...unixsocket.slice(-1).map((path) => ({ host: UNIX + path, port: 0 })),
+  ];
+}
+
+/** The values in a server's configuration file, and then those in its flags. */
+function settingsOf(
+  args: readonly string[],
+  folder: string,
+): Record<'port' | 'tls-port' | 'unixsocket', string[]> {
+  const [file = '-'] = args;
+  const text = `${file.startsWith('-') ? '' : textOfFile(resolve(folder, file))}\n${args.join(' ').replace(/(^| )--/g, '\n')}`;
+  const values = (name: string): string[] =>
+    [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t=]+["']?([^\\s"']+)`, 'gim'))].map(
+      ([, value]) => value as string,
+    );
+  return { port: values('port'), 'tls-port': values('tls-port'), unixsocket: values('unixsocket') };
+}
+
+/** For `docker run -p 6380:6379 redis`. */
+function publishedBy(args: readonly string[]): Address[] {
+  const line = args.join(' ');
+  if (!args.includes('run') || !/redis|valkey/.test(line)) return [];
+  return [...line.matchAll(/ (?:-p|--publish)[ =]?(?:[\d.]+:)?(\d+):\d+/g)].map(([, port = '']) =>
+    local(port),
+  );
+}
+
+function local(port: string | number): Address {
+  return { host: 'localhost', port: Number(port) || -1 };
+}
+
+function textOfFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}

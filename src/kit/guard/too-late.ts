@@ -1,0 +1,26 @@
+/** Warns of connections to Redis that were made before the guard was in place. */
+import { hostnameOf, openSockets } from '../../runtime/internals/sockets.js';
+import { canonicalHost, textOf } from '../routing/hosts.js';
+import type { AddressBook } from './address-book.js';
+import { USE_RUN, warnOnce } from './warnings.js';
+
+/** A socket that is still connecting is looked at when it has connected. */
+export function warnOfOpenSockets(book: AddressBook): void {
+  for (const socket of openSockets()) {
+    const check = (): void => {
+      const { remoteAddress, remotePort: port } = socket;
+      if (remoteAddress === undefined || port === undefined) return;
+      const addresses = [hostnameOf(socket) ?? remoteAddress, remoteAddress].map((host) => ({
+        host: canonicalHost(host),
+        port,
+      }));
+      const address = addresses.find((one) => book.placeOf(one) !== undefined);
+      if (address !== undefined)
+        warnOnce(
+          `A client connected to the real server at ${textOf(address)} before the setup entry was loaded, and its commands still go there. Load the entry before every other setup file. ${USE_RUN}`,
+        );
+    };
+    if (socket.connecting) socket.once('connect', check);
+    else check();
+  }
+}

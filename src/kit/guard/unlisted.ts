@@ -1,0 +1,61 @@
+/** Leads the user to the option `addresses` when a Redis client connects to an address that is not redirected. */
+import { type EventEmitter, errorMonitor } from 'node:events';
+import type { Socket } from 'node:net';
+import { bytesOfWrite } from '../../runtime/internals/sockets.js';
+import type { Patches } from '../../runtime/patches.js';
+import { nodeSockets, portsOfHandles } from '../../server/io/natives.js';
+import { type Address, textOf, UNIX } from '../routing/hosts.js';
+import { beginsCommand, isCalledByRedisClient } from './clients.js';
+import { warnOnce } from './warnings.js';
+
+export class UnlistedConnections {
+  /** Until their first write. */
+  readonly #silent = new WeakMap<Socket, Address>();
+
+  constructor(patches: Patches) {
+    patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+      const socket = self as Socket;
+      const address = this.#silent.get(socket);
+      // Node.js repeats the call when the socket has connected.
+      if (address !== undefined && !socket.connecting) this.#onFirstWrite(socket, address, args);
+      return real.apply(self, args);
+    });
+  }
+
+  /** Call it within the call that connects. */
+  watch(socket: Socket, address: Address): void {
+    if (portsOfHandles.has(address.port)) return;
+    this.#silent.set(socket, address);
+    if (!isCalledByRedisClient()) return;
+    const onError = ({ code }: NodeJS.ErrnoException): void =>
+      warnOnce(
+        `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address)} If the test expects this failure, list the address in the option unreachable.`,
+        'refused',
+      );
+    (socket as EventEmitter)
+      .once(errorMonitor, onError)
+      .once('connect', () => socket.off(errorMonitor, onError));
+  }
+
+  /** The TLS socket has the plain text. */
+  watchInstead(socket: Socket, secure: Socket): void {
+    const address = this.#silent.get(socket);
+    if (address !== undefined) this.#silent.set(secure, address);
+  }
+
+  #onFirstWrite(socket: Socket, address: Address, args: unknown[]): void {
+    const first = bytesOfWrite(args).find(({ length }) => length > 0);
+    if (first === undefined) return;
+    this.#silent.delete(socket);
+    if (beginsCommand(first) && !nodeSockets.has(socket))
+      warnOnce(
+        `A Redis client has reached a real server at ${textOf(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough.`,
+      );
+  }
+}
+
+function howToList(address: Address): string {
+  if (address.host.startsWith(UNIX))
+    return 'To redirect a Unix socket, put its path into a variable such as REDIS_SOCKET.';
+  return `To redirect it, add "redisTestCluster": { "addresses": [${JSON.stringify(textOf(address))}] } to package.json.`;
+}

@@ -1,0 +1,152 @@
+/** Reads and rewrites the addresses of Redis in a text. The URL parsers of ioredis and node-redis are the reference. */
+import { type Address, canonicalHost, textOf, UNIX } from '../routing/hosts.js';
+
+export const REDIS_PORT = 6379;
+export const SENTINEL_PORT = 26_379;
+
+export interface Login {
+  readonly username: string;
+  readonly password: string;
+}
+
+export interface WrittenAddress extends Address {
+  readonly login: Login | null;
+  /** Its scheme is one such as `redis+sentinel://`. */
+  readonly isOfSentinel?: boolean;
+}
+
+/** Where a program that knows nothing of redirects has to connect instead; undefined to leave the address. */
+export type Replacement = (address: Address) => (Address & { readonly isSecure: boolean }) | undefined;
+
+const HOST = String.raw`(?:\[[\da-f:.]+\]|[\p{L}\p{N}_.%-]+)`;
+const SCHEME = String.raw`(redis|valkey)s?([+-][a-z]{1,12})?:\/\/`;
+/** Scheme, credentials and hosts. A text may hold several URLs, or one inside JSON, and a URL may list several hosts. */
+const URL_START = new RegExp(
+  String.raw`\b${SCHEME}(?:([^\s/?"]*)@)?(${HOST}(?::\d+)?(?:,${HOST}:\d+)*)`,
+  'giu',
+);
+const WHOLE_URL = new RegExp(String.raw`^\s*${SCHEME}(?![^]*:\/\/)`, 'i');
+/** `host:port` on its own, or behind credentials or a scheme of plain sockets. */
+const HOST_AND_PORT = new RegExp(
+  String.raw`(?<=^|[\s,;|"'=(\[])((?:(?:tcp|tls|ssl):)?\/\/)?([^\s,;/"'@]{0,1000}@)?(${HOST}|):(\d{1,5})(?![\w:.@])`,
+  'giu',
+);
+
+/** Those of URLs with a scheme of Redis or Valkey. */
+export function addressesOfUrls(text: string): WrittenAddress[] {
+  if (!text.includes('://')) return [];
+  const whole = wholeUrlIn(text);
+  if (whole !== undefined) return [whole];
+  return [...text.matchAll(URL_START)].flatMap(([, , kind, credentials = '', hosts = '']) => {
+    const isOfSentinel = isSentinelScheme(kind);
+    const login = loginOf(credentials);
+    return hosts.split(',').map((one) => ({ ...splitHost(one, isOfSentinel), login, isOfSentinel }));
+  });
+}
+
+/** Those that are written as `host:port`, alone or in a list. */
+export function addressesWithoutScheme(text: string): WrittenAddress[] {
+  return [...text.matchAll(HOST_AND_PORT)].map(([, , credentials = '', host = '', port]) => ({
+    host: canonicalHost(host),
+    port: Number(port),
+    login: loginOf(credentials.slice(0, -1)),
+  }));
+}
+
+/** Where `new Redis(text)` of ioredis connects, which also takes a port, a host, the path of a socket, and options in a query. */
+export function addressOfClient(given: string): WrittenAddress | undefined {
+  const text = given.trim();
+  if (/^\d+$/.test(text)) return { host: 'localhost', port: Number(text), login: null };
+  const [, credentials = '', path] =
+    /^(?:(?:redis\+)?unix:\/\/(?:([^/]*)@)?)?(\/(?!\/)[^?#]*)/.exec(text) ?? [];
+  if (path !== undefined) return { host: UNIX + decoded(path), port: 0, login: loginOf(credentials) };
+  const hasScheme = WHOLE_URL.test(text);
+  if (!hasScheme && /^[\w+.-]+:\/\//.test(text)) return undefined;
+  const full = hasScheme ? text : `redis://${text.replace(/^\/\//, '')}`;
+  if (!URL.canParse(full)) return undefined;
+  const { protocol, username, password, hostname, port, searchParams: query } = new URL(full);
+  const isOfSentinel = isSentinelScheme(protocol);
+  const login = loginOf(`${username}:${password}`) ?? loginWith(query.get('username'), query.get('password'));
+  const socket = query.get('path');
+  if (socket) return { host: UNIX + socket, port: 0, login };
+  return {
+    host: canonicalHost(hostname || (query.get('host') ?? '')),
+    port: Number.parseInt(port || (query.get('port') ?? ''), 10) || defaultPort(isOfSentinel),
+    login,
+    isOfSentinel,
+  };
+}
+
+export function withUrlsReplaced(text: string, replace: Replacement): string {
+  if (!text.includes('://')) return text;
+  const whole = wholeUrlIn(text);
+  if (whole !== undefined) {
+    const real = replace(whole);
+    if (real === undefined) return text;
+    const [, product = '', kind = ''] = WHOLE_URL.exec(text) ?? [];
+    const [, credentials = '', rest] = /:\/\/([^/?#]*@)?[^/?#]*(.*)/s.exec(text.trim()) ?? [];
+    return `${schemeOf(product, kind, real.isSecure)}${credentials}${textOf(real)}${rest}`;
+  }
+  return text.replace(
+    URL_START,
+    (url, product: string, kind: string | undefined, credentials: string | undefined, hosts: string) => {
+      const given = hosts.split(',');
+      const reals = given.map((one) => replace(splitHost(one, isSentinelScheme(kind))));
+      const first = reals.find((real) => real !== undefined);
+      if (first === undefined) return url;
+      const list = reals.map((real, index) => (real === undefined ? given[index] : textOf(real)));
+      return `${schemeOf(product, kind ?? '', first.isSecure)}${credentials === undefined ? '' : `${credentials}@`}${list.join()}`;
+    },
+  );
+}
+
+export function withHostsAndPortsReplaced(text: string, replace: Replacement): string {
+  return text.replace(HOST_AND_PORT, (all, ...groups: (string | undefined)[]) => {
+    const [scheme = '', credentials = '', host = '', port] = groups;
+    const real = replace({ host: canonicalHost(host), port: Number(port) });
+    return real === undefined ? all : `${scheme}${credentials}${textOf(real)}`;
+  });
+}
+
+export function loginWith(
+  username: string | null | undefined,
+  password: string | null | undefined,
+): Login | null {
+  return password ? { username: username || 'default', password } : null;
+}
+
+/** A text that is one URL is read as clients read it. A list of hosts, or further words, make it none. */
+function wholeUrlIn(text: string): WrittenAddress | undefined {
+  const address = WHOLE_URL.test(text) ? addressOfClient(text) : undefined;
+  return address === undefined || /[,;"']/.test(address.host) ? undefined : address;
+}
+
+function schemeOf(product: string, kind: string, isSecure: boolean): string {
+  return `${product.toLowerCase()}${isSecure ? 's' : ''}${kind}://`;
+}
+
+function isSentinelScheme(scheme: string | undefined): boolean {
+  return /sentinel/i.test(scheme ?? '');
+}
+
+function defaultPort(isOfSentinel: boolean): number {
+  return isOfSentinel ? SENTINEL_PORT : REDIS_PORT;
+}
+
+function splitHost(text: string, isOfSentinel: boolean): Address {
+  const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(text) ?? [];
+  return { host: canonicalHost(host), port: port ? Number(port) : defaultPort(isOfSentinel) };
+}
+
+function loginOf(credentials: string): Login | null {
+  const [username = '', ...rest] = credentials.split(':');
+  return loginWith(decoded(username), decoded(rest.join(':')));
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,14 @@
+import { perThread, threadGlobals } from '../../runtime/thread.js';
+
+/** What a user can do about code that the setup entry comes too late for. */
+export const USE_RUN =
+  'To cover every process from its start, use "npx redis-test-cluster run -- npm test" in place of the setup entry.';
+
+const given = perThread('warnings', (realm) => new realm.Set<string>());
+
+/** Warns once in a thread. @param topic default: the message. */
+export function warnOnce(message: string, topic = message): void {
+  if (given.has(topic)) return;
+  given.add(topic);
+  threadGlobals.process.emitWarning(message, 'RedisTestClusterWarning');
+}

@@ -1,0 +1,205 @@
+/** Asks the rules once where a connection goes, and makes it: in memory inside virtual time, otherwise by the operating system. */
+import { isIPv6, Socket } from 'node:net';
+import { debug } from '../../runtime/debug.js';
+import {
+  connectArguments,
+  markConnected,
+  wireStateOf,
+  withAddressesOf,
+} from '../../runtime/internals/sockets.js';
+import { connectError, lookupError } from '../../runtime/net/system-errors.js';
+import { keepWaiting } from '../../runtime/net/waiting-socket.js';
+import type { Patches } from '../../runtime/patches.js';
+import { nextTurn } from '../../server/io/natives.js';
+import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
+import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
+import { type Address, canonicalHost, textOf, UNIX } from './hosts.js';
+import { realLookup } from './lookups.js';
+import { type Carrier, type ConnectOptions, type Participant, rulesOf } from './participant.js';
+import { firstAnswer, type Outcome, type RoutedNode, type Rule } from './rule.js';
+
+type Callable = (...args: unknown[]) => unknown;
+
+/** Carries the outcome in the options from tls.connect() to the connect() of its socket. */
+const DECIDED = Symbol('decided');
+
+export function patchConnections(patches: Patches, participants: readonly Participant[]): void {
+  patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
+    const socket = self as Socket;
+    const [options, onConnect] = connectArguments(args);
+    const route = (): Outcome | undefined =>
+      decide(rulesOf(participants, [options, onConnect]), options, false);
+    const outcome = DECIDED in options ? (options[DECIDED] as Outcome | undefined) : route();
+    if (outcome === undefined && carrierFor(participants, options) === null) {
+      for (const one of participants) one.onRealConnection?.(socket, options, false);
+      return real.apply(socket, args);
+    }
+    if (onConnect !== null) socket.once('connect', onConnect);
+    follow(socket, options, outcome, route, (given, isRouted) => {
+      const connectReally = (): void => {
+        for (const one of participants) one.onRealConnection?.(socket, given, isRouted);
+        real.call(socket, given);
+      };
+      const carrier = carrierFor(participants, given);
+      if (carrier === null) connectReally();
+      else carrier(socket, connectReally);
+    });
+    return socket;
+  });
+
+  patches.intercept('tls.connect', (real, self, args) => {
+    const [first, onSecure] = connectArguments(args);
+    const options: ConnectOptions = {
+      ...first,
+      ...(args.slice(1, 3).find((one) => typeof one === 'object') as ConnectOptions),
+    };
+    const { socket } = options;
+    if (socket === undefined) return connectSecurely(participants, real.bind(self), args, options, onSecure);
+    const secure = real.apply(self, args) as Socket;
+    for (const one of participants) one.onTlsAround?.(socket as Socket, secure);
+    return secure;
+  });
+}
+
+export function addressIn({ host, port, path }: ConnectOptions): Address {
+  return path
+    ? { host: `${UNIX}${path}`, port: 0 }
+    : { host: canonicalHost(String(host ?? '')), port: Number(port) };
+}
+
+function decide(rules: readonly Rule[], options: ConnectOptions, isTls: boolean): Outcome | undefined {
+  if (rules.length === 0) return undefined;
+  const address = addressIn(options);
+  const outcome = firstAnswer(rules, (rule) => rule.route(address.host, address.port, isTls));
+  if (debug.enabled) debug('a connection to %j %s', textOf(address), describe(outcome));
+  return outcome;
+}
+
+function describe(outcome: Outcome | undefined): string {
+  if (outcome === 'hangs') return 'waits, because the test lets the lookup of this name hang';
+  if (outcome === undefined || 'realHost' in outcome)
+    return 'is left alone, because no rule has this address';
+  if ('error' in outcome) return `fails, because the lookup of this name gives ${outcome.error}`;
+  if ('wait' in outcome) return 'waits, because the nodes are starting';
+  const { route, why } = outcome;
+  if (typeof route === 'string')
+    return `${route === 'refused' ? 'is refused' : 'gets no answer'}, because ${why}`;
+  const state = nodeOf(outcome) === undefined ? ', which refuses it' : '';
+  return `goes to the node at ${textOf(route.address)}${state}, because ${why}`;
+}
+
+function carrierFor(participants: readonly Participant[], options: ConnectOptions): Carrier | null {
+  for (const participant of participants) {
+    const carrier = participant.carrierFor?.(options) ?? null;
+    if (carrier !== null) return carrier;
+  }
+  return null;
+}
+
+/** The node that accepts the connection, if one does. */
+function nodeOf(outcome: Outcome | undefined): RoutedNode | undefined {
+  const route = typeof outcome === 'object' && 'route' in outcome ? outcome.route : undefined;
+  if (typeof route !== 'object') return undefined;
+  return route.ports === undefined || (route.isRunning === true && route.ports.admitsClients)
+    ? route
+    : undefined;
+}
+
+function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOptions {
+  return { ...options, ...address, family: undefined, path: undefined };
+}
+
+/** @param route asks the rules again. @param open connects to the address in these options. */
+function follow(
+  socket: Socket,
+  options: ConnectOptions,
+  outcome: Outcome | undefined,
+  route: () => Outcome | undefined,
+  open: (options: ConnectOptions, isRouted: boolean) => void,
+): void {
+  const { host, port } = addressIn(options);
+  const name = String(options['host'] ?? host);
+  const fail = (error: Error, delayMs = 0): void => {
+    keepWaiting(socket);
+    if (delayMs === 0) {
+      nextTurn(() => socket.destroy(error));
+      return;
+    }
+    const timer = setTimeout(() => socket.destroy(error), delayMs);
+    socket.once('close', () => clearTimeout(timer));
+  };
+  const node = nodeOf(outcome);
+  if (outcome === undefined) open(options, false);
+  else if (outcome === 'hangs') fail(lookupError(name, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
+  else if ('error' in outcome) fail(lookupError(name, outcome.error));
+  else if ('realHost' in outcome)
+    open({ ...options, host: outcome.realHost, lookup: options['lookup'] ?? realLookup }, false);
+  else if ('wait' in outcome) {
+    const resume = keepWaiting(socket);
+    void outcome.wait().then(() => resume(() => follow(socket, options, route(), route, open)));
+  } else if (node !== undefined) {
+    showPeer(socket, outcome.address, port);
+    open(optionsFor(options, node), true);
+  } else if (outcome.route === 'swallowed')
+    fail(connectError('ETIMEDOUT', outcome.address, port), CONNECT_TIMEOUT_MS);
+  else fail(connectError('ECONNREFUSED', outcome.address, port));
+}
+
+function connectSecurely(
+  participants: readonly Participant[],
+  connectTls: Callable,
+  args: unknown[],
+  given: ConnectOptions,
+  onSecure: (() => void) | null,
+): unknown {
+  const rules = rulesOf(participants, args);
+  const outcome = decide(rules, given, true);
+  const options = { ...given, [DECIDED]: outcome };
+  const over = (changes: ConnectOptions): Socket => {
+    const socket = new Socket({ allowHalfOpen: true }).connect(options as never);
+    const secure = withAddressesOf(socket, () =>
+      connectTls({ ...given, ...changes, socket }, onSecure),
+    ) as Socket;
+    secure.allowHalfOpen = given['allowHalfOpen'] === true;
+    return typeof given['timeout'] === 'number' ? secure.setTimeout(given['timeout']) : secure;
+  };
+  if (typeof outcome === 'object' && 'realHost' in outcome) return connectTls(options, onSecure);
+  // The certificate of the nodes does not exist yet.
+  if (typeof outcome === 'object' && 'wait' in outcome && outcome.isSecure)
+    return over({ rejectUnauthorized: false });
+  const node = nodeOf(outcome);
+  // Without a node there is no handshake either.
+  if (outcome !== undefined && node === undefined) return withoutTls(options, onSecure);
+  const target = node === undefined ? given : optionsFor(given, node);
+  const { host, port } = addressIn(target);
+  const shortcut = firstAnswer(rules, (rule) => rule.tlsAt?.(host, port));
+  if (shortcut === 'plain') return withoutTls(options, onSecure);
+  // Node.js checks the certificate against the name that the client asked for.
+  const changes = shortcut === undefined ? {} : { ...shortcut, checkServerIdentity: () => undefined };
+  return carrierFor(participants, target) === null
+    ? connectTls({ ...options, ...changes }, onSecure)
+    : over(changes);
+}
+
+/** A socket in memory has the peer that the client asked for. */
+function showPeer(socket: Socket, address: string, port: number): void {
+  socket.prependOnceListener('connect', () => {
+    const local = socket.address();
+    if (wireStateOf(socket) === null && 'port' in local)
+      markConnected(socket, local, { address, port, family: isIPv6(address) ? 'IPv6' : 'IPv4' });
+  });
+}
+
+/** A plain socket with what clients read of a TLS socket. */
+function withoutTls(options: ConnectOptions, onSecure: (() => void) | null): Socket {
+  const socket = new Socket({ allowHalfOpen: options['allowHalfOpen'] === true });
+  if (onSecure !== null) socket.once('secureConnect', onSecure);
+  if (typeof options['timeout'] === 'number') socket.setTimeout(options['timeout']);
+  socket.connect(options as never).once('ready', () => socket.emit('secureConnect'));
+  return Object.assign(socket, {
+    encrypted: true,
+    authorized: true,
+    getPeerCertificate: () => ({}),
+    getProtocol: () => 'TLSv1.3',
+  });
+}

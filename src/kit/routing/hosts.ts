@@ -1,0 +1,57 @@
+/** The spellings of hosts. */
+import { isIP } from 'node:net';
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The path of a Unix socket stands behind this in place of a host, with port 0. */
+export const UNIX = 'unix:';
+
+const LOCAL_HOSTS = new Set(['', 'localhost', '127.0.0.1', '::1', '0.0.0.0', '::', '::ffff:7f00:1']);
+
+/** One spelling for each host: lower case, without brackets, white space or a final dot, and `localhost` for this machine. */
+export function canonicalHost(host: string): string {
+  if (host.startsWith(UNIX)) return host;
+  const plain = host
+    .trim()
+    .toLowerCase()
+    .replace(/^\[(.*)\]$|\.$/, '$1');
+  const isShortened = plain.includes(':') && URL.canParse(`redis://[${plain}]`);
+  const short = isShortened ? new URL(`redis://[${plain}]`).hostname.slice(1, -1) : plain;
+  return LOCAL_HOSTS.has(short) ? 'localhost' : short;
+}
+
+export function isSame(one: Address, other: Address): boolean {
+  return one.port === other.port && canonicalHost(one.host) === canonicalHost(other.host);
+}
+
+/** Whether a canonical host has to be looked up. */
+export function isName(host: string): boolean {
+  return host !== 'localhost' && isIP(host) === 0 && !host.startsWith(UNIX);
+}
+
+/** The IP address of a canonical host that is no name. */
+export function ipOf(host: string): string {
+  return host === 'localhost' || host.startsWith(UNIX) ? '127.0.0.1' : host;
+}
+
+/** As a user writes it. */
+export function textOf({ host, port }: Address): string {
+  if (host.startsWith(UNIX)) return host.slice(UNIX.length);
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** Whether a connection to `host` reaches a server that listens at `listening`. As in the kernel, ::1 does not reach 127.0.0.1. */
+export function reaches(host: string, listening: string): boolean {
+  if (host === listening) return true;
+  const isEither = ['localhost', '0.0.0.0'].includes(host) || ['0.0.0.0', '::'].includes(listening);
+  return isEither && canonicalHost(host) === 'localhost' && canonicalHost(listening) === 'localhost';
+}
+
+/** The `index`th made-up IP address. It is on loopback, so that a program without our rules sends nothing to another machine. */
+export function madeUpAddress(secondByte: (block: number) => number, index: number): string {
+  const block = Math.floor(index / 254);
+  return `127.${secondByte(block >> 8)}.${block & 255}.${(index % 254) + 1}`;
+}

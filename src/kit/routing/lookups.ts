@@ -1,0 +1,88 @@
+/** Answers dns.lookup() from the rules. Clients call it themselves: ioredis for the seeds of a cluster, node-redis after connecting. */
+import type { LookupAddress, LookupOptions } from 'node:dns';
+import { isIP, type LookupFunction } from 'node:net';
+import { promisify } from 'node:util';
+import { builtin } from '../../runtime/catalogue.js';
+import { debug } from '../../runtime/debug.js';
+import type { LookupRequest } from '../../runtime/internals/sockets.js';
+import { lookupError } from '../../runtime/net/system-errors.js';
+import type { Patches } from '../../runtime/patches.js';
+import { nextTurn } from '../../server/io/natives.js';
+import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
+import { canonicalHost } from './hosts.js';
+import { type Participant, rulesOf } from './participant.js';
+import { type Answer, firstAnswer } from './rule.js';
+
+type Done = (error: NodeJS.ErrnoException | null, found?: LookupAddress | LookupAddress[]) => void;
+
+let isBypassed = false;
+
+export function patchLookups(patches: Patches, participants: readonly Participant[]): void {
+  const answerFor = (name: unknown, caller: unknown, args: unknown[] = []): Answer | undefined => {
+    if (typeof name !== 'string' || isBypassed) return undefined;
+    // ioredis calls it as a method of its cluster options, which is the only sign that an unknown name is that of a seed.
+    const isOfRedis = typeof caller === 'object' && caller !== null && 'clusterRetryStrategy' in caller;
+    const rules = rulesOf(participants, args);
+    const answer = firstAnswer(rules, (rule) => rule.lookUp?.(canonicalHost(name), isOfRedis));
+    if (answer !== undefined) debug('the lookup of %j is answered without DNS: %j', name, answer);
+    return answer;
+  };
+
+  patches.intercept('dns.lookup', (real, self, args) => {
+    const callback = args.at(-1);
+    const answer = typeof callback === 'function' ? answerFor(args[0], self, args) : undefined;
+    if (answer === undefined) return real.apply(self, args);
+    const reply = callback as (error: Error | null, ...found: unknown[]) => void;
+    deliver(answer, args, (error, found) => {
+      if (found === undefined) reply(error);
+      else if (Array.isArray(found)) reply(null, found);
+      else reply(null, found.address, found.family);
+    });
+    return {};
+  });
+
+  // A dns.lookup() that was saved earlier, as ioredis does at its import, ends here.
+  patches.intercept('cares_wrap.getaddrinfo', (real, self, args) => {
+    const [request, name, family] = args;
+    const answer = answerFor(name, undefined);
+    if (answer === undefined) return real.apply(self, args);
+    deliver(answer, [name, family], (error, found) =>
+      (request as LookupRequest).oncomplete(
+        error?.errno ?? 0,
+        [found ?? []].flat().map(({ address }) => address),
+      ),
+    );
+    return 0;
+  });
+
+  patches.intercept('dns.promises.lookup', (real, self, args) => {
+    const answer = answerFor(args[0], self, args);
+    return answer === undefined ? real.apply(self, args) : promisify(deliver)(answer, args);
+  });
+}
+
+function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
+  if (answer === 'hangs') {
+    setTimeout(() => done(lookupError(String(name), 'EAI_AGAIN')), LOOKUP_TIMEOUT_MS);
+    return;
+  }
+  const { all, family: wanted }: LookupOptions =
+    typeof given === 'number' ? { family: given } : Object(given);
+  nextTurn(() => {
+    if ('error' in answer) return done(lookupError(String(name), answer.error));
+    const found = { address: answer.address, family: isIP(answer.address) };
+    if (wanted && !String(wanted).endsWith(String(found.family)))
+      return done(lookupError(String(name), 'ENOTFOUND'));
+    return done(null, all === true ? [found] : found);
+  });
+}
+
+/** dns.lookup() without the rules. */
+export const realLookup: LookupFunction = (name, options, callback) => {
+  isBypassed = true;
+  try {
+    builtin('node:dns').lookup(name, options, callback);
+  } finally {
+    isBypassed = false;
+  }
+};

@@ -1,0 +1,40 @@
+/** A deployment's own DNS records, and the routes of the IP addresses in them. */
+import { canonicalHost, ipOf } from './hosts.js';
+import type { Answer, Outcome, Route, Rule } from './rule.js';
+
+export class NameTable implements Rule {
+  readonly #records = new Map<string, () => Answer>();
+  readonly #routes = new Map<string, (port: number) => Route>();
+
+  /** Gives a name a record, which is asked at each lookup. Null removes it. */
+  setRecord(name: string, answer: (() => Answer) | null): void {
+    if (answer === null) this.#records.delete(canonicalHost(name));
+    else this.#records.set(canonicalHost(name), answer);
+  }
+
+  /** Says where the ports of an IP address lead, which is asked at each connection. Null removes it. */
+  setRoute(address: string, route: ((port: number) => Route) | null): void {
+    if (route === null) this.#routes.delete(canonicalHost(address));
+    else this.#routes.set(canonicalHost(address), route);
+  }
+
+  lookUp(name: string): Answer | undefined {
+    return this.#records.get(name)?.();
+  }
+
+  route(host: string, port: number): Outcome | undefined {
+    const answer = this.lookUp(host);
+    if (answer === undefined)
+      return this.#routeOf(host, port, 'a hostname of the test has had this IP address');
+    if (answer === 'hangs' || 'error' in answer) return answer;
+    const { address } = answer;
+    return (
+      this.#routeOf(address, port, 'the test has given this hostname to a node') ?? { realHost: address }
+    );
+  }
+
+  #routeOf(address: string, port: number, why: string): Outcome | undefined {
+    const route = this.#routes.get(canonicalHost(address))?.(port);
+    return route === undefined ? undefined : { address: ipOf(address), route, why };
+  }
+}

@@ -1,0 +1,49 @@
+/** The rules of the router work in the two steps of a real network: a name has an IP address, and an address with a port leads to a node. */
+import type { Address } from './hosts.js';
+
+/** The result of a lookup. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS. */
+export type Answer = { readonly address: string } | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' } | 'hangs';
+
+/** A node with its real address. One in another process has nothing else. */
+export interface RoutedNode {
+  readonly address: Address;
+  readonly isRunning?: boolean;
+  readonly ports?: { readonly admitsClients: boolean };
+}
+
+/** Where a connection ends. With 'swallowed' it is neither accepted nor refused. */
+export type Route = RoutedNode | 'refused' | 'swallowed';
+
+/** What becomes of a connection to a host and port. */
+export type Outcome =
+  | Exclude<Answer, { readonly address: string }>
+  /** `address` is the IP address that the client sees, and `why` completes "because". */
+  | { readonly address: string; readonly route: Route; readonly why: string }
+  /** Only other ports of this host are redirected, so the real resolver must find it. */
+  | { readonly realHost: string }
+  /** The nodes are starting, and the rules are asked again afterwards. A TLS client has to know now whether they will have TLS. */
+  | { readonly wait: () => Promise<void>; readonly isSecure: boolean };
+
+/** How a TLS client reaches a node whose certificate it cannot know: without TLS, or with this CA for any name. */
+export type TlsShortcut = 'plain' | { readonly ca: string };
+
+/** Hosts are canonical. Each method returns undefined to leave the question to the next rule, and finally to the real network. */
+export interface Rule {
+  /** @param isOfRedis the caller is known to look for a Redis server. */
+  lookUp?(name: string, isOfRedis: boolean): Answer | undefined;
+  /** It is asked once for each connection. */
+  route(host: string, port: number, isTls: boolean): Outcome | undefined;
+  /** @param host and @param port the real address of a node. */
+  tlsAt?(host: string, port: number): TlsShortcut | undefined;
+}
+
+export function firstAnswer<Result>(
+  rules: readonly Rule[],
+  ask: (rule: Rule) => Result | undefined,
+): Result | undefined {
+  for (const rule of rules) {
+    const result = ask(rule);
+    if (result !== undefined) return result;
+  }
+  return undefined;
+}

@@ -1,0 +1,49 @@
+/** Bun's runner, which has no virtual time. */
+import { createRequire } from 'node:module';
+import type { TestHooks } from './hook-functions.js';
+import { RunningTest } from './running-test.js';
+import { vitestWorker } from './vitest-worker.js';
+
+export function isInBun(): boolean {
+  return 'bun' in process.versions && vitestWorker() === undefined;
+}
+
+/** @returns undefined in another runtime, and where the hooks are globals. */
+export function hooksOfBun(): TestHooks | undefined {
+  if (!('bun' in process.versions) || typeof (globalThis as TestHooks).beforeAll === 'function')
+    return undefined;
+  return createRequire(`${process.cwd()}/`)('bun:test') as TestHooks;
+}
+
+/** Bun runs after-hooks in the order of their definition, and the microtasks of a block before it leaves the block. */
+export function defineLastInBun(define: () => void): void {
+  void Promise.resolve().then(define);
+}
+
+/** Bun does not tell a hook which test it runs for, so beginnings and ends are only counted. */
+export function countedTests(
+  afterEach: TestHooks['afterEach'],
+  defineLast: (define: () => void) => void,
+): () => RunningTest {
+  if (afterEach === undefined) return () => Object.assign(new RunningTest(), { willEnd: false });
+  const running: RunningTest[] = [];
+  let ended: RunningTest[] = [];
+  const endOne = async (): Promise<void> => {
+    const test = running.pop();
+    if (test === undefined) return;
+    test.release();
+    ended.push(test);
+    // It is not known which of them has ended, so their calls last until all have.
+    if (running.length > 0) return;
+    const all = ended;
+    ended = [];
+    for (const one of all) await one.end();
+  };
+  defineLast(() => afterEach(endOne));
+  return () => {
+    // Every hook of one test finds the same number of other tests running.
+    const test = new RunningTest(running.length);
+    running.push(test);
+    return test;
+  };
+}

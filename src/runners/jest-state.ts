@@ -1,0 +1,37 @@
+/** The state of jest-circus 29 and 30 in the globals of a test file, which has no public form. */
+
+type Callable = (...args: unknown[]) => unknown;
+
+export interface JestBlock {
+  readonly name: string;
+  readonly parent?: JestBlock;
+  readonly hooks: { readonly fn: object }[];
+}
+
+export interface JestTest extends Omit<JestBlock, 'hooks'> {
+  fn: Callable;
+  readonly concurrent: boolean;
+  readonly errors: unknown[];
+}
+
+interface JestState {
+  readonly rootDescribeBlock: JestBlock & { readonly children: readonly object[] };
+  readonly currentDescribeBlock: JestBlock;
+  readonly currentlyRunningTest: JestTest | null;
+}
+
+export function isInJest(globals: object = globalThis): boolean {
+  return Symbol.for('jest-native-promise') in globals;
+}
+
+export function stateOfJest(globals: object = globalThis): JestState | undefined {
+  const key = Object.getOwnPropertySymbols(globals).find(
+    ({ description }) => description === 'JEST_STATE_SYMBOL',
+  );
+  return key && Reflect.get(globals, key);
+}
+
+/** @returns undefined while `setupFiles` run. */
+export function jestTestPath(globals: object = globalThis): string | undefined {
+  return Reflect.get(globals, Symbol.for('$$jest-matchers-object'))?.state?.testPath;
+}

@@ -1,0 +1,167 @@
+/** Jest. The running test is known from the events of jest-circus, since its hooks get no argument that names the test. */
+import { dirname } from 'node:path';
+import type { RunnerAdapter } from './adapter.js';
+import type { TestHooks } from './hook-functions.js';
+import { isInJest, type JestBlock, type JestTest, jestTestPath, stateOfJest } from './jest-state.js';
+import { RunningTest } from './running-test.js';
+
+interface JestEvent {
+  readonly name: string;
+  readonly test?: JestTest;
+  readonly error?: unknown;
+  readonly describeBlock?: JestBlock;
+}
+
+const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: JestTest['fn'] }>();
+const lastHooks = new WeakSet<object>();
+/** Jest runs no beforeEach hook for a concurrent test. These are called instead. */
+export const onConcurrentJestTest = new Set<(test: RunningTest) => Promise<void>>();
+
+/** Called after the last hook of the file, and also if no hook has run. */
+const afterJestFile = new Set<() => Promise<void>>();
+
+export const jest: RunnerAdapter = {
+  files: /[\\/]node_modules[\\/](jest-(circus|runner|worker)|@jest[\\/](reporters|core))[\\/]/,
+  startsTimeout: /(^|\.)callAsyncCircusFn$/,
+  find(given) {
+    if (!isInJest()) return undefined;
+    const hooks = given?.beforeAll ? given : (globalThis as TestHooks);
+    return {
+      hooks,
+      // Jest starts in the root of a workspace, and does not tell a file which project it belongs to.
+      get folders() {
+        const path = jestTestPath();
+        return [...(path === undefined ? [] : [dirname(path)]), process.cwd()];
+      },
+      endsWithFile: true,
+      configFiles: /^(jest[\w.-]*\.(json|[cm]?[jt]s)|package\.json)$/,
+      isFirstWorker: process.env['JEST_WORKER_ID'] === '1',
+      whenReady: (register) => whenJestHasHooks(hooks, register),
+      // Jest runs no hook in a file whose tests are all skipped.
+      afterFile: (end) => void afterJestFile.add(end),
+    };
+  },
+  testOf: currentJestTest,
+};
+
+/** What waits for the globals of Jest. */
+const onHooks: (() => void)[] = [];
+
+/** Jest 29 awaits only what `setupFiles` export, and defines its globals after them. The last of those is `expect`. */
+export function whenJestHasHooks(hooks: TestHooks, run: () => void): void {
+  if (typeof hooks.beforeAll === 'function') {
+    run();
+    return;
+  }
+  const define = (descriptor: PropertyDescriptor): object =>
+    Object.defineProperty(globalThis, 'expect', { ...descriptor, configurable: true, enumerable: true });
+  onHooks.push(run);
+  define({
+    set(value: unknown) {
+      define({ value, writable: true });
+      for (const waiting of onHooks.splice(0)) waiting();
+    },
+  });
+}
+
+/** Call it before the tests begin. @returns false outside of Jest 30. */
+export function followJest(): boolean {
+  const handlers: unknown = Reflect.get(globalThis, Symbol.for('EVENT_HANDLERS'));
+  if (!Array.isArray(handlers)) return false;
+  if (!handlers.includes(onEvent)) handlers.push(onEvent);
+  return true;
+}
+
+/** The test whose beforeEach hooks are running. */
+function currentJestTest(): RunningTest | undefined {
+  return [...tests].findLast(([{ concurrent }]) => !concurrent)?.[1].test;
+}
+
+/** Jest runs the afterAll hooks of a block in the order of their definition. This one goes behind the others. */
+export function runLastInJest(hook: object): void {
+  lastHooks.add(hook);
+  if (followJest()) return;
+  const block = stateOfJest()?.currentDescribeBlock;
+  if (block === undefined) return;
+  block.hooks.push = (...added) => {
+    Array.prototype.push.apply(block.hooks, added);
+    return sortHooks(block).length;
+  };
+}
+
+/** In Jest 29, hooks take the place of the events. @returns what gives a beforeEach hook its test; undefined in other runners. */
+export function followJest29(
+  afterEach: (hook: () => Promise<void>) => unknown,
+): (() => RunningTest | undefined) | undefined {
+  if (stateOfJest() === undefined) return undefined;
+  const endTest = async (): Promise<void> => {
+    const entry = stateOfJest()?.currentlyRunningTest;
+    if (!entry) return;
+    if (entry.errors.length > 0) onFailure(entry, [entry.errors[0]].flat()[0]);
+    await end(entry);
+  };
+  runLastInJest(endTest);
+  afterEach(endTest);
+  return () => {
+    const entry = stateOfJest()?.currentlyRunningTest;
+    if (entry && !tests.has(entry)) void begin(entry);
+    return currentJestTest();
+  };
+}
+
+function sortHooks({ hooks }: JestBlock): JestBlock['hooks'] {
+  return hooks.sort((one, other) => Number(lastHooks.has(one.fn)) - Number(lastHooks.has(other.fn)));
+}
+
+function nameOf({ name, parent }: JestTest | JestBlock): string {
+  return parent === undefined ? '' : `${nameOf(parent)} > ${name}`;
+}
+
+/** Whether the calling code belongs to a concurrent test. */
+export function isInConcurrentJestTest(): boolean {
+  type State = { currentTestIdentity?(): { readonly concurrent?: boolean } | undefined };
+  const { expect } = globalThis as { expect?: { getState?(): State | undefined } };
+  return (
+    'JEST_WORKER_ID' in process.env && expect?.getState?.()?.currentTestIdentity?.()?.concurrent === true
+  );
+}
+
+function onEvent({ name, test, error, describeBlock }: JestEvent): Promise<void> | undefined {
+  if (name === 'run_describe_start' && describeBlock !== undefined) sortHooks(describeBlock);
+  if (name === 'run_finish') return endFile();
+  if (test === undefined) return undefined;
+  if (name === 'test_fn_failure' || name === 'hook_failure') onFailure(test, error);
+  if (name === 'test_started') return begin(test);
+  return name === 'test_done' ? end(test) : undefined;
+}
+
+async function begin(entry: JestTest): Promise<void> {
+  const test = new RunningTest();
+  test.name = nameOf(entry);
+  const { fn } = entry;
+  tests.set(entry, { test, fn });
+  // Jest looks at the function's length and kind.
+  entry.fn = new Proxy(fn, {
+    apply: (target, self, args) => test.run(() => Reflect.apply(target, self, args)),
+  });
+  if (entry.concurrent) for (const listener of onConcurrentJestTest) await listener(test);
+}
+
+function onFailure(entry: JestTest, error: unknown): void {
+  const isTimeout = /^Exceeded timeout of /.test(typeof error === 'string' ? error : Object(error).message);
+  const text = tests.get(entry)?.test.fail(isTimeout) ?? '';
+  // The error of a timeout is a string, which Jest prints in quotes.
+  if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));
+}
+
+async function end(entry: JestTest): Promise<void> {
+  const running = tests.get(entry);
+  if (running === undefined) return;
+  tests.delete(entry);
+  entry.fn = running.fn;
+  await running.test.end();
+}
+
+async function endFile(): Promise<void> {
+  for (const listener of afterJestFile) await listener();
+}

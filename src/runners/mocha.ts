@@ -1,0 +1,109 @@
+/** Mocha. The running test is known from `this` of a hook. Mocha never runs two tests at once. */
+import { isMainThread } from 'node:worker_threads';
+import { runAs } from '../api/calls/caller.js';
+import type { MochaHooks, RunnerAdapter } from './adapter.js';
+import { mainFile } from './main-file.js';
+import { addToError, RunningTest } from './running-test.js';
+
+type Done = (error?: unknown) => void;
+
+interface Runnable {
+  readonly parent: MochaSuite;
+  readonly timedOut?: boolean;
+  fullTitle(): string;
+  run(done: Done): void;
+}
+
+interface MochaSuite {
+  readonly parent?: MochaSuite;
+  getHooks(name: 'afterAll'): readonly Runnable[];
+  afterEach(title: string, hook: (this: { timeout(ms: number): void }) => Promise<void>): void;
+}
+
+interface MochaContext {
+  /** The hook. */
+  readonly test: Runnable;
+  readonly currentTest?: Runnable;
+}
+
+let latest: { readonly runnable: Runnable; readonly test: RunningTest } | undefined;
+const roots = new WeakSet<MochaSuite>();
+
+export const mocha: RunnerAdapter = {
+  // With its pool of workers.
+  files: /[\\/]node_modules[\\/](mocha[\\/]lib|workerpool)[\\/]/,
+  startsTimeout: /(^|\.)resetTimeout$/,
+  find(_given, mochaHooks) {
+    if (!isMainThread || !/[\\/]node_modules[\\/]mocha[\\/]/.test(mainFile())) return undefined;
+    const into = (name: keyof MochaHooks) => (hook: () => Promise<void>) => mochaHooks[name].push(hook);
+    const hooks = { before: into('beforeAll'), after: into('afterAll'), beforeEach: into('beforeEach') };
+    return { hooks, folders: [process.cwd()], endsWithFile: false };
+  },
+  testOf: (self) => (isMochaContext(self) ? mochaTestOf(self) : undefined),
+};
+
+export function isMochaContext(given: unknown): given is MochaContext {
+  return typeof Object(given).test?.parent?.getHooks === 'function';
+}
+
+/** @param context of a beforeEach hook. */
+function mochaTestOf({ currentTest: runnable }: MochaContext): RunningTest | undefined {
+  if (runnable === undefined) return undefined;
+  if (latest?.runnable === runnable) return latest.test;
+  // A hook of the previous test has failed, and Mocha has skipped ours.
+  void latest?.test.end();
+  const test = new RunningTest();
+  test.name = runnable.fullTitle();
+  latest = { runnable, test };
+  endAfterAllHooks(runnable.parent);
+  const { run } = runnable;
+  runnable.run = (done) => {
+    runnable.run = run;
+    test.run(() =>
+      run.call(runnable, (error) => {
+        if (error) addToError(error, test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT'));
+        // Mocha goes on from here, and its next hooks are no part of this test.
+        runAs(undefined, () => done(error));
+      }),
+    );
+  };
+  return test;
+}
+
+/** The afterEach hooks of the root suite run last, in the order of their definition. */
+function endAfterAllHooks(suite: MochaSuite): void {
+  let root = suite;
+  while (root.parent !== undefined) root = root.parent;
+  if (roots.has(root)) return;
+  roots.add(root);
+  root.afterEach('redis-test-cluster', async function () {
+    this.timeout(0);
+    const ended = latest?.test.end();
+    latest = undefined;
+    await ended;
+  });
+}
+
+/**
+ * Postpones the work of an after hook until the suite's later ones have run. One that fails ends the list, so a new hook at its
+ * end would not do. @returns false if there are none.
+ */
+export function runLastInMocha({ test: own }: MochaContext, work: () => Promise<void>): boolean {
+  const hooks = own.parent.getHooks('afterAll');
+  const later = hooks.slice(hooks.indexOf(own) + 1);
+  for (const hook of later) {
+    const { run } = hook;
+    hook.run = (done) => {
+      hook.run = run;
+      run.call(hook, (error) => {
+        if (!error && hook !== later.at(-1)) done();
+        else
+          work().then(
+            () => done(error),
+            (failure: unknown) => done(error ?? failure),
+          );
+      });
+    };
+  }
+  return later.length > 0;
+}

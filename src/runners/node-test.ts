@@ -1,0 +1,168 @@
+/**
+ * node:test. Its tests and hooks are async resources, so a hook can reach their classes. Where it cannot, as in
+ * Deno, only the context of the test is used.
+ */
+import { executionAsyncResource } from 'node:async_hooks';
+import { readFileSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
+import type { RunnerAdapter } from './adapter.js';
+import type { TestHooks } from './hook-functions.js';
+import { mainFile } from './main-file.js';
+import { RunningTest } from './running-test.js';
+
+type Callable = (...args: unknown[]) => unknown;
+
+interface NodeTestContext {
+  readonly fullName?: string;
+  readonly signal?: AbortSignal;
+  after(hook: () => Promise<void>): void;
+  diagnostic?(message: string): void;
+}
+
+/** The class `Test` of Node.js, from which that of the hooks derives. */
+interface NodeTest {
+  readonly error?: { readonly failureType?: string } | null;
+  run(...args: unknown[]): Promise<unknown>;
+  runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
+}
+
+/** By context: how to run the function of its test. */
+const functions = new WeakMap<object, (resource: NodeTest, run: () => unknown) => unknown>();
+const tests = new WeakMap<object, RunningTest>();
+let ownsFunctions = false;
+let heldHooks: Promise<unknown> | null = null;
+
+const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
+
+export const nodeTest: RunnerAdapter = {
+  // Without its mocks.
+  files: /^node:internal\/test_runner\/(?!mock)/,
+  startsTimeout: /(^|\.)stopTest$/,
+  find(given) {
+    const context = process.env['NODE_TEST_CONTEXT'];
+    const flags = process.execArgv.join(' ').replaceAll(' --', '\n--');
+    const hasTestFlag = /^--test($| )/m.test(flags);
+    if (!isMainThread && !IN_ONE_PROCESS.test(flags)) return undefined;
+    if (hasTestFlag && context === undefined && !IN_ONE_PROCESS.test(flags)) return 'launcher';
+    if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
+    // Loaded now, so that the clocks that it keeps are the real ones.
+    const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
+    return { hooks, folders: [process.cwd()], endsWithFile: false };
+  },
+  testOf: (_self, context) => (isNodeTestContext(context) ? nodeTestOf(context) : undefined),
+};
+
+/** For `node --import ... a.test.js`, which runs the tests without `--test`. */
+function importsNodeTest(file: string): boolean {
+  try {
+    return /['"]node:test['"]/.test(readFileSync(file, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+function isNodeTestContext(given: unknown): given is NodeTestContext {
+  return typeof Object(given).after === 'function';
+}
+
+/** Call it in a hook, before the first `await`. */
+export function isInNodeTestHook(): boolean {
+  return hookPrototype() !== undefined;
+}
+
+/** Call it in a beforeEach hook, before the first `await`. */
+function nodeTestOf(context: NodeTestContext): RunningTest {
+  const known = tests.get(context);
+  if (known !== undefined) return known;
+  const test = new RunningTest();
+  test.path = context.fullName;
+  test.name = context.fullName ?? '';
+  tests.set(context, test);
+  ownFunctions();
+  let resource: NodeTest | undefined;
+  const noticeFailure = (): void => {
+    if (!resource?.error) return;
+    const text = test.fail(resource.error.failureType === 'testTimeoutFailure');
+    // The error of a timeout is printed without its message's further lines.
+    for (const line of text === '' ? [] : text.split('\n')) context.diagnostic?.(line);
+  };
+  // The hooks of t.after() run in the order of their definition, so ours is defined again when the test's function is over.
+  let lastHook = 0;
+  const endAfterHooks = (): void => {
+    const own = ++lastHook;
+    context.after(async () => {
+      noticeFailure();
+      if (own === lastHook) await test.end();
+    });
+  };
+  functions.set(context, (own, run) => {
+    resource = own;
+    let isOver = false;
+    const onOver = (): void => {
+      if (!isOver) endAfterHooks();
+      isOver = true;
+    };
+    context.signal?.addEventListener('abort', () => {
+      noticeFailure();
+      // Node.js also aborts after the last hook, or in place of the rest when one has failed.
+      if (isOver) void test.end();
+      onOver();
+    });
+    const result = test.run(run);
+    Promise.resolve(result).then(onOver, onOver);
+    return result;
+  });
+  try {
+    endAfterHooks();
+  } catch {
+    // Other runtimes implement only a part of node:test.
+    test.willEnd = false;
+  }
+  return test;
+}
+
+/**
+ * At the top of a file, node:test starts a before() hook when it is defined, without waiting for the previous one. This makes the
+ * hooks that are defined meanwhile wait. Call it in a hook, before the first `await`.
+ */
+export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> {
+  const prototype = hookPrototype();
+  const starting = start();
+  if (prototype !== undefined && heldHooks === null) holdHooks(prototype, starting);
+  return starting;
+}
+
+function holdHooks(prototype: NodeTest, starting: Promise<unknown>): void {
+  const own = Object.getOwnPropertyDescriptor(prototype, 'run');
+  const { run } = prototype;
+  let previous: Promise<unknown> = starting.catch(() => undefined);
+  heldHooks = previous.then(() => {
+    heldHooks = null;
+    if (own === undefined) Reflect.deleteProperty(prototype, 'run');
+    else Object.defineProperty(prototype, 'run', own);
+  });
+  prototype.run = function (this: NodeTest & { readonly hookType?: string }, ...args) {
+    if (heldHooks === null || this.hookType !== 'before') return run.apply(this, args);
+    const ran = previous.then(() => run.apply(this, args));
+    previous = ran.catch(() => undefined);
+    return ran;
+  };
+}
+
+function hookPrototype(): NodeTest | undefined {
+  const resource = executionAsyncResource() as object | undefined;
+  return resource?.constructor?.name === 'TestHook' ? Object.getPrototypeOf(resource) : undefined;
+}
+
+function ownFunctions(): void {
+  const ofHooks = hookPrototype();
+  if (ownsFunctions || ofHooks === undefined) return;
+  ownsFunctions = true;
+  const ofTests = Object.getPrototypeOf(ofHooks) as NodeTest;
+  const inherited = Object.getPrototypeOf(ofTests) as NodeTest;
+  ofTests.runInAsyncScope = function (this: NodeTest, fn, self, ...args) {
+    const runTest = Object.getPrototypeOf(this) === ofTests ? functions.get(Object(self)) : undefined;
+    const run = runTest === undefined ? fn : () => runTest(this, () => fn.apply(self, args));
+    return inherited.runInAsyncScope.call(this, run, self, ...args);
+  };
+}

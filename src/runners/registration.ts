@@ -1,0 +1,105 @@
+/** Registers hooks so that they behave alike in every runner: the nodes start before the user's later hooks and stop after all. */
+import { AsyncResource } from 'node:async_hooks';
+import { countedTests, defineLastInBun, isInBun } from './bun.js';
+import { followJest, followJest29, onConcurrentJestTest, runLastInJest } from './jest.js';
+import { isMochaContext, runLastInMocha } from './mocha.js';
+import { holdingNodeTestHooks, isInNodeTestHook } from './node-test.js';
+import { testOf } from './runners.js';
+import type { RunningTest } from './running-test.js';
+import { callsCleanupsOf, ownFunctionsOfGlobalVitest, vitestSuiteAmong } from './vitest-adapter.js';
+
+type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
+type Work = () => Promise<void>;
+
+interface RunnerHooks {
+  readonly before: Hook;
+  readonly after: Hook;
+  readonly beforeEach: Hook | undefined;
+  readonly afterEach: Hook | undefined;
+  /** Its hooks are named as in Jest, vitest and Bun, and take a timeout as their second argument. */
+  readonly isLikeJest: boolean;
+}
+
+export interface FoundHooks {
+  /**
+   * Runs `begin` before the tests of the file or suite, and `end` after its other after-hooks.
+   * @param timeoutMs replaces the runner's timeout for `begin`.
+   */
+  around(begin: Work, end: Work, timeoutMs?: number): void;
+  /** Does nothing if the hook was not passed. @param run `isInHook` is false for a concurrent test of Jest, which has no hooks. */
+  beforeEach(run: (test: RunningTest, isInHook: boolean) => Promise<void>): void;
+}
+
+// The hooks below declare no parameter: Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
+export function registrationOf(hooks: RunnerHooks): FoundHooks {
+  const isJest = hooks.isLikeJest && followJest();
+  ownFunctionsOfGlobalVitest();
+  const isBun = hooks.isLikeJest && !isJest && isInBun();
+  const defineLast = (define: () => void): void => (isBun ? defineLastInBun(define) : define());
+  const afterHooks: (() => void)[] = [];
+  return {
+    around: (begin, end, timeoutMs) => {
+      const defineAgain = registerAround(hooks, begin, end, timeoutMs);
+      afterHooks.push(defineAgain);
+      if (isBun) defineLast(defineAgain);
+    },
+    beforeEach: (run) => {
+      const { beforeEach } = hooks;
+      if (beforeEach === undefined) return;
+      const { afterEach } = hooks;
+      const ofJest29 = isJest || afterEach === undefined ? undefined : followJest29(afterEach);
+      const counted = countedTests(
+        isJest || ofJest29 !== undefined || !hooks.isLikeJest ? undefined : afterEach,
+        defineLast,
+      );
+      let isFirst = true;
+      if (isJest) onConcurrentJestTest.add((test) => run(test, false));
+      beforeEach(function (this: unknown) {
+        // A file with a top-level await may have defined hooks after the start.
+        if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
+        isFirst = false;
+        // biome-ignore lint/complexity/noArguments: see above.
+        return run(ofJest29?.() ?? testOf(this, arguments[0]) ?? counted(), true);
+      });
+    },
+  };
+}
+
+/** @returns a function that defines the after-hook again, for runners that run them in the order of their definition. */
+function registerAround(
+  hooks: RunnerHooks,
+  begin: Work,
+  end: Work,
+  timeoutMs: number | undefined,
+): () => void {
+  const { before, after, isLikeJest } = hooks;
+  // node:test adds a hook to the suite of the async resource that defines it.
+  const suite = new AsyncResource('redis-test-cluster');
+  let latestHook = 0;
+  const defineAfterHook = (): void => {
+    const own = ++latestHook;
+    const hook = async function (this: unknown): Promise<void> {
+      // biome-ignore lint/complexity/noArguments: see above.
+      if (own !== latestHook || callsCleanupsOf(vitestSuiteAmong([...arguments]))) return;
+      if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
+    };
+    runLastInJest(hook);
+    suite.runInAsyncScope(() => after(hook));
+  };
+  const beforeHook = async function (
+    this: { timeout?(ms: number): unknown } | undefined,
+  ): Promise<Work | undefined> {
+    // node:test has no default timeout.
+    if (timeoutMs !== undefined && !isLikeJest && typeof this?.timeout === 'function')
+      this.timeout(timeoutMs);
+    const isNodeTest = isInNodeTestHook();
+    await holdingNodeTestHooks(begin);
+    if (isNodeTest) defineAfterHook();
+    // biome-ignore lint/complexity/noArguments: see above.
+    return vitestSuiteAmong([...arguments]) === undefined ? undefined : end;
+  };
+  const timeout = timeoutMs !== undefined && isLikeJest ? [timeoutMs] : [];
+  (before as (...args: unknown[]) => unknown)(beforeHook, ...timeout);
+  defineAfterHook();
+  return defineAfterHook;
+}

@@ -1,0 +1,82 @@
+/** The test runners that are known, and the questions that are put to all of them. */
+import { RedisTestClusterError } from '../base/error.js';
+import { type CallSites, captureCallSites } from '../runtime/call-sites.js';
+import type { MochaHooks, Runner, RunnerAdapter, RunnerTimer } from './adapter.js';
+import type { TestHooks } from './hook-functions.js';
+import { jest } from './jest.js';
+import { mocha } from './mocha.js';
+import { nodeTest } from './node-test.js';
+import type { RunningTest } from './running-test.js';
+import { vitest } from './vitest-adapter.js';
+
+const ADAPTERS: readonly RunnerAdapter[] = [vitest, jest, mocha, nodeTest];
+
+/** What lies between the caller of setTimeout() and our hook. */
+const PLUMBING =
+  /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/](jsdom|happy-dom)[\\/]/;
+/** The function that starts a timeout is at most this far from the call. */
+const NEAR_FRAMES = 3;
+/** Enough to get from a hook through the functions of this package to the runner. */
+const HOOK_FRAMES = 30;
+
+/**
+ * @param isChild tells whether a test has started this process or thread. It then inherits the signs of node:test, but not those
+ *   of the other runners.
+ * @returns 'launcher' in a process that only starts test files, and null for an unknown runner.
+ */
+export function findRunner(
+  given: TestHooks | undefined,
+  mochaHooks: MochaHooks,
+  isChild: () => boolean,
+): Runner | 'child' | 'launcher' | null {
+  for (const adapter of ADAPTERS) {
+    if (adapter === nodeTest && isChild()) return 'child';
+    const found = adapter.find?.(given, mochaHooks);
+    if (found !== undefined) return found;
+  }
+  return null;
+}
+
+/** @param self and @param context are what a beforeEach hook was called with. */
+export function testOf(self: unknown, context: unknown): RunningTest | undefined {
+  for (const adapter of ADAPTERS) {
+    const test = adapter.testOf?.(self, context);
+    if (test !== undefined) return test;
+  }
+  return undefined;
+}
+
+/** @param sites the callers of our async hook. @returns null for a timer of the test or the application. */
+export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
+  const first = sites.findIndex((site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)));
+  const file = fileOf(sites[first]);
+  const adapter = ADAPTERS.find(({ files }) => files?.test(file));
+  if (adapter === undefined) return null;
+  const { startsTimeout, waits } = adapter;
+  const near = sites.slice(first, first + NEAR_FRAMES + 1);
+  if (near.some((site) => startsTimeout?.test(site.getFunctionName() ?? '')) && !waits?.files.test(file))
+    return 'timeout';
+  // A wait may sleep with a helper from another file.
+  const isWait = near.some((site) => waits?.files.test(fileOf(site)));
+  return isWait && !waits?.isOwnCall(near) ? null : 'other';
+}
+
+/**
+ * Call it from a hook. A runner starts its timeouts in the file that calls the hooks, so they are recognised if that file is.
+ * @throws RedisTestClusterError UNSUPPORTED
+ */
+export function assertCalledByRunner(): void {
+  const callers = captureCallSites(assertCalledByRunner, HOOK_FRAMES).map(fileOf);
+  if (
+    ADAPTERS.some(({ files, waits }) => callers.some((file) => files?.test(file) && !waits?.files.test(file)))
+  )
+    return;
+  throw new RedisTestClusterError(
+    'UNSUPPORTED',
+    'this test runner is not recognised, so its timeouts would run in virtual time. A whole file runs in virtual time in vitest 3.2 to 5, Jest, Mocha and node:test, loaded from node_modules. Set virtualTime: false, and use inVirtualTime() in the tests.',
+  );
+}
+
+function fileOf(site: NodeJS.CallSite | undefined): string {
+  return site?.getFileName() ?? '';
+}

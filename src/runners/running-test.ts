@@ -1,0 +1,104 @@
+/** One attempt at a test, whatever the runner: it owns its pending calls, and explains its timeout. */
+import { CallOwner } from '../api/calls/call-owner.js';
+import type { PendingCalls } from '../api/calls/pending-calls.js';
+
+/** The handle of a deployment, in this process or another. */
+export interface WithCalls {
+  readonly parts: { readonly calls: PendingCalls };
+}
+
+export class RunningTest {
+  /** The same in all hooks of this test. */
+  readonly identity: unknown;
+  /** With those of its suites, and of its file where the runner tells it. */
+  name = '';
+  /** In node:test, its name after those of its suites and parent tests. */
+  path: string | undefined;
+  /** False where the runner does not report its end. It then owns nothing. */
+  willEnd = true;
+  readonly #owner = new CallOwner();
+  readonly #endings: (() => void)[] = [];
+  readonly #cleanUps: (() => Promise<void>)[] = [];
+  readonly #notes = new Set<() => string>();
+  #hasFailed = false;
+
+  constructor(identity?: unknown) {
+    this.identity = identity ?? this;
+  }
+
+  /** From now on, its calls of this handle end with it. Resolves when those of earlier tests have taken their last steps. */
+  async use({ parts }: WithCalls): Promise<void> {
+    if (this.willEnd) await this.#owner.use(parts.calls);
+  }
+
+  onEnd(callback: () => void): void {
+    this.#endings.push(callback);
+  }
+
+  /** The runner waits for it, after the test's calls have ended. */
+  afterEnd(cleanUp: () => Promise<void>): void {
+    this.#cleanUps.push(cleanUp);
+  }
+
+  /** If the test fails, the text is added to its error. */
+  noteOnFailure(note: () => string): void {
+    this.#notes.add(note);
+  }
+
+  // For the runners
+
+  /** Runs the test's own function. */
+  run<Result>(test: () => Result): Result {
+    return this.#owner.run(test);
+  }
+
+  /** Call it as early as possible: after a timeout it ends the calls. @returns text for the error; only the first time. */
+  fail(isTimeout: boolean): string {
+    if (this.#hasFailed) return '';
+    this.#hasFailed = true;
+    const waiting = isTimeout ? this.#owner.describe() : '';
+    const notes = [...this.#notes].map((note) => note());
+    if (isTimeout) this.#owner.timeOut();
+    return [waiting && `redis-test-cluster: when the test timed out, it had\n${waiting}`, ...notes]
+      .filter((text) => text !== '')
+      .join('\n');
+  }
+
+  /** Calls the callbacks of onEnd(), and leaves its calls pending. */
+  release(): void {
+    for (const ending of this.#endings.splice(0)) ending();
+  }
+
+  /** Call it after the test's hooks. It can be called more than once. */
+  async end(): Promise<void> {
+    this.release();
+    await this.#owner.end(this.#hasFailed);
+    for (const cleanUp of this.#cleanUps.splice(0)) await cleanUp();
+  }
+}
+
+/** Some reporters print the message of an error, and others its stack. */
+export function addToError(error: unknown, text: string): void {
+  if (text === '' || typeof error !== 'object' || error === null) return;
+  const { message, stack } = error as Partial<Error>;
+  if (typeof message !== 'string') return;
+  // A frozen error stays as it is.
+  Reflect.set(error, 'message', `${message}\n${text}`);
+  if (typeof stack !== 'string') return;
+  const end =
+    message !== '' && stack.includes(message)
+      ? stack.indexOf(message) + message.length
+      : stack.search(/\n|$/);
+  Reflect.set(error, 'stack', `${stack.slice(0, end)}\n${text}${stack.slice(end)}`);
+}
+
+/** Ends the calls that belong to a file or a suite. Call it before stop(), whose error nobody would handle. */
+export async function endCallsOf({ parts }: WithCalls): Promise<void> {
+  parts.calls.cancelAll('the tests that used these nodes have ended');
+  await parts.calls.unwinding();
+}
+
+export async function stopAfterCalls(handle: WithCalls & { stop(): Promise<void> }): Promise<void> {
+  await endCallsOf(handle);
+  await handle.stop();
+}

@@ -1,0 +1,156 @@
+/** vitest. The running test is known from what vitest passes to hooks. This file does not import vitest. */
+import { createRequire } from 'node:module';
+import type { RunnerAdapter } from './adapter.js';
+import type { TestHooks } from './hook-functions.js';
+import { addToError, RunningTest } from './running-test.js';
+import { vitestWorker } from './vitest-worker.js';
+
+/** The fields of a test of vitest that are used here. */
+interface VitestTask {
+  readonly context: VitestContext;
+  readonly result?: { readonly errors?: readonly unknown[] | undefined } | undefined;
+}
+
+interface VitestContext {
+  readonly task: object;
+  readonly signal?: AbortSignal;
+  onTestFinished(callback: () => Promise<void>): void;
+}
+
+interface VitestSuite {
+  readonly result?: { readonly hooks?: { readonly beforeAll?: string } };
+}
+
+interface VitestRunnerClass {
+  readonly prototype: object;
+}
+
+const tests = new WeakMap<object, RunningTest>();
+const hookedRunners = new WeakSet<object>();
+/** Called before the function of every test. */
+export const beforeVitestFunctions = new Set<(context: VitestContext) => Promise<void>>();
+
+/** 4.0 lacks `TestRunner`, and has other internals than 3.2. */
+const SUPPORTED = /^(3\.[2-9]|4\.[1-9]|5\.)/;
+
+export const vitest: RunnerAdapter = {
+  files: /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest[\\/]dist)[\\/]/,
+  startsTimeout: /(^|\.)runWithTimeout$/,
+  waits: {
+    // The chunks of vitest 3, 4 and 5 with vi.waitFor() and expect.poll().
+    files: /[\\/]vitest[\\/]dist[\\/]chunks[\\/](vi|test|index)\./,
+    // The function of birpc that gives a call to vitest's main process its timeout is in a chunk of such a name too.
+    isOwnCall: (near) => near.some((site) => /^(sendCall|_call)$/.test(site.getFunctionName() ?? '')),
+  },
+  find(given) {
+    const worker = vitestWorker();
+    if (worker === undefined) return undefined;
+    const { config, ctx, filepath: file } = worker;
+    return {
+      hooks: given ?? indexOfVitest() ?? (globalThis as TestHooks),
+      folders: [config.root],
+      file,
+      endsWithFile: config.isolate !== false || ctx.pool.startsWith('vm'),
+      configFiles: /^vite(st)?[\w.-]*\.(json|[cm]?[jt]s)$/,
+      isFirstWorker: (ctx.workerId ?? 0) <= 1,
+      warning: warningAboutVitest(),
+    };
+  },
+  testOf: (_self, context) => (isVitestContext(context) ? vitestTestOf(context) : undefined),
+};
+
+/** npm installs the package beside any vitest. @returns undefined for a release that is supported, or that cannot be found. */
+export function warningAboutVitest(): string | undefined {
+  try {
+    const { version } = createRequire(vitestWorker()?.filepath ?? '')('vitest/package.json') as {
+      version: string;
+    };
+    if (SUPPORTED.test(version)) return undefined;
+    return `vitest ${version} is not supported, so the timeouts of tests and the stop of the nodes may not work. Use vitest 3.2, 4.1 or 5. With another release, call startCluster() of the main entry, or use "npx redis-test-cluster run -- npm test".`;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The module `vitest`, as its worker has loaded it. */
+function indexOfVitest():
+  | (TestHooks & { TestRunner?: VitestRunnerClass & { getTestFn(task: never): () => unknown } })
+  | undefined {
+  return Reflect.get(globalThis, '__vitest_index__');
+}
+
+function isVitestContext(given: unknown): given is VitestContext {
+  return typeof Object(given).onTestFinished === 'function';
+}
+
+/** @param context of a test that has not begun its onTestFinished() callbacks. */
+export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): RunningTest {
+  const known = tests.get(task);
+  if (known !== undefined) return known;
+  const test = new RunningTest();
+  test.name = nameOf(task);
+  const errors = (): readonly unknown[] => (task as VitestTask).result?.errors ?? [];
+  // Those of earlier attempts.
+  const earlier = errors().length;
+  const fail = (error: unknown): void =>
+    addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message)));
+  const onAbort = (): void => fail(signal?.reason);
+  // These callbacks run after the hooks and fixtures, and the first one runs last.
+  onTestFinished(async () => {
+    signal?.removeEventListener('abort', onAbort);
+    if (errors().length > earlier) fail(errors()[earlier]);
+    tests.delete(task);
+    await test.end();
+  });
+  signal?.addEventListener('abort', onAbort);
+  tests.set(task, test);
+  return test;
+}
+
+function nameOf(task: object): string {
+  const { name, suite, file } = task as { name?: string; suite?: object; file?: object };
+  const parent = suite ?? (file === task ? undefined : file);
+  return parent === undefined ? String(name) : `${nameOf(parent)} > ${name}`;
+}
+
+/** Makes vitest run each test's function through RunningTest.run(). A runner with a runTask() of its own is left alone. */
+export function ownVitestFunctions(
+  { prototype }: VitestRunnerClass,
+  functionOf: (task: never) => () => unknown,
+): void {
+  if (hookedRunners.has(prototype)) return;
+  hookedRunners.add(prototype);
+  const inherited = Reflect.get(prototype, 'runTask') as ((task: VitestTask) => unknown) | undefined;
+  Reflect.set(prototype, 'runTask', async function (this: unknown, task: VitestTask): Promise<void> {
+    const test = vitestTestOf(task.context);
+    for (const prepare of beforeVitestFunctions) await prepare(task.context);
+    await test.run(() =>
+      inherited === undefined ? functionOf(task as never)() : inherited.call(this, task),
+    );
+  });
+}
+
+/** The same for code that must not import vitest. It does nothing in other runners. */
+export function ownFunctionsOfGlobalVitest(): void {
+  const [index, worker] = [indexOfVitest(), vitestWorker()];
+  if (index?.TestRunner !== undefined) ownVitestFunctions(index.TestRunner, index.TestRunner.getTestFn);
+  // In a vm, require() would load a second copy of vitest 3.
+  else if (worker?.filepath !== undefined && worker.config.pool?.startsWith('vm') !== true) {
+    try {
+      const load = createRequire(worker.filepath);
+      ownVitestFunctions(load('vitest/runners').VitestTestRunner, load('vitest/suite').getFn);
+    } catch {
+      // Pending calls still end with their test. Only those that it makes later are not refused.
+    }
+  }
+}
+
+/** The suite among the arguments of a beforeAll() or afterAll() hook of vitest. */
+export function vitestSuiteAmong(args: readonly unknown[]): VitestSuite | undefined {
+  return args.find((arg) => Object(arg).type === 'suite' && Array.isArray(Object(arg).tasks)) as VitestSuite;
+}
+
+/** After the afterAll() hooks, vitest calls the functions that the beforeAll() hooks returned, if none of them failed. */
+export function callsCleanupsOf(suite: VitestSuite | undefined): boolean {
+  return suite?.result?.hooks?.beforeAll === 'pass';
+}

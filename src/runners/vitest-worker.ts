@@ -1,0 +1,35 @@
+/** The state of a worker of vitest 3.2 to 5, which has no public form. */
+
+/** `WorkerGlobalState`. */
+export interface VitestWorker {
+  /** The file that is running. */
+  readonly filepath?: string;
+  /** The task that began last. */
+  readonly current?: unknown;
+  readonly config: {
+    readonly root: string;
+    readonly isolate?: boolean;
+    readonly pool?: string;
+    readonly setupFiles?: readonly string[];
+    readonly sequence: { readonly hooks: string };
+  };
+  readonly ctx: { readonly pool: string; readonly workerId?: number };
+  /** From vitest 4 on. */
+  readonly resolvingModules?: ReadonlySet<string>;
+  readonly moduleCache?: ReadonlyMap<string, { readonly resolving?: boolean }>;
+  /** The methods of the main process. */
+  readonly rpc?: object;
+}
+
+/** @returns undefined in another runner. */
+export function vitestWorker(globals: object = globalThis): VitestWorker | undefined {
+  return Reflect.get(globals, '__vitest_worker__') as VitestWorker | undefined;
+}
+
+/** vitest's import() waits for a message from another process, which no async resource shows. */
+export function isVitestImporting(): boolean {
+  const worker = vitestWorker();
+  if (worker?.resolvingModules !== undefined) return worker.resolvingModules.size > 0;
+  for (const module of worker?.moduleCache?.values() ?? []) if (module.resolving === true) return true;
+  return false;
+}

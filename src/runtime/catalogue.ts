@@ -1,0 +1,225 @@
+/** Everything of Node.js that this package replaces. Nothing else can be patched, and docs/replaced.md is generated from it. */
+import { createRequire } from 'node:module';
+
+/**
+ * When a group is in place.
+ * - `guard`: from the load of the setup entry until the process ends, and in the Node.js processes and threads that it starts.
+ * - `connections`: from a deployment's first virtual time until it stops.
+ * - `virtual time`: while code runs in virtual time.
+ * - `cancellation`: from the first cancelled call until the process ends.
+ */
+export type Period = 'guard' | 'connections' | 'virtual time' | 'cancellation';
+
+export interface Group {
+  readonly purpose: string;
+  readonly periods: readonly Period[];
+  /** Paths that begin with a global, a module of Node.js, or a name in ROOTS. */
+  readonly targets: readonly string[];
+  /** Set if not every run on Node.js 20 to 26 replaces the targets. */
+  readonly only?: string;
+}
+
+export const CATALOGUE = [
+  {
+    purpose: 'Connections go where the router says.',
+    periods: ['guard', 'connections'],
+    targets: ['net.Socket.prototype.connect', 'tls.connect'],
+  },
+  {
+    purpose: 'The names of the nodes are answered without DNS.',
+    periods: ['guard', 'connections'],
+    targets: ['dns.lookup', 'dns.promises.lookup', 'cares_wrap.getaddrinfo'],
+  },
+  {
+    purpose: 'Writes show which peer is a Redis server, and which one owes a reply.',
+    periods: ['guard', 'connections'],
+    targets: ['net.Socket.prototype._writeGeneric'],
+  },
+  {
+    purpose: 'A server that the suite starts keeps its address.',
+    periods: ['guard'],
+    targets: ['net.Server.prototype.listen'],
+  },
+  {
+    purpose: 'Child processes and worker threads get the redirects.',
+    periods: ['guard'],
+    targets: ['child_process.ChildProcess.prototype.spawn', 'spawn_sync.spawn', 'worker_threads.Worker'],
+  },
+  {
+    purpose: 'A later test file that does not use the setup entry has real connections.',
+    periods: ['guard'],
+    targets: ['vm.createContext'],
+    only: "in Jest and in vitest's vm pools",
+  },
+  {
+    purpose: 'A client in native code gets the real addresses of the nodes in its environment.',
+    periods: ['guard'],
+    targets: ['process.dlopen'],
+    only: 'in child processes and worker threads',
+  },
+  {
+    purpose: 'The clock waits for sockets that are read, and follows a database connection into TLS.',
+    periods: ['connections'],
+    targets: ['net.Socket.prototype.on', 'tls.TLSSocket.prototype._init'],
+  },
+  {
+    purpose: 'A timer belongs to the code that sent the command.',
+    periods: ['connections'],
+    targets: ['async_hooks.AsyncResource.prototype.runInAsyncScope'],
+  },
+  {
+    purpose: 'Dates are virtual.',
+    periods: ['virtual time'],
+    targets: [
+      'Date',
+      'Date.now',
+      'Date.prototype.constructor',
+      'Intl.DateTimeFormat.prototype.format',
+      'Intl.DateTimeFormat.prototype.formatToParts',
+      'http.ServerResponse.prototype._storeHeader',
+    ],
+  },
+  {
+    purpose: 'The Date header of HTTP/2 is virtual.',
+    periods: ['virtual time'],
+    targets: ['ServerHttp2Stream.respond'],
+    only: 'after the first request to an HTTP/2 server',
+  },
+  {
+    purpose: 'Temporal is virtual.',
+    periods: ['virtual time'],
+    targets: [
+      'Temporal.Now.instant',
+      'Temporal.Now.zonedDateTimeISO',
+      'Temporal.Now.plainDateTimeISO',
+      'Temporal.Now.plainDateISO',
+      'Temporal.Now.plainTimeISO',
+    ],
+    only: 'from Node.js 26 on',
+  },
+  {
+    purpose: 'Monotonic clocks are virtual.',
+    periods: ['virtual time'],
+    targets: [
+      'performance.now',
+      'performance.timeOrigin',
+      'performance.mark',
+      'performance.measure',
+      'process.uptime',
+      'process.hrtime',
+      'process.hrtime.bigint',
+    ],
+  },
+  {
+    purpose: 'Random values follow the seed.',
+    periods: ['virtual time'],
+    targets: [
+      'Math.random',
+      'crypto.randomBytes',
+      'crypto.randomFill',
+      'crypto.randomFillSync',
+      'crypto.randomInt',
+      'crypto.randomUUID',
+      'crypto.webcrypto.getRandomValues',
+      'crypto.webcrypto.randomUUID',
+    ],
+  },
+  {
+    purpose: 'UUIDs of version 7 follow the seed and the virtual date.',
+    periods: ['virtual time'],
+    targets: ['crypto.randomUUIDv7'],
+    only: 'where Node.js has it',
+  },
+  {
+    purpose: 'The clock waits for work on the threads of V8 and of Web Crypto.',
+    periods: ['virtual time'],
+    targets: [
+      'WebAssembly.compile',
+      'WebAssembly.compileStreaming',
+      'WebAssembly.instantiate',
+      'WebAssembly.instantiateStreaming',
+      'SubtleCrypto.*',
+    ],
+  },
+  {
+    purpose: 'The clock waits for worker threads and child processes.',
+    periods: ['virtual time'],
+    targets: [
+      'worker_threads.Worker.prototype.ref',
+      'worker_threads.Worker.prototype.unref',
+      'worker_threads.Worker.prototype.emit',
+      'worker_threads.Worker.prototype.postMessage',
+      'worker_threads.MessagePort.prototype.ref',
+      'worker_threads.MessagePort.prototype.postMessage',
+      'child_process.ChildProcess.prototype.ref',
+      'child_process.ChildProcess.prototype.kill',
+    ],
+  },
+  {
+    purpose: 'The clock waits for calls to the main process of vitest.',
+    periods: ['virtual time'],
+    targets: ['__vitest_worker__.rpc'],
+    only: 'in vitest',
+  },
+  {
+    purpose: 'An HTTP server of the same thread handles its requests in virtual time.',
+    periods: ['virtual time'],
+    targets: ['net.Server.prototype.emit', 'net.Socket.prototype.destroy'],
+  },
+  {
+    purpose: 'The error of a cancelled call is no unhandled rejection.',
+    periods: ['cancellation'],
+    targets: ['process.emit'],
+  },
+] as const satisfies readonly Group[];
+
+export type Target = (typeof CATALOGUE)[number]['targets'][number];
+
+const MODULES = /^(async_hooks|child_process|crypto|dns|http|net|tls|vm|worker_threads)$/;
+
+const ROOTS: Readonly<Record<string, () => unknown>> = {
+  // lib/dns.js calls `getaddrinfo(request, hostname, family, ...)` on it, 20 to 26.
+  cares_wrap: () => binding('cares_wrap'),
+  // spawnSync(), execSync() and execFileSync() end in its `spawn(options)`: lib/internal/child_process.js, 20 to 26.
+  spawn_sync: () => binding('spawn_sync'),
+  SubtleCrypto: () => Object.getPrototypeOf(builtin('node:crypto').subtle),
+};
+
+/** A child process may run on a Node.js that lacks process.getBuiltinModule(). */
+export const builtin = ((id: string) =>
+  process.getBuiltinModule?.(id) ?? createRequire(process.execPath)(id)) as typeof process.getBuiltinModule;
+
+/**
+ * The object that has a target, and the names of the properties that are meant. There are none if this runtime lacks the object.
+ * @param root stands for the first name of the path. Default: that of the globals in which this code runs.
+ */
+export function locate(target: Target, root?: object): { readonly owner: object; readonly names: string[] } {
+  const path = target.split('.');
+  const name = path.pop() as string;
+  const [first, ...rest] = path;
+  const start = first === undefined ? globalThis : (root ?? rootOf(first));
+  const owner = rest.reduce<unknown>((parent, key) => Reflect.get(Object(parent), key), start);
+  if (owner === undefined || owner === null) return { owner: {}, names: [] };
+  const names =
+    name === '*' ? Object.getOwnPropertyNames(owner).filter((one) => one !== 'constructor') : [name];
+  return { owner, names };
+}
+
+function rootOf(name: string): unknown {
+  return MODULES.test(name) ? builtin(`node:${name}`) : (ROOTS[name]?.() ?? Reflect.get(globalThis, name));
+}
+
+/** @returns undefined where the permission model denies it. */
+function binding(name: string): object | undefined {
+  const { noDeprecation } = process;
+  // With --pending-deprecation, a child process would print a warning that is not about its own code.
+  const isSilenced = Reflect.set(process, 'noDeprecation', true);
+  try {
+    return (Reflect.get(process, 'binding') as (name: string) => object)(name);
+  } catch {
+    return undefined;
+  } finally {
+    if (isSilenced && noDeprecation === undefined) Reflect.deleteProperty(process, 'noDeprecation');
+    else if (isSilenced) Reflect.set(process, 'noDeprecation', noDeprecation);
+  }
+}

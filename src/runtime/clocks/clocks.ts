@@ -1,0 +1,143 @@
+/** Replaces the clocks of Node.js for the code that has a clock of its own. Other code gets the originals. */
+import { realMonotonicMs } from '../../server/io/natives.js';
+import type { Target } from '../catalogue.js';
+import { addDateHeader } from '../internals/http.js';
+import { isSpy, type Patches, type Source, type Substitute, substituting } from '../patches.js';
+import type { Handler } from '../registry.js';
+import type { Clock } from './clock.js';
+import { patchDate } from './date.js';
+
+/** The zero of process.hrtime() if it must be the same in every run: 31 years ago, which is before any machine was started. */
+const FIXED_HRTIME_ORIGIN_MS = 1e12;
+
+export function patchClocks(patches: Patches, clockOf: Source<Clock>): void {
+  const wrap = (target: Target, substitute: Substitute<Clock>): void =>
+    patches.interceptUnlessSpied(target, substituting(clockOf, substitute));
+  const RealDate = Date;
+  const realDateMs = (): number => new RealDate().getTime();
+  patches.intercept(
+    'Date.now',
+    nowOf(RealDate, realDateMs, clockOf, (clock) => clock.readDateMs()),
+  );
+  patches.intercept(
+    'performance.now',
+    nowOf(performance, realMonotonicMs, clockOf, (clock) => clock.readMonotonicMs()),
+  );
+  patchDate(patches, clockOf);
+
+  const { timeOrigin } = performance;
+  patches.replace('performance.timeOrigin', { get: () => clockOf()?.originMs ?? timeOrigin });
+  wrap('performance.mark', (clock, [name, options], real) =>
+    real(name, { startTime: clock.readMonotonicMs(), ...Object(options) }),
+  );
+  wrap('performance.measure', (clock, args, real) => real(...withEnd(args, clock.readMonotonicMs())));
+  wrap('process.uptime', (clock) => clock.readMonotonicMs() / 1000);
+
+  // process.hrtime() counts from another origin than performance.now().
+  const originMs = Math.ceil(Number(process.hrtime.bigint?.() ?? 0) / 1e6 - realMonotonicMs());
+  const hrtimeMs = (clock: Clock): number =>
+    (clock.isFixed ? FIXED_HRTIME_ORIGIN_MS : originMs) + clock.readMonotonicMs();
+  wrap('process.hrtime.bigint', (clock) => BigInt(hrtimeMs(clock)) * 1_000_000n);
+  wrap('process.hrtime', (clock, [since]) => {
+    const [sinceSeconds, sinceNs] = (since ?? [0, 0]) as [number, number];
+    const ms = hrtimeMs(clock);
+    const [seconds, ns] = [Math.floor(ms / 1000) - sinceSeconds, (ms % 1000) * 1e6 - sinceNs];
+    return ns < 0 ? [seconds - 1, ns + 1e9] : [seconds, ns];
+  });
+  patchIntl(patches, clockOf);
+  patchTemporal(patches, clockOf);
+  patchDateHeader(patches, clockOf);
+}
+
+/** A spy from before the call answers inside too. One that only watches answers with the real time, which is replaced. */
+function nowOf(
+  owner: { now(): number },
+  realMs: () => number,
+  clockOf: Source<Clock>,
+  virtualMs: (clock: Clock) => number,
+): Handler {
+  const hasSpy = isSpy(owner.now);
+  return (real, self, args) => {
+    const clock = clockOf();
+    if (clock === undefined) return real.apply(self, args);
+    if (!hasSpy) return virtualMs(clock);
+    const beforeMs = realMs();
+    const answer = real.apply(self, args) as number;
+    return answer >= beforeMs && answer <= realMs() ? virtualMs(clock) : answer;
+  };
+}
+
+/** The arguments of performance.measure(), with the present as the end unless they have one. */
+function withEnd([name, start, end]: unknown[], nowMs: number): unknown[] {
+  if (typeof start !== 'object' || start === null)
+    return end === undefined ? [name, { start: start ?? 0, end: nowMs }] : [name, start, end];
+  const hasEnd = end !== undefined || 'end' in start || 'duration' in start;
+  return hasEnd ? [name, start, end] : [name, { ...start, end: nowMs }];
+}
+
+/** Without an argument, a formatter takes the date from the engine. */
+function patchIntl(patches: Patches, clockOf: Source<Clock>): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const orNow = (date: unknown): unknown => (date === undefined ? clockOf()?.readDateMs() : date);
+  const getFormat = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
+  if (getFormat === undefined) return;
+  patches.intercept('Intl.DateTimeFormat.prototype.formatToParts', (real, self, [date]) =>
+    real.call(self, orNow(date)),
+  );
+  patches.replace('Intl.DateTimeFormat.prototype.format', {
+    get() {
+      const format = getFormat.call(this) as (date: unknown) => string;
+      return (date: unknown) => format(orNow(date));
+    },
+  });
+}
+
+/** The part of Temporal that is used here. Node.js has it from release 26 on. */
+interface TemporalApi {
+  readonly Now: { timeZoneId(): string };
+  readonly Instant: {
+    fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: unknown): Record<string, () => unknown> };
+  };
+}
+
+function patchTemporal(patches: Patches, clockOf: Source<Clock>): void {
+  const temporal = Reflect.get(globalThis, 'Temporal') as TemporalApi | undefined;
+  if (temporal === undefined) return;
+  const { Now, Instant } = temporal;
+  const instant = (clock: Clock) => Instant.fromEpochMilliseconds(clock.readDateMs());
+  const zoned = (clock: Clock, zone: unknown = Now.timeZoneId()) => instant(clock).toZonedDateTimeISO(zone);
+  const wrap = (target: Target, substitute: Substitute<Clock>): void =>
+    patches.intercept(target, substituting(clockOf, substitute));
+  wrap('Temporal.Now.instant', instant);
+  wrap('Temporal.Now.zonedDateTimeISO', (clock, [zone]) => zoned(clock, zone));
+  for (const type of ['DateTime', 'Date', 'Time'] as const)
+    wrap(`Temporal.Now.plain${type}ISO`, (clock, [zone]) => zoned(clock, zone)[`toPlain${type}`]?.());
+}
+
+/** Caches and cookies count from the Date header of a response. */
+function patchDateHeader(patches: Patches, clockOf: Source<Clock>): void {
+  patches.intercept('http.ServerResponse.prototype._storeHeader', (real, self, args) => {
+    const store = (): unknown => real.apply(self, args);
+    const clock = clockOf();
+    if (clock === undefined) store();
+    else addDateHeader(self as object, new Date(clock.dateMs).toUTCString(), store);
+  });
+
+  // The class of a server's HTTP/2 streams is not exported.
+  let hasStreams = false;
+  patches.intercept('net.Server.prototype.emit', (real, self, args) => {
+    if (args[0] === 'stream' && !hasStreams) {
+      hasStreams = true;
+      const handler = substituting(clockOf, respondWithDate);
+      patches.intercept('ServerHttp2Stream.respond', handler, Object.getPrototypeOf(args[1]));
+    }
+    return real.apply(self, args);
+  });
+}
+
+function respondWithDate(...[clock, args, respond]: Parameters<Substitute<Clock>>): unknown {
+  const [headers = {}, options] = args as [object?, { sendDate?: boolean }?];
+  const hasDate = Object.keys(headers).some((name) => name.toLowerCase() === 'date');
+  if (hasDate || options?.sendDate === false || Array.isArray(headers)) return respond(...args);
+  return respond({ ...headers, date: new Date(clock.dateMs).toUTCString() }, options);
+}

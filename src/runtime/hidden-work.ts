@@ -1,0 +1,24 @@
+/** Reports the work on other threads that no async resource shows. */
+import { type Patches, type Source, substituting } from './patches.js';
+import { threadGlobals } from './thread.js';
+
+export interface WorkHolder {
+  /** @param isSelfContained it ends without help from the nodes. @returns a promise with the same outcome. */
+  hold(promise: unknown, what: string, isSelfContained?: boolean): Promise<unknown>;
+}
+
+export function patchHiddenWork(patches: Patches, source: Source<WorkHolder>): void {
+  // V8 compiles on its own threads. In Jest, fetch() compiles its parser in the realm of Node.js, not in that of the test.
+  const compiling = substituting(source, (work, args, real) =>
+    work.hold(real(...args), 'the compilation of WebAssembly'),
+  );
+  for (const name of ['compile', 'instantiate', 'compileStreaming', 'instantiateStreaming'] as const)
+    for (const realm of new Set([globalThis, threadGlobals]))
+      patches.intercept(`WebAssembly.${name}`, compiling, Reflect.get(realm, 'WebAssembly') ?? {});
+
+  // From Node.js 24 on, the jobs of Web Crypto look like synchronous ones.
+  patches.intercept(
+    'SubtleCrypto.*',
+    substituting(source, (work, args, real) => work.hold(real(...args), 'a crypto operation', true)),
+  );
+}

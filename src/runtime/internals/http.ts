@@ -1,0 +1,37 @@
+/** The undocumented parts of HTTP/1 and HTTP/2 in Node.js. */
+import type { Http2Stream } from 'node:http2';
+import net, { type Socket } from 'node:net';
+import { hidden } from './handles.js';
+
+/** `kSocket` in lib/internal/http2/core.js, 20 to 26. @returns null for a stream of a server. */
+export function socketOfHttp2Request(streamHandle: object): Socket | null {
+  const { session } = (hidden(streamHandle, 'owner_symbol') ?? {}) as Partial<Http2Stream>;
+  return session === undefined || !('request' in session)
+    ? null
+    : ((hidden(session, 'socket') as Socket) ?? null);
+}
+
+/** The socket below a server's HTTP/1 request, HTTP/2 request or HTTP/2 stream. That of HTTP/2 is otherwise behind a proxy: `kSocket` as above. */
+export function socketOfRequest(request: unknown): Socket | null {
+  const { stream = request, socket } = Object(request) as { stream?: unknown; socket?: Socket };
+  const { session } = Object(stream) as Partial<Http2Stream>;
+  const found = session === undefined ? socket : (hidden(session, 'socket') as Socket | undefined);
+  return found instanceof net.Socket ? found : null;
+}
+
+/**
+ * @param store calls `_storeHeader()`, which turns the headers of a response into the text `_header`, and adds the real date if
+ *   `sendDate` is set: lib/_http_outgoing.js in 20 to 24, lib/internal/http/outgoing.js in 26.
+ */
+export function addDateHeader(response: object, date: string, store: () => void): void {
+  const fields = response as { sendDate: boolean; _header: string };
+  const { sendDate } = fields;
+  fields.sendDate = false;
+  try {
+    store();
+  } finally {
+    fields.sendDate = sendDate;
+  }
+  if (sendDate && !/\r\ndate:/i.test(fields._header))
+    fields._header = fields._header.replace(/\r\n(connection:|\r\n$)/i, `\r\nDate: ${date}$&`);
+}

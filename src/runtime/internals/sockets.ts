@@ -1,0 +1,227 @@
+/** The undocumented parts of the sockets and the resolver of Node.js. */
+import { createHook } from 'node:async_hooks';
+import net, { type Socket } from 'node:net';
+import { constants } from 'node:os';
+
+/** The handle of a socket: src/stream_base.cc and src/handle_wrap.cc, 20 to 26. */
+interface StreamHandle {
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+  readonly reading?: boolean;
+  /** The TCP handle below TLS: lib/_tls_wrap.js in 20, lib/internal/tls/wrap.js in 22 to 26. */
+  readonly _parent?: StreamHandle;
+  hasRef?(): boolean;
+}
+
+/** lib/net.js, 20 to 26. `_isStdio` is from lib/internal/bootstrap/switches/is_main_thread.js, `_undestroy` from lib/internal/streams/readable.js. */
+interface SocketFields extends Socket {
+  _handle: StreamHandle | null;
+  readonly _isStdio?: boolean;
+  _unrefTimer(): void;
+  _undestroy(): void;
+}
+
+/** The method of net.Socket that every write to the operating system passes: lib/net.js, 20 to 26. */
+export const SOCKET_WRITE = '_writeGeneric';
+
+interface Chunk {
+  readonly chunk: Buffer | string;
+  readonly encoding: BufferEncoding;
+}
+
+/** The bytes in the arguments of that method. */
+export function bytesOfWrite([isList, data, encoding]: readonly unknown[]): Buffer[] {
+  return ((isList ? data : [{ chunk: data, encoding }]) as Chunk[]).map((one) =>
+    typeof one.chunk === 'string' ? Buffer.from(one.chunk, one.encoding) : one.chunk,
+  );
+}
+
+/** The options and the listener in the arguments of socket.connect() or tls.connect(): lib/net.js, 20 to 26. */
+export function connectArguments(args: unknown[]): [Record<string, unknown>, (() => void) | null] {
+  const { _normalizeArgs } = net as unknown as { _normalizeArgs(args: unknown[]): unknown };
+  return (Array.isArray(args[0]) ? args[0] : _normalizeArgs(args)) as ReturnType<typeof connectArguments>;
+}
+
+export interface WireState {
+  /** Encrypted bytes, with TLS. */
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+  readonly isReading: boolean;
+  readonly hasRef: boolean;
+}
+
+/** @returns null for a closed socket, for stdio, and for TLS over a stream in memory. */
+export function wireStateOf(socket: Socket): WireState | null {
+  const { _handle: top, _isStdio } = socket as SocketFields;
+  const handle = top?._parent ?? top;
+  if (handle?.hasRef === undefined || _isStdio === true) return null;
+  const { bytesRead, bytesWritten } = handle;
+  return { bytesRead, bytesWritten, isReading: top?.reading === true, hasRef: handle.hasRef() };
+}
+
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+  readonly family: string;
+}
+
+/** What a socket without a handle reads from and writes to. */
+export interface SocketDriver {
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+  holdProcess(holds: boolean): void;
+  read(): void;
+  write(bytes: Buffer, done: () => void): void;
+  end(): void;
+  close(isReset: boolean, done: () => void): void;
+}
+
+const DRIVEN =
+  '_read _write _writev _final _destroy resetAndDestroy ref unref pending bytesRead bytesWritten _getsockname';
+
+/** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed: lib/net.js, 20 to 26. */
+export function driveSocket(socket: Socket, driver: SocketDriver): void {
+  const fields = socket as SocketFields;
+  revive(socket);
+  let isReset = false;
+  const write = (bytes: Buffer, done: () => void): void => {
+    fields._unrefTimer();
+    driver.write(bytes, done);
+  };
+  const hold = (holds: boolean): Socket => {
+    driver.holdProcess(holds);
+    return socket;
+  };
+  const methods: Partial<Socket> = {
+    _read: () => driver.read(),
+    _write: (chunk, encoding, done) => write(Buffer.from(chunk, encoding), done),
+    _writev: (list, done) =>
+      write(Buffer.concat(list.map(({ chunk, encoding }) => Buffer.from(chunk, encoding))), done),
+    _final: (done) => {
+      driver.end();
+      done();
+    },
+    _destroy: (error, done) => {
+      releaseSocket(socket);
+      // Node.js clears the timeout, keeps the counts and emits 'close' when it closes a handle.
+      const { bytesRead, bytesWritten } = driver;
+      const close = (closed: () => void): void => driver.close(isReset, closed);
+      Object.assign(socket, { _handle: { bytesRead, bytesWritten, close } });
+      socket._destroy(error, done);
+    },
+    resetAndDestroy: () => {
+      isReset = true;
+      return socket.destroy();
+    },
+    ref: () => hold(true),
+    unref: () => hold(false),
+  };
+  Object.defineProperties(Object.assign(socket, methods), {
+    pending: { configurable: true, get: () => socket.connecting },
+    bytesRead: { configurable: true, get: () => driver.bytesRead },
+    bytesWritten: { configurable: true, get: () => driver.bytesWritten },
+  });
+}
+
+/** Makes a destroyed socket usable again, as its connect() does. */
+export function revive(socket: Socket): void {
+  if (socket.destroyed) (socket as SocketFields)._undestroy();
+}
+
+/** Undoes driveSocket(). */
+function releaseSocket(socket: Socket): void {
+  for (const name of DRIVEN.split(' ')) Reflect.deleteProperty(socket, name);
+}
+
+/** unref() on a socket without a handle waits for 'connect', and then calls the method of the prototype: lib/net.js, 20 to 26. */
+export function wasUnreferenced(socket: Socket): boolean {
+  return socket.listeners('connect').includes(net.Socket.prototype.unref);
+}
+
+export function markConnecting(socket: Socket): void {
+  Object.assign(socket, { connecting: true });
+}
+
+/** `localPort` asks `_getsockname()`, and `remotePort` reads `_peername`: lib/net.js, 20 to 26. */
+export function markConnected(socket: Socket, local: Endpoint, remote: Endpoint): void {
+  Object.assign(socket, { connecting: false, _getsockname: () => local, _peername: remote });
+  restartIdleTimeout(socket);
+}
+
+export function restartIdleTimeout(socket: Socket): void {
+  (socket as SocketFields)._unrefTimer();
+}
+
+/**
+ * Gives a TLS socket that `create` wraps around a driven socket the addresses and the ref() of that socket. TLS passes them on to
+ * the handle of lib/internal/js_stream_socket.js, which has none: `proxiedMethods` beside `_parent` above, 20 to 26.
+ */
+export function withAddressesOf<Result>(socket: Socket, create: () => Result): Result {
+  const copy = (name: string) => (out: object) => {
+    Object.assign(out, Reflect.get(socket, name).call(socket));
+    return 0;
+  };
+  const hook = createHook({
+    init(_id, type, _trigger, handle) {
+      if (type === 'JSSTREAM')
+        Object.assign(handle, {
+          getpeername: copy('_getpeername'),
+          getsockname: copy('_getsockname'),
+          ref: () => socket.ref(),
+          unref: () => socket.unref(),
+        });
+    },
+  }).enable();
+  try {
+    return create();
+  } finally {
+    hook.disable();
+  }
+}
+
+export function hasKnownSockets(): boolean {
+  const socket = new net.Socket();
+  const methods = [SOCKET_WRITE, '_unrefTimer', '_undestroy'].map((name) => Reflect.get(socket, name));
+  const endpoint = { address: '127.0.0.1', port: 1, family: 'IPv4' };
+  if (![...methods, Reflect.get(net, '_normalizeArgs')].every((one) => typeof one === 'function'))
+    return false;
+  markConnected(socket, endpoint, endpoint);
+  return socket.remotePort === 1 && socket.localPort === 1 && Reflect.get(socket, '_handle') === null;
+}
+
+/** The first argument of the binding's getaddrinfo(). */
+export interface LookupRequest {
+  /** @param errno of libuv; 0 for success. */
+  oncomplete(errno: number, addresses: readonly string[]): void;
+}
+
+/** A handle before it is given to a server: `createServerHandle()` in lib/net.js, 20 to 26. A number is an error. */
+type ServerHandle = number | { listen(backlog: number): number; close(): void };
+
+/** Whether something listens at a port of an address of this machine. It tries to listen there itself, so it sends nothing. */
+export function isPortInUse(address: string, port: number): boolean {
+  const { _createServerHandle: create } = net as unknown as {
+    _createServerHandle?(address: string, port: number, family: number): ServerHandle;
+  };
+  const handle = create?.(address, port, net.isIP(address)) ?? 0;
+  if (typeof handle === 'number') return isAddressInUse(handle);
+  const errno = handle.listen(1);
+  handle.close();
+  return isAddressInUse(errno);
+}
+
+/** libuv has numbers of its own on Windows. */
+function isAddressInUse(errno: number): boolean {
+  return errno === -constants.errno.EADDRINUSE || errno === -4091;
+}
+
+/** The sockets that keep the process alive: `_getActiveHandles()` in src/node_process_methods.cc, 20 to 26. */
+export function openSockets(): Socket[] {
+  const { _getActiveHandles: list } = process as { _getActiveHandles?(): unknown[] };
+  return (list?.call(process) ?? []).filter((one) => one instanceof net.Socket);
+}
+
+/** The hostname that a socket was asked to connect to, if it was no IP address: `_host` in lib/net.js, 20 to 26. */
+export function hostnameOf(socket: Socket): string | null {
+  return (Reflect.get(socket, '_host') as string | null | undefined) ?? null;
+}

@@ -1,0 +1,136 @@
+/** The undocumented parts of the timers of Node.js. README.md in this folder says how each use is described. */
+import { createHook } from 'node:async_hooks';
+import { startClientTimer } from '../../server/io/natives.js';
+
+/** The longest delay of a timer, about 25 days. */
+const NEVER_MS = 2 ** 31 - 1;
+
+/** `Timeout` in lib/internal/timers.js, 20 to 26. Its constructor calls the async hooks before the timer is put in a list. */
+interface TimeoutFields extends NodeJS.Timeout {
+  _idleTimeout: number;
+  _idleStart: number | null;
+  _timerArgs: unknown[] | undefined;
+  readonly _repeat: number | null;
+  readonly _destroyed: boolean;
+}
+
+/** A timer of Node.js that never fires by itself. It stays a real timer, so ref(), unref() and clearTimeout() work as usual. */
+export class DetachedTimeout {
+  readonly delayMs: number;
+  readonly #timeout: TimeoutFields;
+
+  /** @param onRefresh replaces refresh() until the timer has fired or is released. */
+  constructor(resource: object, onRefresh: () => void) {
+    const timeout = resource as TimeoutFields;
+    this.#timeout = timeout;
+    this.delayMs = Math.trunc(timeout._idleTimeout);
+    timeout._idleTimeout = NEVER_MS;
+    // A new timer is scheduled after this. One that is refreshed after it has fired is already scheduled.
+    if (timeout._idleStart !== null) this.#schedule();
+    timeout.refresh = () => {
+      if (!timeout._destroyed) onRefresh();
+      return timeout;
+    };
+  }
+
+  /**
+   * False for the one timer behind the timeouts of every fetch() in the process, which other tests depend on: `TICK_MS` and
+   * `onTick()` in deps/undici/src/lib/util/timers.js, 20 to 26.
+   */
+  static canDetach(resource: object): boolean {
+    const { _idleTimeout: delayMs, _onTimeout: callback } = resource as TimeoutFields;
+    return !(delayMs === 499 && callback.name === 'onTick');
+  }
+
+  get isCleared(): boolean {
+    return this.#timeout._destroyed;
+  }
+
+  get repeats(): boolean {
+    return this.#timeout._repeat !== null;
+  }
+
+  get hasRef(): boolean {
+    return this.#timeout.hasRef();
+  }
+
+  run(): void {
+    this.#timeout._onTimeout(...(this.#timeout._timerArgs ?? []));
+  }
+
+  /** Leaves it as a timer that has fired, which refresh() can start again. */
+  finish(): void {
+    const timeout = this.#timeout;
+    Reflect.deleteProperty(timeout, 'refresh');
+    if (timeout._destroyed) return;
+    const { _onTimeout, _timerArgs } = timeout;
+    Object.assign(timeout.close(), { _onTimeout, _timerArgs, _idleTimeout: this.delayMs });
+  }
+
+  /** Hands it back to Node.js, which fires it after `remainingMs` of real time. */
+  release(remainingMs: number): void {
+    const timeout = this.#timeout;
+    Reflect.deleteProperty(timeout, 'refresh');
+    if (timeout._destroyed) return;
+    timeout._idleTimeout = Math.max(1, remainingMs);
+    this.#schedule();
+    timeout._idleTimeout = this.delayMs;
+  }
+
+  #schedule(): void {
+    (Object.getPrototypeOf(this.#timeout) as TimeoutFields).refresh.call(this.#timeout);
+  }
+}
+
+/** A timer that stays with Node.js. */
+export class RunningTimeout {
+  readonly delayMs: number;
+  readonly #timeout: TimeoutFields;
+
+  constructor(resource: object) {
+    this.#timeout = resource as TimeoutFields;
+    this.delayMs = Math.trunc(this.#timeout._idleTimeout);
+  }
+
+  /** It has not fired or been cleared, and no application has taken it over. */
+  get isPending(): boolean {
+    return !this.#timeout._destroyed && !Object.hasOwn(this.#timeout, 'refresh');
+  }
+
+  beforeFiring(run: () => void): void {
+    const { _onTimeout: callback } = this.#timeout;
+    this.#timeout._onTimeout = (...args) => {
+      run();
+      callback.apply(this.#timeout, args);
+    };
+  }
+
+  /** Fires it early. */
+  fire(): void {
+    const { _onTimeout: callback, _timerArgs: args = [] } = this.#timeout;
+    if (!this.isPending) return;
+    this.#timeout.close();
+    callback.apply(this.#timeout, args);
+  }
+}
+
+/** Detaches a timer, and checks that Node.js has scheduled it for never, and that it can be run and cleared. Its neighbour is a timer or a `TimersList`. */
+export function hasKnownTimers(): boolean {
+  const seen: { detached: DetachedTimeout; timeout: object }[] = [];
+  const hook = createHook({
+    init(_id, type, _trigger, timeout) {
+      if (type === 'Timeout') seen.push({ detached: new DetachedTimeout(timeout, () => undefined), timeout });
+    },
+  }).enable();
+  let runs = 0;
+  const timer = startClientTimer(7, () => runs++);
+  hook.disable();
+  const [{ detached, timeout } = {}] = seen;
+  const neighbour = Reflect.get(timeout ?? {}, '_idlePrev') as
+    | { msecs?: number; _idleTimeout?: number }
+    | undefined;
+  const isDetached = detached?.delayMs === 7 && (neighbour?.msecs ?? neighbour?._idleTimeout) === NEVER_MS;
+  if (isDetached && !detached.isCleared && !detached.repeats) detached.run();
+  timer.cancel();
+  return runs === 1 && detached?.isCleared === true;
+}

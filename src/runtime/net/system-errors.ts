@@ -1,0 +1,25 @@
+/** Errors of sockets and lookups, with the fields that Node.js gives them. */
+import { constants } from 'node:os';
+
+type SocketCode = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT';
+
+/** The numbers of libuv. */
+const LOOKUP_ERRNO = { ENOTFOUND: -3008, EAI_AGAIN: -3001 } as const;
+
+export function systemError(syscall: string, code: SocketCode, detail = ''): Error {
+  return Object.assign(new Error(`${syscall} ${code}${detail}`), {
+    errno: -constants.errno[code],
+    code,
+    syscall,
+  });
+}
+
+export function connectError(code: SocketCode, address: string, port: number): Error {
+  return Object.assign(systemError('connect', code, ` ${address}:${port}`), { address, port });
+}
+
+export function lookupError(hostname: string, code: keyof typeof LOOKUP_ERRNO): Error {
+  const syscall = 'getaddrinfo';
+  const fields = { errno: LOOKUP_ERRNO[code], code, syscall, hostname };
+  return Object.assign(new Error(`${syscall} ${code} ${hostname}`), fields);
+}

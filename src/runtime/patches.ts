@@ -1,0 +1,63 @@
+/** Changes to targets of the catalogue that end together. */
+import { syncBuiltinESMExports } from 'node:module';
+import { locate, type Target } from './catalogue.js';
+import { addHandler, addReplacement, type Handler } from './registry.js';
+
+export class Patches {
+  readonly #undo: (() => void)[] = [];
+
+  /** Runs `patch`, and updates the named exports that ES modules have imported from Node.js. So does undo(). */
+  apply(patch: (patches: Patches) => void): this {
+    this.onUndo(syncBuiltinESMExports);
+    patch(this);
+    syncBuiltinESMExports();
+    return this;
+  }
+
+  /** @param root stands for the first name of the target. */
+  intercept(target: Target, handler: Handler, root?: object): void {
+    const { owner, names } = locate(target, root);
+    for (const name of names) this.onUndo(addHandler(owner, name, handler));
+  }
+
+  /** Like intercept(), but a spy that the test has put there stays in place. */
+  interceptUnlessSpied(target: Target, handler: Handler): void {
+    const { owner, names } = locate(target);
+    if (!names.some((name) => isSpy(Reflect.get(owner, name)))) this.intercept(target, handler);
+  }
+
+  replace(target: Target, descriptor: PropertyDescriptor): void {
+    const { owner, names } = locate(target);
+    for (const name of names) this.onUndo(addReplacement(owner, name, descriptor));
+  }
+
+  onUndo(undo: () => void): void {
+    this.#undo.push(undo);
+  }
+
+  undo(): void {
+    for (const undo of this.#undo.splice(0).reverse()) undo();
+  }
+}
+
+/** A mock of vitest, Jest, node:test or sinon, or a function that was assigned by hand, which gives it no name. */
+export function isSpy(value: unknown): boolean {
+  if (typeof value !== 'function') return false;
+  return value.name === '' || ['mock', 'isSinonProxy'].some((mark) => Reflect.get(value, mark) !== undefined);
+}
+
+/** Gives what the calling code uses in place of a part of Node.js; undefined for code that is to get the original. */
+export type Source<Part> = () => Part | undefined;
+
+export type Substitute<Part> = (
+  part: Part,
+  args: unknown[],
+  real: (...args: unknown[]) => unknown,
+) => unknown;
+
+export function substituting<Part>(source: Source<Part>, substitute: Substitute<Part>): Handler {
+  return (real, self, args) => {
+    const part = source();
+    return part === undefined ? real.apply(self, args) : substitute(part, args, real.bind(self));
+  };
+}

@@ -1,0 +1,67 @@
+/** Replaces the random functions of Node.js for the code that has a seeded source. Other code gets the originals. */
+import { builtin, type Target } from './catalogue.js';
+import type { Clock } from './clocks/clock.js';
+import { type Patches, type Source, type Substitute, substituting } from './patches.js';
+
+export interface Seeded {
+  readonly clock: Clock;
+  readonly random: {
+    fraction(): number;
+    fill(bytes: Uint8Array): void;
+    uuid(): string;
+    timedUuid(dateMs: number): string;
+  };
+}
+
+/** Each function calls the real one first, which checks the arguments. A spy from before the call stays in place. */
+export function patchRandomness(patches: Patches, source: Source<Seeded>): void {
+  const wrap = (target: Target, substitute: Substitute<Seeded>): void =>
+    patches.interceptUnlessSpied(target, substituting(source, substitute));
+  const { randomFillSync } = builtin('node:crypto');
+  const fillRange: Substitute<Seeded> = ({ random }, args) => {
+    const [target, offset = 0, size] = args as [NodeJS.ArrayBufferView, number?, number?];
+    randomFillSync(target, offset, size);
+    const unit = 'BYTES_PER_ELEMENT' in target ? target.BYTES_PER_ELEMENT : 1;
+    random.fill(
+      bytesOf(target).subarray(offset * unit, size === undefined ? undefined : (offset + size) * unit),
+    );
+    return target;
+  };
+  const fillAll: Substitute<Seeded> = ({ random }, args, real) => {
+    const target = real(...args) as NodeJS.ArrayBufferView;
+    random.fill(bytesOf(target));
+    return target;
+  };
+
+  wrap('Math.random', ({ random }) => random.fraction());
+  wrap('crypto.randomBytes', withCallback(fillAll));
+  wrap('crypto.randomFillSync', fillRange);
+  wrap('crypto.randomFill', withCallback(fillRange));
+  wrap('crypto.webcrypto.getRandomValues', fillAll);
+  wrap('crypto.randomUUID', ({ random }) => random.uuid());
+  wrap('crypto.webcrypto.randomUUID', ({ random }) => random.uuid());
+  wrap('crypto.randomUUIDv7', ({ random, clock }) => random.timedUuid(clock.readDateMs()));
+  wrap(
+    'crypto.randomInt',
+    withCallback(({ random }, args, real) => {
+      real(...args);
+      const [min, max] = (args[1] === undefined ? [0, args[0]] : args) as [number, number];
+      return min + Math.floor(random.fraction() * (max - min));
+    }),
+  );
+}
+
+/** Adds the form with a callback as last argument to a synchronous function. */
+function withCallback(inside: Substitute<Seeded>): Substitute<Seeded> {
+  return (seeded, args, real) => {
+    const done = args.at(-1);
+    if (typeof done !== 'function') return inside(seeded, args, real);
+    return process.nextTick(done, null, inside(seeded, args.slice(0, -1), real));
+  };
+}
+
+function bytesOf(target: ArrayBufferView | ArrayBuffer): Uint8Array {
+  return ArrayBuffer.isView(target)
+    ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
+    : new Uint8Array(target);
+}

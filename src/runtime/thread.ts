@@ -1,0 +1,26 @@
+/** State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file. */
+import { runInThisContext } from 'node:vm';
+
+type Realm = typeof globalThis;
+
+/** The globals of Node.js itself, also when this code runs in a test runner's sandbox. */
+export const threadGlobals = runInThisContext('globalThis') as Realm;
+
+/**
+ * @param create runs once in a thread. Whatever a sandbox has created keeps that sandbox in memory, so code that can run in one
+ *   uses only the constructors that it is given.
+ */
+export function perThread<State>(name: string, create: (realm: Realm) => State): State {
+  const key = Symbol.for(`redis-test-cluster.${name}`);
+  if (!Object.hasOwn(threadGlobals, key))
+    Object.defineProperty(threadGlobals, key, { value: create(threadGlobals), configurable: true });
+  return Reflect.get(threadGlobals, key) as State;
+}
+
+/** For each wrapper of the registry, the function that it has replaced. */
+export const originals = perThread('originals', (realm) => new realm.WeakMap<object, unknown>());
+
+/** The function that a wrapper of ours has replaced, or else the function itself. */
+export function originalOf<Callable extends object>(callable: Callable): Callable {
+  return (originals.get(callable) as Callable | undefined) ?? callable;
+}

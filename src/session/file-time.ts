@@ -1,0 +1,88 @@
+/** What the setup entry and `useServer({ virtualTime: true })` share: a file's hooks and tests on the nodes' clock. */
+import * as v from 'valibot';
+import { checkValue } from '../api/check-value.js';
+import { duration, flag, oneOf, optional } from '../api/schema.js';
+import type { OutsidePeers } from '../api/types/time.js';
+import type { Duration } from '../base/duration.js';
+import type { Kit } from '../kit/testkit/kit.js';
+import type { FileScope } from '../kit/virtual-time/file-scope.js';
+import type { RunningTest, WithCalls } from '../runners/running-test.js';
+
+/** How the clock moves while the hooks and tests of a file are in virtual time. */
+export interface FileTimeOptions {
+  /**
+   * With `'real'` (default) the runner's timeouts count real time, so a test may take any virtual time. With `'both'` they also
+   * fire when that much virtual time has passed, as they would with a real server.
+   */
+  readonly timeouts?: 'real' | 'both';
+  /** Virtual time from a command to its reply. Default 1 ms. */
+  readonly roundTrip?: Duration;
+  /** Virtual time in one test after which the clock stops jumping. Default: one hour, plus the longest timer and all advances. */
+  readonly timeout?: Duration;
+  /** Real time for which files, DNS and crypto stop the clock without a break. Default `'2s'`. */
+  readonly maxHold?: Duration;
+  /** What an open socket to a peer outside means for the clock. Default `'databases'`. */
+  readonly outsidePeers?: OutsidePeers;
+}
+
+/** @internal */
+export const fileTimeOptions = () => ({
+  timeouts: optional(oneOf('real', 'both')),
+  roundTrip: optional(duration()),
+  timeout: optional(duration()),
+  maxHold: optional(duration()),
+  outsidePeers: optional(oneOf('databases', 'real-time', 'always-real-time', 'replies-only')),
+});
+
+/** @internal */
+export class FileTime {
+  readonly #options: FileTimeOptions;
+  #scope: FileScope | null = null;
+
+  /** @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError INVALID_ARGUMENT */
+  static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
+    checkValue(call, v.union([flag(), v.strictObject(fileTimeOptions())]), given, 'virtualTime');
+    return given === false ? null : new FileTime(given === true ? {} : given);
+  }
+
+  constructor(options: FileTimeOptions) {
+    this.#options = options;
+  }
+
+  /** Null while it is not open. */
+  get scope(): FileScope | null {
+    return this.#scope;
+  }
+
+  /** @param handles of this process. */
+  async open(handles: readonly WithCalls[]): Promise<void> {
+    const { FileScope } = await import('../kit/virtual-time/file-scope.js');
+    const { timeouts, roundTrip, timeout, maxHold, outsidePeers = 'databases' } = this.#options;
+    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
+    const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
+    this.#scope = await FileScope.open(
+      kits,
+      Object.fromEntries(given.filter(([, value]) => value !== undefined)),
+    );
+  }
+
+  /** Call it from a hook of the runner, before any `await`. */
+  beginTests(): void {
+    this.#scope?.beginTests();
+  }
+
+  beginTest(test: RunningTest): void {
+    const scope = this.#scope;
+    scope?.beginTest(test.name);
+    test.noteOnFailure(() => scope?.noteOnFailure() ?? '');
+  }
+
+  endTests(): void {
+    this.#scope?.endTests();
+  }
+
+  async close(): Promise<void> {
+    await this.#scope?.close();
+    this.#scope = null;
+  }
+}

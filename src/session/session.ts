@@ -1,0 +1,68 @@
+/** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
+import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import type { FileTime } from './file-time.js';
+import { ResetGuard } from './reset-guard.js';
+
+export interface SessionOptions {
+  /** Names the entry or the hook in warnings. */
+  readonly call: string;
+  /** Puts the hooks and tests in virtual time. */
+  readonly time?: FileTime | null;
+  /** Runs before each test, unless another one is using the nodes. */
+  readonly prepare?: (() => Promise<void>) | undefined;
+  /** Runs before the first of the tests that overlap. @returns what runs after the last of them and its hooks. */
+  readonly aroundTests?: () => () => Promise<void>;
+}
+
+type Handle = WithCalls & { readonly parts: { readonly isStopped?: boolean } };
+
+export class Session {
+  readonly #handles: readonly Handle[];
+  readonly #options: SessionOptions;
+  #runningTests = 0;
+  #afterTests: (() => Promise<void>) | undefined;
+
+  /** @param handles the first one's clock leads. */
+  static async open(handles: readonly Handle[], options: SessionOptions): Promise<Session> {
+    await options.time?.open(handles);
+    return new Session(handles, options);
+  }
+
+  private constructor(handles: readonly Handle[], options: SessionOptions) {
+    this.#handles = handles;
+    this.#options = options;
+  }
+
+  /** The suites of one process can share a handle, so this is kept with the handle. */
+  get resetGuard(): ResetGuard {
+    return ResetGuard.of(this.#handles[0] as Handle);
+  }
+
+  /** From now on the clock jumps. Call it from a hook of the runner, before any `await`. */
+  beginTests(): void {
+    this.#options.time?.beginTests();
+  }
+
+  /** The test owns its calls of the handles from now on. @param isInHook false for a concurrent test of Jest. */
+  async beginTest(test: RunningTest, isInHook = true): Promise<void> {
+    const { call, time, prepare, aroundTests } = this.#options;
+    time?.beginTest(test);
+    for (const handle of this.#handles) if (handle.parts.isStopped !== true) await test.use(handle);
+    if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, prepare);
+    if (aroundTests === undefined || !test.willEnd) return;
+    if (this.#runningTests++ === 0) this.#afterTests = aroundTests();
+    test.afterEnd(async () => {
+      if (--this.#runningTests === 0) await this.#afterTests?.();
+    });
+  }
+
+  /** The clock runs at real speed again. */
+  endTests(): void {
+    this.#options.time?.endTests();
+  }
+
+  /** Timers are real again. The nodes keep running. */
+  async close(): Promise<void> {
+    await this.#options.time?.close();
+  }
+}

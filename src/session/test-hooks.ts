@@ -1,0 +1,65 @@
+/** Finds the hooks of a test runner, whose names differ between runners. */
+import { invalid } from '../base/arguments.js';
+import type { ClusterSnapshot } from '../index.js';
+import { hooksOfBun } from '../runners/bun.js';
+import type { TestHooks } from '../runners/hook-functions.js';
+import { type FoundHooks, registrationOf } from '../runners/registration.js';
+
+export type { TestHooks };
+
+/** What is done before each test. */
+export type BetweenTests = 'reset' | 'flush' | 'nothing' | ClusterSnapshot;
+
+/** Whether it has the hooks of a runner, as the function `test` of node:test does too. */
+export function areHooks(given: unknown): given is TestHooks {
+  const hooks = Object(given) as TestHooks;
+  return ['beforeAll', 'before', 'afterAll', 'after', 'beforeEach'].some(
+    (name) => typeof hooks[name as keyof TestHooks] === 'function',
+  );
+}
+
+/** The options in an object such as `{ beforeAll, afterAll, version }`. Whatever else a runner's module exports is ignored. */
+export function optionsAmong(hooks: TestHooks | undefined, names: readonly string[]): object {
+  if (typeof hooks !== 'object' || hooks === globalThis) return {};
+  return Object.fromEntries(
+    names.filter((name) => Object.hasOwn(hooks, name)).map((name) => [name, Reflect.get(hooks, name)]),
+  );
+}
+
+/**
+ * @param example shows in an error how to pass the hooks.
+ * @param hooks default: the global ones.
+ * @throws RedisTestClusterError INVALID_ARGUMENT when some are missing.
+ */
+export function hooksOf(
+  call: string,
+  example: string,
+  hooks: TestHooks | undefined,
+  betweenTests: BetweenTests,
+): FoundHooks {
+  const found = hooks ?? hooksOfBun() ?? (globalThis as TestHooks);
+  const { beforeEach } = found;
+  const before = found.beforeAll ?? found.before;
+  const after = found.afterAll ?? found.after;
+  if (typeof before !== 'function' || typeof after !== 'function')
+    invalid(
+      call,
+      `no test hooks: call it at the top of a test file, or pass your runner's hooks, as in ${example} with { beforeAll, afterAll, beforeEach }`,
+    );
+  if (betweenTests !== 'nothing' && typeof beforeEach !== 'function')
+    invalid(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
+  return registrationOf({
+    before,
+    after,
+    beforeEach: typeof beforeEach === 'function' ? beforeEach : undefined,
+    afterEach: afterEachOf(found),
+    isLikeJest: found.beforeAll !== undefined,
+  });
+}
+
+function afterEachOf(hooks: TestHooks): TestHooks['afterEach'] {
+  const globals = globalThis as TestHooks;
+  const isGlobal = hooks.afterEach === undefined && hooks.beforeEach === globals.beforeEach;
+  const { afterEach } = isGlobal ? globals : hooks;
+  return typeof afterEach === 'function' ? afterEach : undefined;
+}

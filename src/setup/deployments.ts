@@ -1,0 +1,237 @@
+/** Starts the deployments that the options name, and leads the application's addresses to their nodes. */
+import { type Deployment, startCluster, startSentinel, startServer } from '../index.js';
+import {
+  type AddressBook,
+  keyOf,
+  NOWHERE,
+  nodeAt,
+  type Place,
+  REAL,
+  reasonFor,
+  SENTINELS,
+  USUAL,
+} from '../kit/guard/address-book.js';
+import type { Boundary } from '../kit/guard/boundary.js';
+import { addressesIn, type Variables } from '../kit/guard/environment.js';
+import type { Nodes, NodesData } from '../kit/guard/nodes.js';
+import { type Address, canonicalHost, isSame } from '../kit/routing/hosts.js';
+import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { Logins } from './logins.js';
+import type { SetupAddresses, SetupOptions } from './options.js';
+import { StandIns } from './stand-ins.js';
+
+const ANNOUNCED = 'announced';
+
+/** A deployment that is yet to start. */
+interface Planned {
+  readonly options: SetupAddresses & { readonly tls?: unknown };
+  /** The list of its `addresses`. */
+  readonly list: string;
+  /** @returns also the nodes of that list, and those for port 6379. */
+  start(): Promise<
+    readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]]
+  >;
+}
+
+export class Deployments implements Nodes {
+  readonly runInThisThread = true;
+  readonly handles: Deployment[] = [];
+  readonly startOptions = new Map<Deployment, object>();
+  readonly standIns = new StandIns();
+  /** Called for each connection to an address of the book. */
+  onRedirect: ((address: Address, place: Place) => void) | undefined;
+  readonly #book: AddressBook;
+  readonly #planned: readonly Planned[];
+  /** Those that the addresses without a deployment of their own lead to. */
+  readonly #usual: readonly Planned[];
+  /** The lists that the book names. They are read at each connection, because roles and members change. */
+  readonly #lists = new Map<string, () => readonly TestNode[]>();
+  readonly #logins = new Logins();
+
+  /** Enters the addresses of the options in the book, so that they are guarded while the nodes start. */
+  constructor(boundary: Boundary, options: SetupOptions) {
+    const { book } = boundary;
+    const [servers, others] = plan(options);
+    const planned = [...servers, ...others];
+    const unaddressed = servers.filter((one) => one.options.addresses === undefined);
+    this.#book = book;
+    this.#planned = planned;
+    this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
+    book.data.hasSentinels = options.sentinel !== undefined;
+    for (const { options: own, list } of planned) {
+      book.list(own.addresses, list);
+      book.list(own.replicaAddresses, replicasOf(list));
+    }
+    book.list(options.addresses, planned[0]?.list === SENTINELS ? SENTINELS : USUAL);
+    book.list(options.unreachable, NOWHERE);
+    book.list(options.passThrough, REAL);
+    const secure = planned.filter((one) => Boolean(one.options.tls));
+    // The guard outlives this file's sandbox, so it gets no array of it.
+    boundary.expectTls(
+      ...secure.flatMap(({ list }) => [list, replicasOf(list)]),
+      ...(secure.includes(this.#usual[0] as Planned) ? [USUAL] : []),
+    );
+  }
+
+  /** If it fails, `handles` has those that did start. */
+  async start(): Promise<void> {
+    const usual: (() => readonly TestNode[])[] = [];
+    for (const one of this.#planned) {
+      const [handle, listed, forUsual = listed] = await one.start();
+      this.handles.push(handle);
+      this.startOptions.set(handle, one.options);
+      this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
+      if (this.#usual.includes(one)) usual.push(forUsual);
+    }
+    this.#lists.set(USUAL, () => usual.flatMap((nodes) => nodes()));
+  }
+
+  // Nodes
+
+  get rules(): Rule[] {
+    return this.handles.flatMap(({ parts }) => parts.rules);
+  }
+
+  routeOf(address: Address): ReturnType<Nodes['routeOf']> {
+    const found = this.#find(address);
+    if (found === undefined) return undefined;
+    const { route, place } = found;
+    if (place !== undefined) this.onRedirect?.(address, place);
+    if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, process.env);
+    return {
+      route,
+      why: place === undefined ? 'the nodes announce it, or have had it' : reasonFor(place, address.port),
+    };
+  }
+
+  announces(name: string): boolean {
+    return this.#announced().some(([{ host }]) => host === name);
+  }
+
+  tlsAt(host: string, port: number): TlsShortcut | undefined {
+    const handle = this.#withStandIn.find(({ parts }) =>
+      parts.members.some((node) => isSame(node, { host, port })),
+    );
+    if (handle === undefined) return undefined;
+    return handle.tls === null ? 'plain' : { ca: handle.tls.ca };
+  }
+
+  describe(environment?: Variables): NodesData {
+    if (environment !== undefined) this.#allowLogins(environment);
+    const announced = this.#announced();
+    const lists = [...this.#lists, [ANNOUNCED, () => announced.map(([, node]) => node)] as const];
+    return {
+      lists: Object.fromEntries(
+        lists.map(([name, nodes]) => [name, nodes().map((node) => this.#addressOf(node))]),
+      ),
+      deployments: this.#withStandIn.map(({ tls, parts: { members, topology } }) => ({
+        ca: tls?.ca ?? null,
+        ports: [...members, ...(topology.endpoint === null ? [] : [topology.endpoint])].map(
+          ({ port }) => port,
+        ),
+      })),
+      announced: Object.fromEntries(
+        announced.map(([address], index) => [keyOf(address), [ANNOUNCED, index, 'option']]),
+      ),
+    };
+  }
+
+  get #withStandIn(): Deployment[] {
+    const { handle } = this.standIns;
+    return handle === null ? this.handles : [...this.handles, handle];
+  }
+
+  #find(address: Address): { readonly route: TestNode | 'refused'; readonly place?: Place } | undefined {
+    const [, announced] = this.#announced().find(([one]) => isSame(one, address)) ?? [];
+    if (announced !== undefined) return { route: this.standIns.inPlaceOf(announced) };
+    const place = this.#book.placeOf(address);
+    if (place !== undefined) {
+      const node = nodeAt(place, this.#lists.get(place[0])?.());
+      return { route: node === 'refused' ? node : this.standIns.inPlaceOf(node), place };
+    }
+    const isListening = this.#book.data.own[keyOf(address)] === 'open';
+    const route = address.host === 'localhost' ? this.standIns.atPort(address.port, isListening) : undefined;
+    return route && { route };
+  }
+
+  /** A child connects without this thread's router, so its logins have to exist before it starts. */
+  #allowLogins(environment: Variables): void {
+    // Its code may have a fixed address, and take only the password from a variable.
+    for (const node of this.#lists.get(USUAL)?.() ?? [])
+      this.#logins.allow(this.#handleOf(node), { host: '', port: -1 }, environment);
+    for (const address of addressesIn(environment)) {
+      const route = this.#find(address)?.route ?? 'refused';
+      if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, environment);
+    }
+  }
+
+  #handleOf(node: TestNode): Deployment {
+    return this.#withStandIn.find(({ parts }) => parts.members.includes(node)) as Deployment;
+  }
+
+  /** For a child. A primary is reached through its server's endpoint, which follows a failover. */
+  #addressOf(own: TestNode): Address | null {
+    const node = this.standIns.inPlaceOf(own);
+    if (node === 'refused') return null;
+    const { endpoint } = this.#handleOf(node).parts.topology;
+    return { host: node.host, port: endpoint?.primary === node ? endpoint.port : node.port };
+  }
+
+  /** The addresses of `mapAddresses`, which clients learn from the nodes. */
+  #announced(): [Address, TestNode][] {
+    return this.handles.flatMap(({ parts }) =>
+      Object.entries(parts.addresses.natMap).flatMap(([address, real]): [Address, TestNode][] => {
+        const [, host = '', port] = /^(.*):(\d+)$/.exec(address) ?? [];
+        const node = parts.members.find((member) => member.port === real.port);
+        return node === undefined ? [] : [[{ host: canonicalHost(host), port: Number(port) }, node]];
+      }),
+    );
+  }
+}
+
+/** @returns the standalone servers, and the other deployments. */
+function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Planned[], Planned[]] {
+  const standalone: NonNullable<SetupOptions['server']>[] = [
+    ...(server === undefined ? [] : [server]),
+    ...(typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers),
+  ];
+  if (standalone.length === 0 && cluster === undefined && sentinel === undefined) standalone.push({});
+  const others: Planned[] = [];
+  if (cluster !== undefined)
+    others.push({
+      options: cluster,
+      list: 'cluster',
+      start: () => startCluster(withoutAddresses(cluster)).then((handle) => [handle, () => handle.nodes]),
+    });
+  if (sentinel !== undefined)
+    others.push({
+      options: sentinel,
+      list: SENTINELS,
+      start: () =>
+        startSentinel(withoutAddresses(sentinel)).then((handle) => [
+          handle,
+          () => handle.sentinels,
+          () => [handle.primary],
+        ]),
+    });
+  const planned = standalone.map(
+    (options, index): Planned => ({
+      options,
+      list: `server ${index}`,
+      start: () => startServer(withoutAddresses(options)).then((handle) => [handle, () => [handle.primary]]),
+    }),
+  );
+  return [planned, others];
+}
+
+function replicasOf(list: string): string {
+  return `replicas of ${list}`;
+}
+
+function withoutAddresses<Options extends SetupAddresses>(
+  options: Options,
+): Omit<Options, keyof SetupAddresses> {
+  const { addresses: _, replicaAddresses: _replicas, ...rest } = options;
+  return rest;
+}

@@ -1,0 +1,79 @@
+/** Lends the application's addresses and its clock to explore(), whose runs each have nodes of their own. */
+import type { TopologyKind } from '../api/capabilities.js';
+import { RedisTestClusterError } from '../base/error.js';
+import type { Deployment } from '../index.js';
+import { type Lender, type Loan, setUpDeployments } from '../kit/start/current-deployment.js';
+import type { FileTime } from '../session/file-time.js';
+import type { Deployments } from './deployments.js';
+
+/** What the application may rely on. Ports, the clock and the seed belong to each run. */
+const INHERITED = new Set([
+  ...['masters', 'replicas', 'nodeTimeout', 'tls', 'version', 'modules', 'zones', 'config', 'mapAddresses'],
+  ...['sentinels', 'quorum', 'name', 'downAfter', 'failoverTimeout', 'sentinelConfig'],
+]);
+
+export class AddressLender implements Lender {
+  readonly #deployments: Deployments;
+  readonly #time: FileTime;
+  /** Settles when every loan so far has ended. */
+  #returned: Promise<void> = Promise.resolve();
+  #recall = new AbortController();
+
+  constructor(deployments: Deployments, time: FileTime) {
+    this.#deployments = deployments;
+    this.#time = time;
+  }
+
+  optionsOf(kind: TopologyKind): object | null {
+    const own = this.#deployments.startOptions.get(this.#handleOf(kind) as Deployment);
+    if (own === undefined) return null;
+    const inherited = Object.entries(own).filter(([name]) => INHERITED.has(name));
+    return { ...Object.fromEntries(inherited), virtualTime: this.#time.scope !== null };
+  }
+
+  async lend(kind: TopologyKind, withClock: boolean): Promise<Loan> {
+    const { signal } = this.#recall;
+    const earlier = this.#returned;
+    let giveBack = (): void => undefined;
+    this.#returned = new Promise((resolve) => {
+      giveBack = resolve;
+    });
+    await earlier;
+    const own = this.#handleOf(kind) as Deployment;
+    const deployments = this.#deployments;
+    const index = setUpDeployments.indexOf(own);
+    const connections = own.parts.members.reduce((sum, node) => sum + node.connectionCount, 0);
+    const use = (handle: Deployment | null): void => {
+      deployments.standIns.replace(own, handle);
+      setUpDeployments[index] = handle ?? own;
+    };
+    use(null);
+    // A test may have stopped it.
+    if (!own.parts.isStopped) own.resetConnections();
+    const clock = withClock ? (this.#time.scope?.lend(own.parts) ?? null) : null;
+    return {
+      signal,
+      clock,
+      connections,
+      use,
+      end: async () => {
+        deployments.standIns.restore();
+        await clock?.end().finally(giveBack);
+        giveBack();
+      },
+    };
+  }
+
+  /** Stops an exploration whose test has ended, so that the next test finds its nodes. */
+  async recall(): Promise<void> {
+    this.#recall.abort(
+      new RedisTestClusterError('CANCELLED', 'explore() was stopped because its test has ended.'),
+    );
+    this.#recall = new AbortController();
+    await this.#returned;
+  }
+
+  #handleOf(kind: TopologyKind): Deployment | undefined {
+    return this.#deployments.handles.find(({ parts }) => parts.topology.kind === kind);
+  }
+}

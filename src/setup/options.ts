@@ -1,0 +1,166 @@
+/** The options of the setup entry, and the three places that they come from. */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import * as v from 'valibot';
+import { checkFields } from '../api/check-value.js';
+import { flag, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
+import { invalid, show } from '../base/arguments.js';
+import { variable } from '../base/environment.js';
+import { closest } from '../base/spelling.js';
+import type { ClusterOptions, SentinelOptions, ServerOptions } from '../index.js';
+import { warnOnce } from '../kit/guard/warnings.js';
+import { type FileTimeOptions, fileTimeOptions } from '../session/file-time.js';
+
+export const ENTRY = 'redis-test-cluster/setup';
+const VARIABLE = 'REDIS_TEST_CLUSTER_SETUP';
+const FIELD = 'redisTestCluster';
+const MAX_SERVERS = 100;
+const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;
+
+/** The addresses at which the application expects one deployment. Each is `host:port`, or `*:port` for any host. */
+export interface SetupAddresses {
+  /** They lead to a server's primary, to the nodes of a cluster in order, or to the Sentinels of a group in order. */
+  readonly addresses?: readonly string[];
+  /** They lead to the replicas in order. */
+  readonly replicaAddresses?: readonly string[];
+}
+
+/**
+ * The options of `redis-test-cluster/setup`. `server`, `servers`, `cluster` and `sentinel` can be combined, and start in this
+ * order. Without any of them, one server starts.
+ */
+export interface SetupOptions extends FileTimeOptions {
+  /** A standalone server, with the options of startServer(). */
+  readonly server?: ServerOptions & SetupAddresses;
+  /** Independent servers, as Redlock needs: their number, or the options of each. */
+  readonly servers?: number | readonly (ServerOptions & SetupAddresses)[];
+  /** A cluster, with the options of startCluster(). */
+  readonly cluster?: ClusterOptions & SetupAddresses;
+  /** A Sentinel group, with the options of startSentinel(). */
+  readonly sentinel?: SentinelOptions & SetupAddresses;
+  /**
+   * Addresses of the first deployment, besides ports 6379 and 26379 and the URLs in the environment. Several servers that have
+   * no addresses of their own take them in order.
+   */
+  readonly addresses?: readonly string[];
+  /** Addresses that refuse connections, for tests that expect a wrong address to fail. */
+  readonly unreachable?: readonly string[];
+  /**
+   * Addresses that lead to the real server there, although they would be redirected otherwise.
+   * @since 0.4.0
+   */
+  readonly passThrough?: readonly string[];
+  /**
+   * `'repair'` (default) keeps the data, and after each test ends its faults and starts the nodes that it has stopped or paused.
+   * `'flush'` also deletes the data before each test but the first, and `'reset'` calls reset() then. `'nothing'` does none of it.
+   */
+  readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'nothing';
+  /** With false, timers and clocks stay real, and only the addresses are redirected. Default true, and false on an engine. */
+  readonly virtualTime?: boolean;
+}
+
+function setupOptions() {
+  const isAddress = (given: string): boolean => {
+    const port = Number(/^(?:\*|[\w.-]+|\[[\da-f:.]+\]):(\d{1,5})$/i.exec(given)?.[1]);
+    return port >= 1 && port <= 65_535;
+  };
+  const expects = "an address such as 'cache.internal:6380' or '*:7000'";
+  // A URL that is given by mistake may have a password.
+  const addresses = optional(list(noted(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })));
+  // The start functions check the rest.
+  const started = noted(
+    v.pipe(
+      v.custom((given) => !Array.isArray(given)),
+      v.looseObject({}),
+    ),
+    {
+      expects: 'an object with start options, such as {}',
+    },
+  );
+  return {
+    own: { addresses, replicaAddresses: addresses },
+    all: {
+      server: optional(started),
+      servers: optional(v.union([integer(1, MAX_SERVERS), nonEmpty(started)])),
+      cluster: optional(started),
+      sentinel: optional(started),
+      addresses,
+      unreachable: addresses,
+      passThrough: addresses,
+      betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
+      virtualTime: optional(flag()),
+      ...fileTimeOptions(),
+    },
+  };
+}
+
+/**
+ * Each source overrides the fields of the one before: package.json, the variable, the code. One that names a deployment replaces
+ * all deployments.
+ * @param folders package.json is looked for from each of them upwards, until one has the options.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
+export function readOptions(given: unknown, folders: readonly string[]): SetupOptions {
+  const packages = folders.map(fromPackage);
+  const sources: [string, unknown][] = [
+    packages.find(([, found]) => found !== undefined) ?? ['package.json', undefined],
+    [VARIABLE, parse(VARIABLE, variable(VARIABLE) ?? '{}')],
+    ['setUpTests()', given],
+  ];
+  const { all, own } = setupOptions();
+  const options: Record<string, unknown> = {};
+  for (const [source, value = {}] of sources) {
+    checkFields(source, all, value);
+    const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
+    const deployments = fields.filter(([name]) => DEPLOYMENTS.some((one) => one === name));
+    for (const [name, started] of deployments)
+      for (const { addresses, replicaAddresses } of [started].flat() as SetupAddresses[])
+        checkFields(`${source} ${name}`, own, { addresses, replicaAddresses });
+    if (deployments.length > 0) for (const name of DEPLOYMENTS) delete options[name];
+    Object.assign(options, Object.fromEntries(fields));
+  }
+  return options;
+}
+
+/** From the nearest package.json that has the field, so that a workspace can set it for its packages. */
+function fromPackage(folder: string): [string, unknown] {
+  const file = join(folder, 'package.json');
+  const content = existsSync(file) ? readFileSync(file, 'utf8').replace(/^\uFEFF/, '') : '';
+  const options: unknown = content.includes(FIELD) ? Object(parse(file, content))[FIELD] : undefined;
+  if (options === undefined) warnOfMisspeltField(file, content);
+  if (options !== undefined || dirname(folder) === folder) return [`"${FIELD}" in ${file}`, options];
+  return fromPackage(dirname(folder));
+}
+
+function warnOfMisspeltField(file: string, content: string): void {
+  let fields: [string, unknown][];
+  try {
+    fields = Object.entries(JSON.parse(content) as object);
+  } catch {
+    // The file may be that of another project, further up.
+    return;
+  }
+  const isMeant = (name: string): boolean => closest(name.replace(/[-_ ]/g, ''), [FIELD]) !== null;
+  const nested = fields.filter(([name]) => ['jest', 'config', 'mocha', 'vitest', 'ava'].includes(name));
+  const misspelt = [
+    ...fields.map(([name]) => name).filter(isMeant),
+    ...nested.flatMap(([outer, value]) =>
+      Object.keys(Object(value))
+        .filter(isMeant)
+        .map((name) => `${outer}.${name}`),
+    ),
+  ];
+  for (const name of misspelt)
+    warnOnce(
+      `${show(name)} in ${file} is ignored. The options of the setup entry belong in "${FIELD}", at the top level of the file.`,
+    );
+}
+
+function parse(source: string, json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    // The parser's message quotes the text, which may have a password.
+    return invalid(source, 'is not valid JSON. Write the options as in {"cluster":{"masters":3}}');
+  }
+}

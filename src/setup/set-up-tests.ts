@@ -1,0 +1,32 @@
+/** setUpTests(): the setup entry as a function. Everything behind it is loaded by the call, which guards the addresses before it returns. */
+
+import type { MochaHooks } from '../runners/adapter.js';
+import type { TestHooks } from '../session/test-hooks.js';
+import type { SetupOptions } from './options.js';
+import { guardUntilCalled, setUp } from './set-up.js';
+
+/**
+ * Does what `redis-test-cluster/setup` does, with options from code. Call it in your own setup file, in place of that entry.
+ * @param options they override those of package.json and of REDIS_TEST_CLUSTER_SETUP.
+ * @param hooks only for Jest without `injectGlobals`: the module `@jest/globals`.
+ * @returns `mochaHooks`, which a setup file for Mocha must export.
+ * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED for an unknown runner or runtime; IN_USE when it has run already.
+ * @example
+ * // vitest and node:test
+ * await setUpTests({ cluster: { masters: 3 } });
+ * // Mocha
+ * export const { mochaHooks } = await setUpTests({ servers: 3 });
+ * // Jest, in CommonJS
+ * module.exports = () => setUpTests({ timeouts: 'both' });
+ */
+export async function setUpTests(
+  options: SetupOptions = {},
+  hooks?: TestHooks,
+): Promise<{ readonly mochaHooks: MochaHooks }> {
+  return { mochaHooks: await setUp(options, hooks) };
+}
+
+/** For the Jest entry. @internal */
+export function expectSetUp(hooks: TestHooks | undefined, isCalled: () => boolean): void {
+  guardUntilCalled(hooks, isCalled);
+}

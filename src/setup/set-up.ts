@@ -1,0 +1,155 @@
+/** Joins the setup entry's installation to the hooks of the runner. */
+import { isDeepStrictEqual } from 'node:util';
+import { RedisTestClusterError } from '../base/error.js';
+import { followParent, guardFile } from '../kit/guard/guard.js';
+import { warnOnce } from '../kit/guard/warnings.js';
+import type { MochaHooks, Runner } from '../runners/adapter.js';
+import { whenJestHasHooks } from '../runners/jest.js';
+import { findRunner } from '../runners/runners.js';
+import { perThread } from '../runtime/thread.js';
+import { hooksOf, type TestHooks } from '../session/test-hooks.js';
+import { warnOfGlobalSetup } from './global-setups.js';
+import { Installation } from './installation.js';
+import { ENTRY, readOptions, type SetupOptions } from './options.js';
+
+/** Shared by all sandboxes. A file that fails to load runs no hook, so the next one closes its installation. */
+const latest = perThread('setup', (realm) => new realm.Set<() => Promise<void>>());
+
+interface Installed {
+  readonly installation: Installation;
+  /** The file for which it was set up last, until its tests have ended. */
+  pending: { readonly file: string | undefined } | null;
+}
+
+let installed: Installed | null = null;
+
+/** Everything up to the first `await` comes before the code that is imported after the entry. */
+export async function setUp(given: unknown, hooks: TestHooks | undefined): Promise<MochaHooks> {
+  const mochaHooks: MochaHooks = { beforeAll: [], beforeEach: [], afterAll: [] };
+  const runner = findRunner(hooks, mochaHooks, isChild);
+  if (runner === 'child') return mochaHooks;
+  const options = optionsFor(runner, given);
+  if (runner === 'launcher') return mochaHooks;
+  if (runner?.warning !== undefined) warnOnce(runner.warning);
+  const file = runner?.file;
+  if (installed?.pending && installed.pending.file === file)
+    throw new RedisTestClusterError(
+      'IN_USE',
+      `${ENTRY}: it has run for this file already. Use either the entry or your own setup file with setUpTests().`,
+    );
+  // Without isolation, the application's clients and timers live on into the next file.
+  const isKept =
+    runner?.endsWithFile === false && isDeepStrictEqual(installed?.installation.options, options);
+  const own =
+    isKept && installed !== null ? installed : { installation: new Installation(options), pending: null };
+  own.pending = { file };
+  if (own !== installed) {
+    if (runner !== null) warnOfGlobalSetup(runner, own.installation);
+    await install(own);
+  }
+  if (runner === null) return mochaHooks;
+  const { folders } = runner;
+  const join = (): void => register(runner, own, given, folders);
+  if (runner.whenReady === undefined) join();
+  else runner.whenReady(join);
+  return mochaHooks;
+}
+
+/**
+ * For the Jest entry, which Jest has to call and await after it has loaded it. Until then nothing reaches a real server.
+ * @param isCalled is asked before the first test.
+ */
+export function guardUntilCalled(hooks: TestHooks | undefined, isCalled: () => boolean): void {
+  guardFile(globalThis).close();
+  const found = hooks?.beforeAll ? hooks : (globalThis as TestHooks);
+  const check = async (): Promise<void> => {
+    if (isCalled()) return;
+    await Promise.reject(
+      new RedisTestClusterError(
+        'NOT_STARTED',
+        `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv, or let your own setup file export it: module.exports = require('${ENTRY}/jest').`,
+      ),
+    );
+  };
+  whenJestHasHooks(found, () => found.beforeAll?.(check));
+}
+
+function isChild(): boolean {
+  const follows = followParent();
+  if (follows !== 'missed') return follows;
+  throw new RedisTestClusterError(
+    'UNSUPPORTED',
+    `${ENTRY}: this thread cannot learn where the test's nodes are, because it was started with a class Worker that was imported before the entry. Load the entry first, or start the thread with execArgv: [].`,
+  );
+}
+
+/** If this fails, the runner may still load the application, or has loaded it beside the entry. */
+function optionsFor(runner: Runner | 'launcher' | null, given: unknown): SetupOptions {
+  try {
+    const options = readOptions(
+      given,
+      typeof runner === 'object' && runner !== null ? runner.folders : [process.cwd()],
+    );
+    if (runner !== null || options.virtualTime === false) return options;
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      `${ENTRY}: this test runner is not recognised, so its timeouts would run in virtual time. The entry knows vitest (setupFiles), Mocha (--require), node:test (node --import ... --test) and Jest (${ENTRY}/jest in setupFilesAfterEnv). Elsewhere set virtualTime: false, which only redirects the addresses.`,
+    );
+  } catch (error) {
+    if (installed === null) guardFile(globalThis).close();
+    throw error;
+  }
+}
+
+async function install(own: Installed): Promise<void> {
+  const { installation } = own;
+  const earlier = closeLatest();
+  installed = own;
+  try {
+    await installation.start(earlier);
+  } catch (error) {
+    installed = null;
+    throw error;
+  }
+  latest.add(async () => {
+    if (installed === own) installed = null;
+    await installation.close(await installation.hasClients());
+  });
+}
+
+function register(runner: Runner, own: Installed, given: unknown, folders: readonly string[]): void {
+  const { hooks, endsWithFile } = runner;
+  const { installation } = own;
+  const { session } = installation;
+  const { around, beforeEach } = hooksOf(ENTRY, 'setUpTests(options, hooks)', hooks, 'reset');
+  // In `setupFiles`, Jest does not say yet which file is going to run.
+  const lacksOptions = (): boolean =>
+    folders.length < runner.folders.length &&
+    !isDeepStrictEqual(readOptions(given, runner.folders), readOptions(given, folders));
+  const begin = async (): Promise<void> => {
+    session.beginTests();
+    if (lacksOptions())
+      await Promise.reject(
+        new RedisTestClusterError(
+          'UNSUPPORTED',
+          `${ENTRY}/jest: in setupFiles it cannot find the options in the package.json of this Jest project. Start Jest in the project's folder, pass the options to setUpTests(), or use setupFilesAfterEnv with Jest 30.`,
+        ),
+      );
+  };
+  const end = async (): Promise<void> => {
+    own.pending = null;
+    session.endTests();
+    if (!endsWithFile || installed !== own) return;
+    // Clients that were left open keep their nodes until the next file.
+    await ((await installation.hasClients()) ? session.close() : closeLatest());
+  };
+  around(begin, end);
+  runner.afterFile?.(end);
+  beforeEach((test, isInHook) => installation.beginTest(test, isInHook));
+}
+
+async function closeLatest(): Promise<void> {
+  const closings = [...latest];
+  latest.clear();
+  for (const close of closings) await close();
+}

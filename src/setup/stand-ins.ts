@@ -1,0 +1,64 @@
+/** While explore() runs, the nodes of its present run take the place of one deployment of the file. */
+import type { Deployment } from '../index.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+
+/** A node by its place in its deployment. */
+type Seat = (handle: Deployment) => TestNode | undefined;
+
+export class StandIns {
+  /** Null: there is no run at the moment, and connections are refused. */
+  handle: Deployment | null = null;
+  #replaced: Deployment | null = null;
+  /** Clients learn real ports from CLUSTER SLOTS, from a Sentinel or from a handle, and keep them beyond the run. */
+  readonly #ports = new Map<number, { readonly own: Deployment; readonly seat: Seat }>();
+
+  replace(own: Deployment, handle: Deployment | null): void {
+    this.#replaced = own;
+    this.handle = handle;
+    const { members, topology } = (handle ?? own).parts;
+    for (const node of members) this.#ports.set(node.port, { own, seat: seatOf(handle ?? own, node) });
+    if (topology.kind === 'standalone' && topology.endpoint !== null)
+      this.#ports.set(topology.endpoint.port, { own, seat: primaryOf });
+  }
+
+  restore(): void {
+    this.#replaced = null;
+    this.handle = null;
+  }
+
+  /** Where an address leads that would lead to this node. Such addresses follow the roles. */
+  inPlaceOf(node: TestNode): TestNode | 'refused' {
+    const own = this.#replaced;
+    if (own === null || !own.parts.members.includes(node)) return node;
+    const seat = node === primaryOf(own) ? primaryOf : seatOf(own, node);
+    return (this.handle && seat(this.handle)) ?? 'refused';
+  }
+
+  /** @param isListening whether something in this process has the port now. @returns undefined if it is to be left alone. */
+  atPort(port: number, isListening: boolean): TestNode | 'refused' | undefined {
+    const known = this.#ports.get(port);
+    if (known === undefined) return undefined;
+    const { own, seat } = known;
+    if (own !== this.#replaced) return isListening ? undefined : seat(own);
+    const isOwn =
+      own.parts.members.some((node) => node.port === port) || own.parts.topology.endpoint?.port === port;
+    if (!isOwn && (isListening || this.handle?.parts.members.some((node) => node.port === port)))
+      return undefined;
+    return (this.handle && seat(this.handle)) ?? 'refused';
+  }
+}
+
+function primaryOf({ parts }: Deployment): TestNode | undefined {
+  return parts.topology.endpoint?.primary;
+}
+
+function seatOf(handle: Deployment, node: TestNode): Seat {
+  const isData = handle.nodes.includes(node);
+  const peersIn = ({ nodes, parts }: Deployment): readonly TestNode[] =>
+    parts.members.filter((member) => nodes.includes(member) === isData);
+  const index = peersIn(handle).indexOf(node);
+  return (other) => {
+    const peers = peersIn(other);
+    return peers[index % peers.length];
+  };
+}
