@@ -38,6 +38,15 @@ export function jsonPathOf(path: ByteString): readonly Step[] | null {
   return steps;
 }
 
+/** Whether a JSON path leads to at most one value. The matches of any other path have no defined order. */
+export function hasOneMatch(path: ByteString): boolean {
+  return (jsonPathOf(path) ?? []).every(
+    (step) =>
+      (step.kind === 'names' && step.names.length === 1) ||
+      (step.kind === 'indexes' && step.indexes.length === 1),
+  );
+}
+
 export function matchesOf({ root }: JsonValue, path: ByteString): Json[] {
   const steps = jsonPathOf(path);
   try {

@@ -1,7 +1,13 @@
 /** How texts become terms. */
 // biome-ignore lint/correctness/noUndeclaredDependencies: the build bundles it.
 import { stem } from 'porter2';
-import { type ByteString, fromByteString, toByteString, toLowerAscii } from '../../../resp/byte-string.js';
+import {
+  asCString,
+  type ByteString,
+  fromByteString,
+  toByteString,
+  toLowerAscii,
+} from '../../../resp/byte-string.js';
 
 export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
   'a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with'.split(
@@ -10,7 +16,10 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
 );
 
 const NOT_ASCII = /[\x80-\xff]/;
-const WORD = /(?:[\w\x80-\xff]+|\\[\s\S]?)+/g;
+/** Spaces, tabs and ASCII punctuation separate words. Other control characters, line breaks too, do not. */
+const WORD = /(?:[^\t -/:-@[-^`{-~]+|\\[\s\S]?)+/g;
+/** What a word loses: its escapes and its control characters. */
+const DROPPED = /\\(\\?)|[^\t -~\x80-\xff]/g;
 const ESCAPE = /\\([^A-Za-z0-9\x80-\xff])/g;
 
 export function lowerCase(bytes: ByteString): ByteString {
@@ -24,11 +33,28 @@ export function unescaped(text: ByteString): ByteString {
   return text.includes('\\') ? text.replace(ESCAPE, '$1') : text;
 }
 
+/** A word of a text, in lower case, and the bytes that it was made from. */
+export interface WordSpan {
+  readonly word: ByteString;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** With stop words. A NUL ends the text. */
+export function wordSpansOf(text: ByteString): WordSpan[] {
+  const spans: WordSpan[] = [];
+  for (const { 0: written, index: start } of asCString(text).matchAll(WORD)) {
+    const word = lowerCase(written.replace(DROPPED, '$1'));
+    if (word !== '') spans.push({ word, start, end: start + written.length });
+  }
+  return spans;
+}
+
 /** In lower case, with stop words. */
 export function wordsOf(text: ByteString): ByteString[] {
-  const words = lowerCase(text).match(WORD) ?? [];
-  if (!text.includes('\\')) return words;
-  return words.map((word) => word.replace(/\\(\\?)/g, '$1')).filter((word) => word !== '');
+  // Most texts have nothing to drop, and can be lowercased at once.
+  if (text.search(DROPPED) < 0) return lowerCase(text).match(WORD) ?? [];
+  return wordSpansOf(text).map(({ word }) => word);
 }
 
 export function stemOf(word: ByteString): ByteString {

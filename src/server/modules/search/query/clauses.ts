@@ -94,17 +94,26 @@ export class Clauses {
 
   #tag(): Pattern {
     const { tokens } = this;
-    if (tokens.is(...PATTERN_TOKENS)) return this.pattern();
-    if (tokens.is('quoted')) return { kind: 'word', text: this.textOf(tokens.take()) };
+    if (tokens.is(...PATTERN_TOKENS)) {
+      const token = tokens.take();
+      return { kind: token.kind as 'prefix', text: this.#tagTextOf(token) };
+    }
+    if (tokens.is('quoted')) return { kind: 'word', text: this.textOf(tokens.take()), isVerbatim: true };
     if (!this.isAtWord) tokens.fail();
     const isStopWord = this.#schema.stopWords.has(tokens.peek().text.toLowerCase());
-    const words = [this.textOf(tokens.take())];
+    const words = [this.#tagTextOf(tokens.take())];
     const continues = (): boolean =>
       this.isAtWord &&
       (this.#isSecond ||
         (!isStopWord && (words.length > 1 || !this.#schema.stopWords.has(tokens.peek().text))));
-    while (continues()) words.push(this.textOf(tokens.take()));
+    while (continues()) words.push(this.#tagTextOf(tokens.take()));
     return { kind: 'word', text: words.join(' ') };
+  }
+
+  /** In a tag, the value of a parameter loses its escapes too. */
+  #tagTextOf(token: Token): ByteString {
+    const text = this.textOf(token);
+    return token.kind === 'param' || (token.isParam && token.kind !== 'wildcard') ? unescaped(text) : text;
   }
 
   /** After `[`. */

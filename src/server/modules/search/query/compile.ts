@@ -8,6 +8,7 @@ import { fail } from '../errors.js';
 import type { Document, Occurrences } from '../indexing/document.js';
 import type { Field } from '../indexing/schema.js';
 import type { NumberEntry, SearchIndex } from '../indexing/search-index.js';
+import { hasOneMatch } from '../indexing/source.js';
 import type { Term, TermTable } from '../indexing/term-table.js';
 import { distancesOf, type Vector } from '../indexing/vectors.js';
 import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
@@ -57,6 +58,8 @@ export class Compiler {
   readonly #index: SearchIndex;
   readonly #options: MatchOptions;
   readonly #config: SearchConfig;
+  /** True while the parts of an intersection with SLOP or INORDER are compiled. */
+  #needsOrder = false;
 
   constructor(index: SearchIndex, options: MatchOptions, config: SearchConfig) {
     this.#index = index;
@@ -77,12 +80,14 @@ export class Compiler {
         return EMPTY;
       case 'all':
         return among(documents, (document) => this.#bm25(1, 1, document));
-      case 'and':
-        return intersection(
-          all(node.children),
-          node.slop ?? this.#options.slop,
-          node.inOrder ?? this.#options.inOrder,
-        );
+      case 'and': {
+        const { slop = this.#options.slop, inOrder = this.#options.inOrder } = node;
+        const outside = this.#needsOrder;
+        this.#needsOrder ||= slop >= 0 || inOrder;
+        const children = all(node.children);
+        this.#needsOrder = outside;
+        return intersection(children, slop, inOrder);
+      }
       case 'phrase':
         return intersection(all(node.children), 0, true);
       case 'or':
@@ -155,7 +160,17 @@ export class Compiler {
     };
   }
 
+  #checkOrder(scope: Scope): void {
+    const { isJson, fields } = this.#index.schema;
+    for (const { type, path, name } of isJson ? (scope ?? fields.values()) : [])
+      if (type === 'TEXT' && !hasOneMatch(path))
+        fail(
+          `SEARCH_ORDER_OPTION_BAD slop/inorder are not supported for field \`${name}\` since it has undefined ordering`,
+        );
+  }
+
   #words(pattern: Pattern, scope: Scope): Matcher {
+    if (this.#needsOrder) this.#checkOrder(scope);
     const text = lowerCase(pattern.text);
     if (pattern.kind !== 'word') {
       const words = this.#expand(this.#index.words, { ...pattern, text });
@@ -182,6 +197,9 @@ export class Compiler {
   #tags(field: Field, pattern: Pattern): Matcher {
     const table = this.#index.tagsOf(field);
     const text = field.flags.has('CASESENSITIVE') ? pattern.text : lowerCase(pattern.text);
+    // Redis refuses an empty parameter, but not an empty pair of quotes.
+    if (pattern.kind === 'word' && !pattern.isVerbatim && text === '' && !field.flags.has('INDEXEMPTY'))
+      refuseEmpty();
     const tags = pattern.kind === 'word' ? [text] : this.#expand(table, { ...pattern, text });
     const matchers = tags.map((tag) => {
       const term = table.get(tag);

@@ -4,7 +4,7 @@
  */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { fail, MAX_DEPTH, overLimit } from '../errors.js';
-import type { Schema } from '../indexing/schema.js';
+import type { Field, Schema } from '../indexing/schema.js';
 import { lowerCase, unescaped, wordsOf } from '../indexing/words.js';
 import { Clauses, PATTERN_TOKENS } from './clauses.js';
 import type { Query, QueryNode } from './syntax.js';
@@ -14,6 +14,8 @@ type Part = QueryNode | null;
 
 const MAX_EDITS = 3;
 const STARTS = ['word', 'number', 'quoted', '"', '(', '-', '~', '%', 'field', ...PATTERN_TOKENS];
+/** Where the operands of `-` and `~` end in dialect 1. */
+const OPERAND_ENDS = { not: ['-', '~', '"'], optional: ['~'] };
 
 export function parseQuery(
   text: ByteString,
@@ -37,6 +39,10 @@ export function parseQuery(
 function joined(kind: 'and' | 'or', parts: readonly Part[]): Part {
   const children = parts.filter((part) => part !== null);
   return children.length > 1 ? { kind, children } : (children[0] ?? null);
+}
+
+function inFields(fields: readonly Field[] | null, child: Part): Part {
+  return fields === null || child === null ? child : { kind: 'in-fields', fields, child };
 }
 
 class Parser {
@@ -67,7 +73,8 @@ class Parser {
       nearest = this.#clauses.nearest();
     }
     tokens.expect('end');
-    return { root, nearest };
+    // A filter of only stop words restricts nothing.
+    return { root: root ?? (nearest && { kind: 'all' }), nearest };
   }
 
   #acceptsStar(): boolean {
@@ -90,32 +97,67 @@ class Parser {
   }
 
   #alternatives(isText: boolean): Part {
+    const tokens = this.#tokens;
     const before = this.#fieldClauses;
-    const parts: Part[] = [];
+    let parts: Part[] = [];
     do {
-      // After two alternatives of plain text, Redis accepts no other kind.
-      const units = [this.#unit(isText || (parts.length > 1 && this.#fieldClauses === before))];
-      while (this.#isAtUnit) units.push(this.#unit(isText));
+      let units: Part[] = [];
+      // After two alternatives of plain text, Redis accepts no other kind. A clause that follows applies to all of them.
+      if (parts.length > 1 && this.#fieldClauses === before) {
+        do units.push(this.#unit(true));
+        while (this.#isAtUnit && !this.#isAtClause);
+        if (this.#isAtClause) [units, parts] = [[joined('or', [...parts, joined('and', units)])], []];
+      }
+      while (units.length === 0 || this.#isAtUnit) units.push(this.#unit(isText));
       parts.push(joined('and', units));
+    } while (tokens.accept('|'));
+    return joined('or', parts);
+  }
+
+  get #isAtClause(): boolean {
+    const tokens = this.#tokens;
+    return (
+      tokens.is('field') || (this.#isSecond && tokens.isKeyword('ISMISSING') && tokens.peek(1).kind === '(')
+    );
+  }
+
+  /**
+   * In dialect 1, words in a row bind tightest, then `|`, then `@field:`, then the space between other units.
+   * @param ends the tokens before which the expression ends.
+   */
+  #firstDialectExpression(ends: readonly string[] = []): Part {
+    const items = [this.#firstDialectItem()];
+    while (this.#isAtUnit && !this.#tokens.is(...ends)) items.push(this.#firstDialectItem());
+    return joined('and', items);
+  }
+
+  /** A field's name covers all later alternatives, so each further name narrows the fields that those can match. */
+  #firstDialectItem(): Part {
+    const parts: Part[] = [];
+    let scope: readonly Field[] | null = null;
+    do {
+      while (this.#isAtTextFields) {
+        const named = this.#textFields(this.#fieldNames(this.#tokens.take()));
+        scope = named.filter((field) => scope?.includes(field) ?? true);
+      }
+      parts.push(inFields(scope, this.#wordsOrUnit()));
     } while (this.#tokens.accept('|'));
     return joined('or', parts);
   }
 
-  /** Words in a row bind tightest, then `|`, then the space between other units. */
-  #firstDialectExpression(): Part {
-    const units: Part[] = [];
-    do {
-      const parts = [this.#wordsOrUnit()];
-      while (this.#tokens.accept('|')) parts.push(this.#wordsOrUnit());
-      units.push(joined('or', parts));
-    } while (this.#isAtUnit);
-    return joined('and', units);
+  get #isAtTextFields(): boolean {
+    const tokens = this.#tokens;
+    return tokens.is('field') && !(tokens.peek(1).kind === ':' && ['{', '['].includes(tokens.peek(2).kind));
   }
 
+  /** A stop word can continue a run of two or more words, but cannot be among its first two. */
   #wordsOrUnit(): Part {
-    const isWord = this.#clauses.isAtWord;
-    const units = [this.#unit(false)];
-    while (isWord && this.#clauses.isAtWord) units.push(this.#unit(false));
+    const units: Part[] = [];
+    const isInRun = (): boolean =>
+      this.#clauses.isAtWord && (units.length > 1 || !this.#isStopWord(this.#tokens.peek()));
+    const beginsRun = isInRun();
+    do units.push(this.#unit(false));
+    while (beginsRun && isInRun());
     return joined('and', units);
   }
 
@@ -134,9 +176,11 @@ class Parser {
     return part;
   }
 
-  /** In dialect 1, `-`, `~` and `@field:` apply to all that follows. */
-  #operand(isText: boolean): Part {
-    return this.#isSecond ? this.#unit(isText) : this.#firstDialectExpression();
+  /** In dialect 2, an operator takes one unit and the patterns after it. */
+  #secondDialectOperand(isText: boolean): Part {
+    const units = [this.#unit(isText)];
+    while (this.#tokens.is('%', ...PATTERN_TOKENS)) units.push(this.#unit(isText));
+    return joined('and', units);
   }
 
   #bareUnit(isText: boolean): Part {
@@ -148,13 +192,16 @@ class Parser {
     }
     if (tokens.is('-', '~')) {
       const kind = tokens.take().kind === '-' ? 'not' : 'optional';
-      const child = this.#operand(isText);
+      const child = this.#isSecond
+        ? this.#secondDialectOperand(isText)
+        : this.#firstDialectExpression(OPERAND_ENDS[kind]);
       if (kind === 'not' && child?.kind === 'not') return child.child;
       return child === null ? null : { kind, child };
     }
-    if (tokens.is('field')) return isText ? tokens.fail() : this.#fieldClause();
-    if (this.#isSecond && tokens.isKeyword('ISMISSING') && tokens.peek(1).kind === '(')
-      return isText ? tokens.fail() : this.#missing();
+    if (this.#isAtClause) {
+      if (isText) tokens.fail();
+      return tokens.is('field') ? this.#fieldClause() : this.#missing();
+    }
     if (tokens.is('quoted', '"')) return this.#phrase();
     if (tokens.is('%')) return this.#fuzzy();
     if (tokens.is(...PATTERN_TOKENS)) return this.#clauses.pattern();
@@ -174,7 +221,8 @@ class Parser {
     const opening = tokens.take();
     let words: ByteString[] = [];
     if (opening.kind === 'quoted') {
-      words = opening.text === '' ? [''] : wordsOf(opening.text);
+      // A dollar sign at the start stays a part of the first word.
+      words = opening.text === '' ? [''] : wordsOf(opening.text.replace(/^\$/, '\\$'));
     } else {
       do {
         const isRefused = !this.#isSecond && words.length < 2 && this.#isStopWord(tokens.peek());
@@ -216,13 +264,22 @@ class Parser {
     const first = tokens.take();
     clauses.field(first);
     if (tokens.is('comparison')) return clauses.comparison(first);
-    const names = [first];
-    while (tokens.accept('|')) names.push(tokens.expect('word'));
-    tokens.expect(':');
+    const names = this.#fieldNames(first);
     if (names.length === 1 && tokens.accept('{')) return clauses.tags(first);
     if (names.length === 1 && tokens.accept('[')) return clauses.brackets(first);
-    const child = this.#operand(true);
-    const fields = names.flatMap((name) => clauses.field(name, 'TEXT') ?? []);
-    return child === null ? null : { kind: 'in-fields', fields, child };
+    const child = this.#secondDialectOperand(true);
+    return inFields(this.#textFields(names), child);
+  }
+
+  /** Reads the rest of `@a|b:`. */
+  #fieldNames(first: Token): Token[] {
+    const names = [first];
+    while (this.#tokens.accept('|')) names.push(this.#tokens.expect('word'));
+    this.#tokens.expect(':');
+    return names;
+  }
+
+  #textFields(names: readonly Token[]): Field[] {
+    return names.flatMap((name) => this.#clauses.field(name, 'TEXT') ?? []);
   }
 }

@@ -12,8 +12,9 @@ export interface Token {
   readonly isParam?: boolean;
 }
 
+// A backslash that escapes nothing separates words.
 // A text has only one way to match, so that a rule which fails after it takes linear time.
-const WORD = String.raw`(?:[\w\x80-\xff]|\\[^A-Za-z0-9\x80-\xff]|\\(?![^A-Za-z0-9\x80-\xff]))+`;
+const WORD = String.raw`(?:[\w\x80-\xff]|\\[^A-Za-z0-9\x80-\xff])+`;
 const NUMBER = String.raw`-?(?:\d+(?:\.\d+)?)(?:[eE]-?\d+)?`;
 const NUMBER_2 = String.raw`[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?`;
 
