@@ -2,6 +2,7 @@
 import type { CommandContext } from '../../commands/context.js';
 import type { Span } from './arguments.js';
 import { Bucket, bucketStart, shownStart } from './bucket.js';
+import { forgetFrom, totalsOf } from './checkpoints.js';
 import { destinationsOf, type Keyed, type Link, sourceOf } from './links.js';
 import { Neighbours } from './neighbours.js';
 import type { Sample } from './samples.js';
@@ -31,6 +32,7 @@ export function compactAppended(context: CommandContext, source: Keyed, sample: 
 
 /** Call it after a late or repeated sample was stored. */
 export function compactChanged(context: CommandContext, source: Keyed, time: bigint): void {
+  for (const rule of source.series.rules) forgetFrom(rule, time);
   for (const link of destinationsOf(context, source)) {
     const { rule } = link;
     const start = bucketStart(time, rule);
@@ -44,6 +46,7 @@ export function compactChanged(context: CommandContext, source: Keyed, time: big
 
 /** Call it after the samples were deleted. The buckets at both ends are computed again, and the newest one is open again. */
 export function compactDeleted(context: CommandContext, source: Keyed, { from, to }: Span): void {
+  for (const rule of source.series.rules) forgetFrom(rule, from);
   for (const link of destinationsOf(context, source)) {
     const { rule, series, key } = link;
     const [first, last, open] = [
@@ -72,10 +75,10 @@ function newestStart(source: Series, rule: Rule): bigint {
   return bucketStart(source.newest?.time ?? 0n, rule);
 }
 
-function bucketAt(source: Series, { duration, aggregator }: Rule, start: bigint): Bucket {
-  const bucket = new Bucket(start);
+function bucketAt(source: Series, rule: Rule, start: bigint): Bucket {
+  const { duration, aggregator } = rule;
   const span = { from: start, to: start + duration - 1n };
-  for (const sample of source.within(span)) bucket.add(sample);
+  const bucket = totalsOf(source, rule, span);
   if (aggregator === 'twa') new Neighbours(source).addTo(bucket, span);
   return bucket;
 }

@@ -1,0 +1,37 @@
+/** Computes a rule's bucket again from shortly before a changed sample. The totals are the same as from its start, to the last digit. */
+import type { Span } from './arguments.js';
+import { Bucket } from './bucket.js';
+import type { Sample } from './samples.js';
+import type { Rule, Series } from './series.js';
+
+const SAMPLES_PER_CHECKPOINT = 64;
+
+interface Checkpoint {
+  /** Of the samples before `time`. */
+  readonly totals: Bucket;
+  readonly time: bigint;
+}
+
+/** Of the bucket that was computed last. Retention makes them useless when it drops the first sample. */
+const byRule = new WeakMap<Rule, { readonly first: Sample | undefined; readonly list: Checkpoint[] }>();
+
+/** Call it when the samples from this time on may have changed. */
+export function forgetFrom(rule: Rule, time: bigint): void {
+  const list = byRule.get(rule)?.list ?? [];
+  while (list.length > 0 && list.at(-1)!.time > time) list.pop();
+}
+
+export function totalsOf(source: Series, rule: Rule, span: Span): Bucket {
+  const [first] = source.within(span);
+  const known = byRule.get(rule);
+  const list = known !== undefined && known.first === first ? known.list : [];
+  byRule.set(rule, { first, list });
+  const last = list.at(-1);
+  const bucket = last?.totals.copy() ?? new Bucket(span.from);
+  let added = 0;
+  for (const sample of source.within({ from: last?.time ?? span.from, to: span.to })) {
+    if (++added % SAMPLES_PER_CHECKPOINT === 0) list.push({ totals: bucket.copy(), time: sample.time });
+    bucket.add(sample);
+  }
+  return bucket;
+}
