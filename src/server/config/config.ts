@@ -105,6 +105,7 @@ export class Config {
   readonly #defaults: Defaults;
   readonly #values: MutableValues;
   readonly #entries: ReadonlyMap<string, DirectiveEntry>;
+  readonly #modules: readonly ConfigurableModule[];
   /** As CONFIG GET prints them; those that were never set are in the defaults. */
   readonly #texts = new Map<DirectiveName, ByteString>();
   /** Of the directives that may not change to any value later. */
@@ -123,6 +124,7 @@ export class Config {
   ) {
     this.version = version;
     this.#entries = directiveEntries(version, modules);
+    this.#modules = modules;
     this.#defaults = defaultsOf(version, this.#entries);
     this.#values = Object.create(this.#defaults.values) as MutableValues;
     this.values = this.#values as ConfigValues;
@@ -175,7 +177,7 @@ export class Config {
     let refusal: ErrorReply | null = null;
     for (const [givenName, value] of pairs) {
       const entry = this.#entries.get(toLowerAscii(givenName));
-      refusal = entry === undefined ? unknownOption(givenName) : this.#refusalOf(entry, givenName, origin);
+      refusal = entry === undefined ? this.#unknown(givenName) : this.#refusalOf(entry, givenName, origin);
       if (refusal !== null || entry === undefined) return refusal;
       // An alias is another entry: a directive may be given once under each of its names.
       if (chosen.some((other) => other.entry === entry)) return setFailed(givenName, 'duplicate parameter');
@@ -297,6 +299,21 @@ export class Config {
     return directive.refusesLater(value, this.#atStart.get(directiveName) ?? directive.defaultValue);
   }
 
+  #unknown(name: ByteString): ErrorReply {
+    const reason = this.#whyUnsupported(toLowerAscii(asCString(name)));
+    return reason === null ? unknownOption(name) : setFailed(name, reason);
+  }
+
+  /** Null unless the name belongs to a loaded module that lacks some of its real directives. */
+  #whyUnsupported(name: ByteString): string | null {
+    const isOfModule = this.#modules.some(
+      ({ directivePrefix }) => directivePrefix !== undefined && name.startsWith(directivePrefix),
+    );
+    return isOfModule
+      ? `${name} is not supported by redis-test-cluster; use a real server (the option engine)`
+      : null;
+  }
+
   #apply(changed: ReadonlySet<DirectiveName>): RefusedChange | undefined {
     if (changed.size === 0) return undefined;
     this.changes++;
@@ -318,7 +335,7 @@ export class Config {
       const entry = this.#entries.get(line.name);
       const reason =
         entry === undefined
-          ? keepFileOnly(line, fileOnly, this.version)
+          ? (this.#whyUnsupported(line.name) ?? keepFileOnly(line, fileOnly, this.version))
           : this.#loadDirective(entry, line, loaded);
       if (reason !== null) throw new ConfigError(reason, line.number, line.text);
     }

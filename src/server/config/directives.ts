@@ -40,6 +40,8 @@ export interface ConfigurableModule {
   readonly name: string;
   /** Only nodes with the module know them. Their values are in `config.values`, without a type. */
   readonly directives?: Readonly<Record<string, Directive<unknown>>>;
+  /** Set if the real module has further directives. Other names that begin with it are refused by name. */
+  readonly directivePrefix?: string;
 }
 
 const entriesByVersion = new Map<string, ReadonlyMap<string, DirectiveEntry>>();

@@ -15,7 +15,9 @@ export function hintAtModule(
   hasHinted = true;
   const release = modulesProblem([name], version) === null ? '' : ', on Redis 7.2 or later';
   process.emitWarning(
-    `${command.toUpperCase()} belongs to the module '${name}', which is off by default. Start with modules: true (start --modules; REDIS_TEST_CLUSTER_MODULES=true for the server command)${release}.`,
+    `${command.toUpperCase()} belongs to the module '${name}', which is off by default. Start with modules: true${release}. ` +
+      'For the setup entry, write "redisTestCluster": { "server": { "modules": true } } into package.json. ' +
+      'The start command takes --modules, and the server command REDIS_TEST_CLUSTER_MODULES=true.',
     'RedisTestClusterWarning',
   );
 }

@@ -9,6 +9,7 @@ export const searchModule: RedisModule = {
   options: 'handle-io-errors',
   aclCategories: ['search'],
   directives: SEARCH_DIRECTIVES,
+  directivePrefix: 'search-',
   commandNames:
     'ft.create ft.alter ft.dropindex ft.aliasadd ft.aliasupdate ft.aliasdel ft.search ft.aggregate ft.info ft.tagvals ft._list ' +
     '_ft.create _ft.alter _ft.dropindex _ft.aliasadd _ft.aliasupdate _ft.aliasdel _ft.search _ft.aggregate _ft.info _ft.tagvals ' +
