@@ -75,7 +75,7 @@ export class ResolvedCommand implements KnownCommand {
     this.keyStep = range?.step ?? 0;
     for (const subcommand of declaration.subcommands ?? []) {
       if (isSince(version, subcommand.since)) {
-        this.subcommands.set(subcommand.name, new ResolvedCommand(subcommand, version, this));
+        this.subcommands.set(subcommand.name.toLowerCase(), new ResolvedCommand(subcommand, version, this));
       }
     }
   }

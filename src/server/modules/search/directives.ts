@@ -11,7 +11,7 @@ const anyDialect = integer(1, 1, 4);
 const dialect: Directive<number> = {
   ...anyDialect,
   parse: (args, ...rest) =>
-    args[0] === '3' || args[0] === '4'
+    args[0] === '4'
       ? { refused: `DIALECT ${args[0]} is not supported by redis-test-cluster` }
       : anyDialect.parse(args, ...rest),
 };

@@ -10,6 +10,8 @@ export const MAX_EXPRESSION_TOKENS = 4096;
 export const MAX_STEPS = 1024;
 /** Of a string that an expression builds. */
 export const MAX_STRING_BYTES = 1024 * 1024;
+/** Of the tags that HIGHLIGHT adds to one field. */
+export const MAX_HIGHLIGHTED_BYTES = 16 * 1024 * 1024;
 /** As in Redis. */
 export const MAX_FIELDS = 1024;
 export const MAX_TEXT_FIELDS = 128;

@@ -9,9 +9,11 @@ import { wrongArity } from '../../resp/errors/index.js';
 import { OK, type Reply, SetReply } from '../../resp/reply.js';
 import { checkAccess } from './access.js';
 import { Aggregate } from './aggregate/aggregate.js';
+import { deleteCursor, readCursor } from './aggregate/cursors.js';
 import { CHANGES, DEFINITIONS } from './changes.js';
 import { changeShards, checkSlots, hasShards, readShards } from './cluster.js';
 import { fail, replying, unsupported } from './errors.js';
+import { hybrid } from './hybrid/hybrid.js';
 import { Indexes } from './indexing/indexes.js';
 import { Info, tagValues } from './info.js';
 import { type ShardedRead, simple } from './replies.js';
@@ -23,7 +25,7 @@ type Facts = readonly [arity: number, flags: readonly CommandFlag[], categories:
 
 const GROWS: readonly CommandFlag[] = ['write', 'denyoom'];
 const REFUSED =
-  'HYBRID PROFILE EXPLAIN EXPLAINCLI CURSOR SUGADD SUGGET SUGDEL SUGLEN SPELLCHECK DICTADD DICTDEL DICTDUMP SYNUPDATE SYNDUMP CONFIG ADD DEL GET MGET DROP';
+  'PROFILE EXPLAIN EXPLAINCLI SUGADD SUGGET SUGDEL SUGLEN SPELLCHECK DICTADD DICTDEL DICTDUMP SYNUPDATE SYNDUMP CONFIG ADD DEL GET MGET DROP';
 
 const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.create': 'index option?* !SCHEMA field*',
@@ -34,14 +36,17 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.aliasdel': 'alias',
   'ft.search': 'index query option?*',
   'ft.aggregate': 'index query step?*',
+  'ft.hybrid': 'index !SEARCH query !VSIM field vector option?*',
+  'ft.cursor|read': 'index cursor option?*',
+  'ft.cursor|del': 'index cursor',
   'ft.info': 'index',
   'ft.tagvals': 'index field',
 };
 
 /** Where the command names an existing index; 0 if it does not. */
 function indexPositionOf(name: string): number {
-  if (/ALIAS(ADD|UPDATE)/.test(name)) return 2;
-  return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|INFO|TAGVALS/.test(name) ? 1 : 0;
+  if (/ALIAS(ADD|UPDATE)|^(READ|DEL)$/.test(name)) return 2;
+  return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|HYBRID|INFO|TAGVALS/.test(name) ? 1 : 0;
 }
 
 function declare(
@@ -106,13 +111,31 @@ function read(
       if (isInfo && argv.length > 2) return wrongArity('FT.INFO');
       if (hasShards(context)) return readShards(context, argv, () => prepare(context, argv), isInfo);
       const prepared = prepare(context, argv);
-      return prepared.merge([prepared.readShard(true)], true);
+      return prepared.readAlone?.() ?? prepared.merge([prepared.readShard(true)], true);
     }),
     internal(`_FT.${name}`, [-Math.abs(arity) - 1, ...access], (context, argv) => {
       if (!isInfo) checkSlots(context.node, argv.at(-1)!);
       return encodePartial(prepare(context, argv.slice(0, -1)).readShard(false));
     }),
   ];
+}
+
+function cursorCommand(): Command {
+  const facts: Facts = [-4, ['readonly'], ['read']];
+  const { run: _, ...container } = declare(
+    'FT.CURSOR',
+    [-2, [], []],
+    'A container for the cursors of FT.AGGREGATE.',
+    () => OK,
+  );
+  const refused = ['GC', 'PROFILE'].map((name) =>
+    declare(name, facts, REFUSED_SUMMARY, () => unsupported(`FT.CURSOR ${name}`)),
+  );
+  const subcommands = [
+    declare('READ', facts, 'Reads the next rows of a cursor.', readCursor),
+    declare('DEL', facts, 'Deletes a cursor.', deleteCursor),
+  ];
+  return { ...container, subcommands: [...subcommands, ...refused] };
 }
 
 function list({ node }: CommandContext, argv: Argv): Reply {
@@ -169,6 +192,13 @@ export function loadSearch(): ModuleCode {
       'Lists the tags of a field.',
       tagValues,
     ),
+    declare(
+      'FT.HYBRID',
+      [-2, ['readonly'], ['read']],
+      'Fuses the hits of a text query and a vector query.',
+      hybrid,
+    ),
+    cursorCommand(),
     declare('FT._LIST', [-1, ['readonly'], ['admin', 'slow']], 'Lists the indexes.', list),
     internal(DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
     ...REFUSED.split(' ').map((name) =>

@@ -2,6 +2,7 @@
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { DoubleReply, MapReply, type Reply, SetReply } from '../../resp/reply.js';
+import { cursorsOf, MAX_CURSORS } from './aggregate/cursors.js';
 import { fail } from './errors.js';
 import { Indexes } from './indexing/indexes.js';
 import type { Field, Schema } from './indexing/schema.js';
@@ -36,9 +37,21 @@ function zeros(names: string, zero: Reply = double(0)): Record<string, Reply> {
 export class Info implements ShardedRead<Part> {
   readonly #index: SearchIndex;
   readonly #isResp3: boolean;
+  readonly #cursorStats: Reply;
 
-  constructor({ node, session }: CommandContext, argv: readonly ByteString[]) {
-    this.#index = Indexes.of(node).get(argv[1]!);
+  constructor({ node, session, nowMs }: CommandContext, argv: readonly ByteString[]) {
+    const indexes = Indexes.of(node);
+    this.#index = indexes.get(argv[1]!);
+    const cursors = [...indexes.byName.values()].reduce(
+      (sum, index) => sum + cursorsOf(index, nowMs).size,
+      0,
+    );
+    this.#cursorStats = record({
+      global_idle: cursors,
+      global_total: cursors,
+      index_capacity: MAX_CURSORS,
+      index_total: cursorsOf(this.#index, nowMs).size,
+    });
     this.#isResp3 = session.protocol === 3;
   }
 
@@ -86,7 +99,7 @@ export class Info implements ShardedRead<Part> {
       number_of_uses: Math.max(0, ...each('uses')),
       cleaning: 0,
       gc_stats: record(zeros(GC_STATS)),
-      cursor_stats: record({ global_idle: 0, global_total: 0, index_capacity: 128, index_total: 0 }),
+      cursor_stats: this.#cursorStats,
       stopwords_list: schema.stopWords === DEFAULT_STOP_WORDS ? undefined : [...schema.stopWords].sort(),
       dialect_stats: record(zeros('dialect_1 dialect_2 dialect_3 dialect_4', 0)),
       'Index Errors': record({

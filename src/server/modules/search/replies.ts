@@ -39,6 +39,8 @@ export interface ShardedRead<Part> {
   /** @param isAlone no other part will be merged with it. */
   readShard(isAlone: boolean): Part;
   merge(parts: readonly Part[], isAlone: boolean): Reply;
+  /** Replies on a server without other shards, in place of `readShard` and `merge`. */
+  readAlone?(): Reply;
   /** The limit of the wait for the shards, and the reply after it. */
   readonly timeout?: { readonly ms: number; reply(): Reply };
 }

@@ -5,14 +5,15 @@ import { parseDouble } from '../../resp/double.js';
 import { formatGeneral } from '../../resp/number-format.js';
 import { DoubleReply, type Reply } from '../../resp/reply.js';
 import { Arguments } from './arguments.js';
-import { badArguments, fail } from './errors.js';
+import { badArguments, fail, unsupported } from './errors.js';
+import { checkNotJson, Highlight } from './highlight.js';
 import { loadAll, sourceOf } from './indexing/source.js';
 import { circleOf } from './query/clauses.js';
 import { compareDistances, type Found, find, type Match } from './query/find.js';
 import { type Page, Request, takePage } from './query/request.js';
 import type { QueryNode } from './query/syntax.js';
 import { fieldsReply, record, resultsReply, type ShardedRead } from './replies.js';
-import { asText, compareSortKeys, firstSorted, type Value } from './values.js';
+import { asText, type Cell, compareSortKeys, firstSorted, shownOf, type Value } from './values.js';
 
 type Fields = readonly (readonly [ByteString, Value])[];
 /** `fields` is null if the key is gone. */
@@ -35,6 +36,7 @@ export class Search implements ShardedRead<Part> {
   /** Every hit has its fields in the order in which the reply first has them. */
   readonly #fieldOrder = new Map<ByteString, number>();
   readonly #flags = new Set<string>();
+  #highlight: Highlight | null = null;
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
     this.#context = context;
@@ -57,7 +59,10 @@ export class Search implements ShardedRead<Part> {
     const found = find(this.#context, this.#request);
     const { offset, count } = this.#page;
     const isDescending = this.#sort?.isDescending === true;
-    const ranked = found.matches.map((match) => ({ match, sortKey: this.#sortKeyOf(found, match) }));
+    const ranked = found.matches.map((match) => {
+      const sortCell = this.#sortCellOf(found, match);
+      return { match, sortCell, sortKey: sortCell?.[0] };
+    });
     // Which of its neighbours are among the nearest of all shards is not known here.
     const needed = isAlone || this.#request.query.nearest === null ? offset + count : ranked.length;
     const first = firstSorted(ranked, needed, (one, other) => {
@@ -67,14 +72,14 @@ export class Search implements ShardedRead<Part> {
         (isDescending ? -byId : byId)
       );
     });
-    const hits = first.map(({ match, sortKey }, rank): Hit => {
+    const hits = first.map(({ match, sortCell, sortKey }, rank): Hit => {
       const isShown = this.#hasContent && (!isAlone || rank >= offset);
       return [
         match.document.key,
         match.score,
         sortKey,
         match.distance,
-        isShown ? this.#load(found, match, sortKey) : null,
+        isShown ? this.#load(found, match, sortCell) : null,
       ];
     });
     return [ranked.length, hits, found.warnings];
@@ -143,34 +148,54 @@ export class Search implements ShardedRead<Part> {
       : compareSortKeys(sortKey, otherKey, this.#sort.isDescending);
   }
 
-  #sortKeyOf(found: Found, match: Match): Value | undefined {
+  #sortCellOf(found: Found, match: Match): Cell | undefined {
     if (this.#sort === null) return undefined;
-    const { index } = this.#request;
+    const { index, listsMatches } = this.#request;
+    const { document } = match;
     const { name } = this.#sort;
     const field = index.schema.fields.get(name);
-    if (field === undefined) return new Map(found.distancesOf(match)).get(name);
-    if (field.flags.has('SORTABLE')) return match.document.values.get(field)?.sortKey;
-    const source = sourceOf(this.#context.db.peek(match.document.key), index.schema.isJson);
-    return source === null ? undefined : index.load(source, name);
+    if (field !== undefined && !field.flags.has('SORTABLE')) {
+      const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
+      return index.cellOf(document, source, name, listsMatches);
+    }
+    const value =
+      field === undefined ? new Map(found.distancesOf(match)).get(name) : document.values.get(field)?.sortKey;
+    return value === undefined ? undefined : [value];
   }
 
-  #load(found: Found, match: Match, sortKey: Value | undefined): Fields | null {
-    const { index } = this.#request;
-    const source = sourceOf(this.#context.db.peek(match.document.key), index.schema.isJson);
+  #load(found: Found, match: Match, sortCell: Cell | undefined): Fields | null {
+    const { index, listsMatches } = this.#request;
+    const { document } = match;
+    const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
     const returned = this.#returned;
     const isInIndex = (path: ByteString): boolean => index.schema.fields.get(path)?.flags.has('UNF') === true;
     if (source === null && (returned === null || ![...returned.values()].every(isInIndex))) return null;
     const distances = new Map<ByteString, Value>(found.distancesOf(match));
     const fields = new Map(returned === null ? distances : []);
     if (returned === null && source !== null) {
-      if (this.#sort !== null && sortKey !== undefined) fields.set(this.#sort.name, sortKey);
-      for (const [name, value] of loadAll(source)) if (!distances.has(name)) fields.set(name, value);
+      if (this.#sort !== null && sortCell !== undefined) fields.set(this.#sort.name, shownOf(sortCell));
+      for (const [name, value] of loadAll(source, listsMatches))
+        if (!distances.has(name)) fields.set(name, value);
     }
     for (const [name, path] of returned ?? []) {
-      const value = distances.get(path) ?? index.valueOf(match.document, source, path);
-      if (value !== undefined) fields.set(name, value);
+      const cell: Cell | undefined = distances.has(path)
+        ? [distances.get(path)!]
+        : index.cellOf(document, source, path, listsMatches);
+      if (cell !== undefined) fields.set(name, shownOf(cell));
     }
-    return [...fields];
+    return this.#highlighted(found, match, [...fields]);
+  }
+
+  #highlighted(found: Found, match: Match, fields: Fields): Fields {
+    const highlight = this.#highlight;
+    if (highlight === null) return fields;
+    const positions = new Set(found.positionsOf(match));
+    return fields.map(([name, value]) => [
+      name,
+      typeof value === 'string'
+        ? highlight.apply(match.document, this.#returned?.get(name) ?? name, value, positions)
+        : value,
+    ]);
   }
 
   #takeOption(args: Arguments, request: Request): boolean {
@@ -181,7 +206,11 @@ export class Search implements ShardedRead<Part> {
     else if (args.accept('RETURN')) this.#takeReturned(new Arguments(args.list(word)));
     else if (args.accept('FILTER') || args.accept('GEOFILTER'))
       request.filters.push(takeFilter(word, args, request));
-    else if (args.accept('SORTBY')) {
+    else if (args.accept('HIGHLIGHT')) this.#highlight = new Highlight(args, request.index.schema);
+    else if (args.accept('SUMMARIZE')) {
+      checkNotJson(request.index.schema);
+      unsupported(word);
+    } else if (args.accept('SORTBY')) {
       if (this.#sort !== null) badArguments('Multiple SORTBY steps are not allowed');
       const name = args.next() ?? badArguments('Bad SORTBY arguments');
       this.#sort = { name, isDescending: !args.accept('ASC') && args.accept('DESC') };

@@ -7,6 +7,11 @@ import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
 /** A missing value is undefined. */
 export type Value = ByteString | number | null | readonly Value[];
 
+/** A loaded value. In dialect 3, replies have the JSON array of all matches of its path instead. */
+export type Cell = readonly [value: Value, printed?: ByteString];
+
+export const shownOf = ([value, printed]: Cell): Value => printed ?? value;
+
 export function formatNumber(value: number): ByteString {
   if (Number.isSafeInteger(value)) return String(value);
   return Number.isInteger(value) && Math.abs(value) < 2 ** 63

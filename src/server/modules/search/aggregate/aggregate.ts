@@ -2,16 +2,20 @@
 import type { CommandContext } from '../../../commands/context.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Reply } from '../../../resp/reply.js';
-import { SearchError, unsupported } from '../errors.js';
-import { loadAll, sourceOf } from '../indexing/source.js';
+import { hasShards } from '../cluster.js';
+import { unsupported } from '../errors.js';
 import { compareDistances, type Found, find, type Match } from '../query/find.js';
 import { Request } from '../query/request.js';
-import { fieldsReply, record, resultsReply, type ShardedRead } from '../replies.js';
-import { firstSorted, type Value } from '../values.js';
-import { Pipeline, type Row } from './pipeline.js';
+import type { ShardedRead } from '../replies.js';
+import { type Cell, firstSorted } from '../values.js';
+import { type CursorOptions, openCursor, takeCursorOptions } from './cursors.js';
+import { loadRow } from './load-row.js';
+import { Pages, pageReply } from './pages.js';
+import { type Counting, Pipeline } from './pipeline.js';
+import { Row } from './row.js';
 import { type Step, takeStep } from './steps.js';
 
-type LoadedRow = readonly [distance: number | undefined, fields: readonly (readonly [ByteString, Value])[]];
+type LoadedRow = readonly [distance: number | undefined, cells: readonly (readonly [ByteString, Cell])[]];
 type Part = readonly [rows: readonly LoadedRow[], warnings: readonly string[]];
 
 const OTHER_SCORERS = 'TFIDF TFIDF.DOCNORM BM25 BM25STD.NORM BM25STD.TANH DISMAX DOCSCORE HAMMING'.split(' ');
@@ -22,6 +26,8 @@ export class Aggregate implements ShardedRead<Part> {
   readonly #request: Request;
   readonly #pipeline: Pipeline;
   #addsScores = false;
+  #isCounted = false;
+  #cursor: CursorOptions | null = null;
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
     const steps: Step[] = [];
@@ -29,6 +35,8 @@ export class Aggregate implements ShardedRead<Part> {
     this.#context = context;
     this.#request = new Request(context.node, argv, (args) => {
       if (args.accept('ADDSCORES')) this.#addsScores = true;
+      else if (args.accept('WITHCOUNT')) this.#isCounted = true;
+      else if (args.accept('WITHCURSOR')) this.#cursor = takeCursorOptions(args);
       else if (args.accept('SCORER')) scorer = args.text('SCORER');
       else return takeStep(args, steps);
       return true;
@@ -36,22 +44,42 @@ export class Aggregate implements ShardedRead<Part> {
     // redis-py always names TFIDF. Without ADDSCORES no scorer changes the result.
     const isUnused = !this.#addsScores && OTHER_SCORERS.includes(scorer);
     if (scorer !== 'BM25STD' && !isUnused) unsupported(`SCORER ${scorer}`);
-    const { index, query, timeoutMs } = this.#request;
+    if (this.#cursor !== null && hasShards(context)) unsupported('WITHCURSOR in a cluster');
+    if (this.#cursor !== null && this.#isCounted) unsupported('WITHCOUNT together with WITHCURSOR');
+    const { query, timeoutMs } = this.#request;
     const given = [
       ...query.targets.flatMap(({ distanceName }) => distanceName ?? []),
       ...(this.#addsScores ? ['__score'] : []),
     ];
-    this.#pipeline = new Pipeline(steps, index.schema, given, context.node.random);
-    this.timeout = { ms: timeoutMs, reply: () => this.#reply(0, [], ['Timeout limit was reached']) };
+    this.#pipeline = new Pipeline(steps, this.#request, given, this.#counting, context.node.random);
+    const timedOut = { total: 0, rows: [], warnings: ['Timeout limit was reached'] };
+    this.timeout = { ms: timeoutMs, reply: () => pageReply(timedOut, context.session.protocol) };
+  }
+
+  get #counting(): Counting {
+    if (this.#isCounted) return 'all';
+    // Inside MULTI and scripts, Redis uses no worker threads.
+    return this.#context.mayBlock ? 'batches' : 'rows';
+  }
+
+  readAlone(): Reply {
+    const { index } = this.#request;
+    const { protocol } = this.#context.session;
+    const found = this.#find();
+    const pages = new Pages(this.#pipeline, this.#currentRows(found), found.warnings);
+    if (this.#cursor !== null) return openCursor(this.#context, index, pages, this.#cursor);
+    return pageReply(pages.next(Number.POSITIVE_INFINITY, protocol === 2 && !this.#isCounted), protocol);
   }
 
   readShard(): Part {
-    const found = find(this.#context, this.#request);
-    if (this.#request.query.nearest === null)
-      found.matches.sort((one, other) => one.document.id - other.document.id);
-    return [found.matches.map((match) => [match.distance, [...this.#load(found, match)]]), found.warnings];
+    const found = this.#find();
+    return [
+      found.matches.map((match) => [match.distance, [...this.#load(found, match).cells]]),
+      found.warnings,
+    ];
   }
 
+  /** The count of a real cluster was not recorded. This one includes the rows of all shards. */
   merge(parts: readonly Part[]): Reply {
     const { nearest } = this.#request.query;
     const all = parts.flatMap(([rows]) => rows);
@@ -59,41 +87,34 @@ export class Aggregate implements ShardedRead<Part> {
       nearest === null
         ? all
         : firstSorted(all, nearest.count, ([one], [other]) => compareDistances(one, other));
-    const warnings = parts.flatMap((part) => part[1]);
-    const results: Reply[] = [];
-    try {
-      for (const fields of this.#pipeline.run(kept.map((row) => new Map(row[1]))))
-        results.push(fieldsReply(fields));
-    } catch (error) {
-      if (!(error instanceof SearchError) || results.length === 0) throw error;
-      warnings.push(error.message);
-    }
-    return this.#reply(this.#pipeline.total, results, warnings);
+    const rows = kept.map(([, cells]) => new Row(cells));
+    const pages = new Pages(
+      this.#pipeline,
+      rows,
+      parts.flatMap((part) => part[1]),
+    );
+    return pageReply(pages.next(Number.POSITIVE_INFINITY, false), this.#context.session.protocol);
   }
 
-  #reply(total: number, rows: readonly Reply[], warnings: readonly string[]): Reply {
-    if (this.#context.session.protocol === 2) return [total, ...rows];
-    return resultsReply(
-      total,
-      rows.map((row) => record({ extra_attributes: row, values: [] })),
-      warnings,
-    );
+  #find(): Found {
+    const found = find(this.#context, this.#request);
+    if (this.#request.query.nearest === null)
+      found.matches.sort((one, other) => one.document.id - other.document.id);
+    return found;
+  }
+
+  /** Loads each row when it is needed. A cursor skips the documents that were changed or deleted in the meantime. */
+  *#currentRows(found: Found): Generator<Row> {
+    const { documents } = this.#request.index;
+    const { keyspace } = this.#context.node;
+    for (const match of found.matches)
+      if (documents.has(match.document) && !keyspace.database(0).isExpired(match.document.key))
+        yield this.#load(found, match);
   }
 
   #load(found: Found, match: Match): Row {
-    const { index } = this.#request;
-    const { document } = match;
-    const { columns, loadsAll } = this.#pipeline;
-    const row: Row = new Map(found.distancesOf(match));
-    if (this.#addsScores) row.set('__score', match.score);
-    const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
-    if (loadsAll && source !== null) for (const [name, value] of loadAll(source)) row.set(name, value);
-    for (const [name, path] of columns) {
-      let value: Value | undefined = document.key;
-      if (path === null) value = document.values.get(index.schema.fields.get(name)!)?.sortKey;
-      else if (path !== '__key') value = index.valueOf(document, source, path);
-      if (value !== undefined) row.set(name, value);
-    }
-    return row;
+    const given = new Map(found.distancesOf(match));
+    if (this.#addsScores) given.set('__score', match.score);
+    return loadRow(this.#context.node, this.#request, this.#pipeline, match.document, given);
   }
 }

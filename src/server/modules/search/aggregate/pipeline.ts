@@ -1,55 +1,88 @@
-/** Checks the steps of FT.AGGREGATE against an index. Shards load the columns, and the asked node runs the stages on all rows. */
+/** Checks the steps of FT.AGGREGATE and FT.HYBRID against an index. Shards load the columns, and the asked node runs the stages on all rows. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
-import { fail, overLimit } from '../errors.js';
+import { fail, unsupported } from '../errors.js';
 import type { Schema } from '../indexing/schema.js';
-import { compareSortKeys, firstSorted, identityOf, type Value } from '../values.js';
+import type { IndexView } from '../query/request.js';
+import { shownOf, type Value } from '../values.js';
 import { type Expression, parseExpression } from './expression.js';
 import { isTrue } from './functions.js';
 import { reducerOf } from './reducers.js';
+import { Row } from './row.js';
+import { arranged, batched, counted, filtered, groupsOf, type Progress } from './stages.js';
 import { type Step, withoutAt } from './steps.js';
 
-export type Row = Map<ByteString, Value>;
 type Stage = (rows: Iterable<Row>) => Iterable<Row>;
 type StepOf<Kind> = Step & { readonly kind: Kind };
 
+/**
+ * How far ahead of the reply rows are read, which decides its leading count.
+ * - `all`: to the end.
+ * - `batches`: LOAD reads as many keys as the page still needs, as Redis's worker threads do.
+ * - `rows`: not at all.
+ */
+export type Counting = 'all' | 'batches' | 'rows';
+
 const DEFAULT_SORTED_ROWS = 10;
-const MAX_GROUPS_PER_ROW = 100_000;
+/** The reducers that return the values themselves. Their form in dialect 3 was not recorded. */
+const COPYING_REDUCERS = /^(TOLIST|FIRST_VALUE|RANDOM_SAMPLE)$/i;
 
 export class Pipeline {
   /** The paths to load from each document, by the names that they get. Null for the value that a SORTABLE field has in the index. */
   readonly columns = new Map<ByteString, ByteString | null>();
   loadsAll = false;
-  /** The leading count of the reply: the rows or groups so far that no FILTER has removed. */
-  total = 0;
+  readonly progress: Progress = { total: 0, wanted: Number.POSITIVE_INFINITY };
   /** The properties that rows have at this point, in the order of the reply. */
-  #names: Set<ByteString>;
+  #names = new Set<ByteString>();
   #isGrouped = false;
   readonly #stages: Stage[] = [];
   readonly #schema: Schema;
+  readonly #listsMatches: boolean;
+  readonly #counting: Counting;
 
   /** @param given the properties that the query itself yields. */
-  constructor(steps: readonly Step[], schema: Schema, given: readonly ByteString[], random: Random) {
-    this.#schema = schema;
-    this.#names = new Set(given);
+  constructor(
+    steps: readonly Step[],
+    { index, listsMatches }: IndexView,
+    given: readonly ByteString[],
+    counting: Counting,
+    random: Random,
+  ) {
+    this.#schema = index.schema;
+    this.#listsMatches = listsMatches && index.schema.isJson;
+    this.#counting = counting;
+    for (const name of given) this.#load(name, name);
     for (const step of steps) {
       if (step.kind === 'apply') this.#apply(step);
       else if (step.kind === 'filter') this.#filter(step);
       else if (step.kind === 'group') this.#group(step, random);
       else if (step.kind === 'arrange') this.#arrange(step);
-      else if (this.#isGrouped) fail('SEARCH_QUERY_BAD LOAD cannot be applied after projectors or reducers');
-      else if (step.kind === 'load-all') this.loadsAll = true;
-      else for (const { name, path } of step.fields) this.#load(name, path);
+      else this.#loadStep(step);
     }
   }
 
   /** Lazy, so that the rows before a failing one are sent. */
-  *run(rows: readonly Row[]): Generator<(readonly [ByteString, Value])[]> {
-    this.total = rows.length;
-    for (const row of this.#stages.reduce<Iterable<Row>>((input, stage) => stage(input), rows)) {
-      const names = this.loadsAll && !this.#isGrouped ? row.keys() : this.#names;
-      yield [...names].filter((name) => row.has(name)).map((name) => [name, row.get(name)!]);
-    }
+  *run(rows: Iterable<Row>): Generator<Row> {
+    yield* this.#stages.reduce((input, stage) => stage(input), counted(rows, this.progress));
+  }
+
+  /** What the reply has of a row. */
+  fieldsOf({ cells }: Row): (readonly [ByteString, Value])[] {
+    const names = this.loadsAll && !this.#isGrouped ? cells.keys() : this.#names;
+    return [...names].filter((name) => cells.has(name)).map((name) => [name, shownOf(cells.get(name)!)]);
+  }
+
+  #loadStep(step: StepOf<'load' | 'load-all'>): void {
+    if (this.#isGrouped) fail('SEARCH_QUERY_BAD LOAD cannot be applied after projectors or reducers');
+    const fields = step.kind === 'load' ? step.fields.filter(({ name }) => !this.#names.has(name)) : [];
+    for (const { name, path } of fields) this.#load(name, path);
+    this.loadsAll ||= step.kind === 'load-all';
+    const readsKeys = step.kind === 'load-all' || fields.some(({ path }) => !this.#isInIndex(path));
+    if (readsKeys && this.#counting === 'batches') this.#stages.push((rows) => batched(rows, this.progress));
+  }
+
+  #isInIndex(path: ByteString): boolean {
+    return this.#schema.fields.get(path)?.flags.has('UNF') === true;
   }
 
   #load(name: ByteString, path: ByteString | null): void {
@@ -81,49 +114,29 @@ export class Pipeline {
   }
 
   #apply({ text, name }: StepOf<'apply'>): void {
-    const { evaluate } = this.#expression(text);
+    const { evaluate, properties } = this.#expression(text);
+    const copied = properties.find((property) => text.trim() === `@${property}`);
     this.#names.add(name);
     this.#stages.push(function* (rows) {
-      for (const row of rows) yield row.set(name, evaluate(row));
+      for (const row of rows) {
+        const value = evaluate(row);
+        row.cells.set(name, copied === undefined ? [value] : row.cells.get(copied)!);
+        yield row;
+      }
     });
   }
 
   #filter({ text }: StepOf<'filter'>): void {
     const { evaluate } = this.#expression(text);
-    const countRemoved = (): number => this.total--;
-    this.#stages.push(function* (rows) {
-      for (const row of rows) {
-        if (isTrue(evaluate(row))) yield row;
-        else countRemoved();
-      }
-    });
+    this.#stages.push((rows) => filtered(rows, (row) => isTrue(evaluate(row)), this.progress));
   }
 
   #arrange({ keys, page }: StepOf<'arrange'>): void {
-    const { offset, count } = page ?? { offset: 0, count: DEFAULT_SORTED_ROWS };
     for (const { name } of keys ?? [])
       if (!this.#provides(name, true))
         fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
-    const compare = ([place, row]: [number, Row], [otherPlace, other]: [number, Row]): number => {
-      for (const { name, isDescending } of keys!) {
-        const order = compareSortKeys(row.get(name), other.get(name), isDescending);
-        if (order !== 0) return order;
-      }
-      return keys!.at(-1)?.isDescending ? otherPlace - place : place - otherPlace;
-    };
-    this.#stages.push(function* (input) {
-      // LIMIT 0 0 asks for the count, so all rows have to pass the steps before it.
-      const rows = keys === null && count > 0 ? input : [...input];
-      const sorted =
-        keys === null
-          ? rows
-          : firstSorted((rows as Row[]).entries(), offset + count, compare).map(([, row]) => row);
-      let seen = 0;
-      for (const row of count === 0 ? [] : sorted) {
-        if (++seen > offset) yield row;
-        if (seen === offset + count) return;
-      }
-    });
+    const range = page ?? { offset: 0, count: DEFAULT_SORTED_ROWS };
+    this.#stages.push((rows) => arranged(rows, keys, range, this.#counting === 'all', this.progress));
   }
 
   #group({ names, reductions }: StepOf<'group'>, random: Random): void {
@@ -133,42 +146,24 @@ export class Pipeline {
     const reducers = reductions.map(
       ({ name, reducer, args }) => [name, reducerOf(reducer, args, use, random)] as const,
     );
+    for (const { reducer, args } of this.#listsMatches ? reductions : []) {
+      const path = this.columns.get(withoutAt(args[0] ?? ''));
+      if (COPYING_REDUCERS.test(reducer) && path != null && path !== '__key' && !this.#isInIndex(path))
+        unsupported(`REDUCE ${reducer} of a JSON path in DIALECT 3`);
+    }
     this.#names = new Set();
     for (const name of [...names, ...reductions.map((reduction) => reduction.name)]) {
       if (this.#names.has(name)) fail(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
       this.#names.add(name);
     }
     this.#isGrouped = true;
-    this.#stages.push((rows) => {
-      const groups = new Map<string, { readonly key: readonly Value[]; readonly members: Row[] }>();
-      for (const row of rows) {
-        for (const key of groupKeysOf(row, names)) {
-          const identity = identityOf(key);
-          const group = groups.get(identity) ?? { key, members: [] };
-          groups.set(identity, group);
-          group.members.push(row);
-        }
-      }
-      this.total = groups.size;
-      return [...groups.values()].map(({ key, members }) => {
-        const row: Row = new Map(names.map((name, index) => [name, key[index]!]));
+    const { progress } = this;
+    this.#stages.push(function* (rows) {
+      for (const { key, members } of groupsOf(rows, names, progress)) {
+        const row = new Row(names.map((name, index) => [name, key[index]!]));
         for (const [name, reduce] of reducers) row.set(name, reduce(members));
-        return row;
-      });
+        yield row;
+      }
     });
   }
-}
-
-/** A row with a list, such as from split(), belongs to the group of each element. */
-function groupKeysOf(row: Row, names: readonly ByteString[]): Value[][] {
-  let keys: Value[][] = [[]];
-  for (const name of names) {
-    const value = row.get(name) ?? null;
-    const elements =
-      typeof value !== 'object' || value === null ? [value] : value.length === 0 ? [null] : value;
-    if (keys.length * elements.length > MAX_GROUPS_PER_ROW)
-      overLimit('The number of groups of one row', MAX_GROUPS_PER_ROW);
-    keys = keys.flatMap((key) => elements.map((element) => [...key, element]));
-  }
-  return keys;
 }

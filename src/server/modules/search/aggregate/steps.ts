@@ -35,8 +35,11 @@ const MAX_RESULTS = 2 ** 31;
 
 export const withoutAt = (name: ByteString): ByteString => name.replace(/^@/, '');
 
-/** @returns false if the next argument begins no step. */
-export function takeStep(args: Arguments, steps: Step[]): boolean {
+/**
+ * @param joinsAcrossSteps as in FT.HYBRID, a LIMIT belongs to an earlier SORTBY unless a GROUPBY is between them.
+ * @returns false if the next argument begins no step.
+ */
+export function takeStep(args: Arguments, steps: Step[], joinsAcrossSteps = false): boolean {
   if (steps.length > MAX_STEPS) overLimit('The number of steps', MAX_STEPS);
   if (args.accept('LOAD')) steps.push(takeLoad(args));
   else if (args.accept('GROUPBY')) steps.push(takeGroup(args));
@@ -46,9 +49,9 @@ export function takeStep(args: Arguments, steps: Step[]): boolean {
     const name = args.accept('AS') ? (args.next() ?? badArguments('AS needs argument')) : text;
     steps.push({ kind: 'apply', text, name });
   } else if (args.accept('LIMIT')) {
-    arrangementOf(steps).page = takePage(args, MAX_RESULTS);
+    arrangementOf(steps, joinsAcrossSteps).page = takePage(args, MAX_RESULTS);
   } else if (args.accept('SORTBY')) {
-    const step = arrangementOf(steps);
+    const step = arrangementOf(steps, joinsAcrossSteps);
     if (step.keys !== null)
       badArguments('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
     step.keys = sortKeysIn(args.list('SORTBY'));
@@ -62,9 +65,11 @@ export function takeStep(args: Arguments, steps: Step[]): boolean {
 }
 
 /** A SORTBY and a LIMIT next to each other are one step, in either order. */
-function arrangementOf(steps: Step[]): Step & { kind: 'arrange' } {
-  if (steps.at(-1)?.kind !== 'arrange') steps.push({ kind: 'arrange', keys: null, page: null });
-  return steps.at(-1) as Step & { kind: 'arrange' };
+function arrangementOf(steps: Step[], joinsAcrossSteps: boolean): Step & { kind: 'arrange' } {
+  const last = steps.findLast(({ kind }) => !joinsAcrossSteps || kind === 'arrange' || kind === 'group');
+  if (last?.kind === 'arrange') return last;
+  steps.push({ kind: 'arrange', keys: null, page: null });
+  return arrangementOf(steps, false);
 }
 
 function sortKeysIn(list: readonly ByteString[]): SortKey[] {

@@ -25,6 +25,8 @@ export interface FieldValues {
   readonly sortKey: Value | undefined;
   /** What RETURN gives, for fields with UNF. */
   readonly stored: Value | undefined;
+  /** For an indexed TEXT field, the position that precedes its first word. */
+  readonly wordsBefore: number | undefined;
 }
 
 export interface Document {
@@ -66,7 +68,8 @@ export function readDocument(schema: Schema, key: ByteString, source: Source): D
         : jsonInputs(field, matchesOf(source, field.path));
     if (inputs === null) continue;
     const isIndexed = !field.flags.has('NOINDEX');
-    if (field.type === 'TEXT' && isIndexed) {
+    const wordsBefore = field.type === 'TEXT' && isIndexed ? position : undefined;
+    if (wordsBefore !== undefined) {
       for (const [index, text] of inputs.entries())
         position = addText(
           document,
@@ -81,6 +84,7 @@ export function readDocument(schema: Schema, key: ByteString, source: Source): D
       items,
       sortKey: field.flags.has('SORTABLE') ? sortKeyOf(field, inputs[0]) : undefined,
       stored: field.flags.has('UNF') ? loadValue(source, field.path, field.type === 'NUMERIC') : undefined,
+      wordsBefore,
     });
   }
   return document;

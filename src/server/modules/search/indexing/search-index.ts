@@ -5,10 +5,10 @@ import type { ByteString } from '../../../resp/byte-string.js';
 import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
 import { isTrue } from '../aggregate/functions.js';
 import { SearchError } from '../errors.js';
-import type { Value } from '../values.js';
+import type { Cell, Value } from '../values.js';
 import { type Document, readDocument } from './document.js';
 import type { Field, Schema } from './schema.js';
-import { loadValue, type Source, sourceOf } from './source.js';
+import { loadMatches, loadValue, type Source, sourceOf } from './source.js';
 import { TermTable } from './term-table.js';
 
 /** The defaults of Redis's garbage collector. */
@@ -76,11 +76,23 @@ export class SearchIndex {
     return loadValue(source, field?.path ?? name, field?.type === 'NUMERIC');
   }
 
-  /** As `load`, but from the index where that has the exact value. */
-  valueOf(document: Document, source: Source | null, name: ByteString): Value | undefined {
+  /**
+   * As `load`, but from the index where that has the exact value.
+   * @param listsMatches also prints all matches of a JSON path, as dialect 3 does.
+   */
+  cellOf(
+    document: Document,
+    source: Source | null,
+    name: ByteString,
+    listsMatches: boolean,
+  ): Cell | undefined {
     const field = this.schema.fields.get(name);
-    if (field?.flags.has('UNF')) return document.values.get(field)?.stored;
-    return source === null ? undefined : this.load(source, name);
+    let value: Value | undefined;
+    if (field?.flags.has('UNF')) value = document.values.get(field)?.stored;
+    else if (source === null) return undefined;
+    else if (listsMatches && source.type !== 'hash') return loadMatches(source, field?.path ?? name);
+    else value = this.load(source, name);
+    return value === undefined ? undefined : [value];
   }
 
   /** @param value undefined: the key is gone. */

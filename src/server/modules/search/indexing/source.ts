@@ -8,9 +8,9 @@ import { JsonValue } from '../../json/json-value.js';
 import { parsePath, type Step } from '../../json/parse-path.js';
 import { printJson } from '../../json/print-json.js';
 import { select } from '../../json/select.js';
-import { isNumber, isString, type Json } from '../../json/tree.js';
+import { isArray, isNumber, isString, type Json } from '../../json/tree.js';
 import { fail } from '../errors.js';
-import type { Value } from '../values.js';
+import type { Cell, Value } from '../values.js';
 
 export type Source = HashValue | JsonValue;
 
@@ -65,11 +65,25 @@ export function loadValue(source: Source, path: ByteString, isNumeric: boolean):
     return isNumeric && text !== undefined ? (parseDouble(text) ?? text) : text;
   }
   const [first] = path.startsWith('$') ? matchesOf(source, path) : [];
-  if (first === undefined || first === null || isString(first)) return first;
-  return typeof first === 'boolean' || isNumber(first) ? Number(first) : printJson(first);
+  return first === undefined ? undefined : jsonValueOf(first);
 }
 
-/** A whole hash, or a whole JSON document as `$`. */
-export function loadAll(source: Source): Iterable<readonly [ByteString, ByteString]> {
-  return source.type === 'hash' ? source.entries() : [['$', printJson(source.root)]];
+/** What RETURN and LOAD give in dialect 3. Sorting, grouping and expressions use the first match, or its first element. */
+export function loadMatches(source: JsonValue, path: ByteString): Cell | undefined {
+  const matches = path.startsWith('$') ? matchesOf(source, path) : [];
+  const [first] = matches;
+  const value = isArray(first) ? first.items[0] : first;
+  return value === undefined ? undefined : [jsonValueOf(value), printJson(matches)];
+}
+
+function jsonValueOf(json: Json): Value {
+  if (json === null || isString(json)) return json;
+  return typeof json === 'boolean' || isNumber(json) ? Number(json) : printJson(json);
+}
+
+/** A whole hash, or a whole JSON document as `$`. @param listsMatches puts the document in an array, as dialect 3 does. */
+export function loadAll(source: Source, listsMatches: boolean): Iterable<readonly [ByteString, ByteString]> {
+  return source.type === 'hash'
+    ? source.entries()
+    : [['$', printJson(listsMatches ? [source.root] : source.root)]];
 }

@@ -6,23 +6,25 @@ import { integerIn } from '../arguments.js';
 import { badArguments, fail, SearchError, unsupported } from '../errors.js';
 import { isOnMap } from '../indexing/positions.js';
 import type { Field, FieldType, Schema } from '../indexing/schema.js';
-import { blobBytes, vectorOf } from '../indexing/vectors.js';
 import { unescaped } from '../indexing/words.js';
 import type { Circle, Pattern, Query, QueryNode, Range, VectorTarget } from './syntax.js';
 import { type Token, Tokens } from './tokens.js';
+import { applyVectorOption, checkRadius, targetOf } from './vector-target.js';
 
 export const PATTERN_TOKENS = ['prefix', 'suffix', 'infix', 'wildcard'];
 export const NOTHING = (): QueryNode => ({ kind: 'nothing' });
 
 const METERS = new Map(Object.entries({ m: 1, km: 1000, mi: 1609.34, ft: 0.3048 }));
-const VECTOR_ERROR = 'SEARCH_QUERY_BAD Error parsing vector similarity query:';
-const BAD_VECTOR_OPTION = 'SEARCH_OPTION_INVALID Invalid option (Error parsing vector similarity parameters)';
 
 export function circleOf(longitude: number, latitude: number, radius: number, unit: ByteString): Circle {
   const meters = METERS.get(unit.toLowerCase()) ?? fail('SEARCH_SYNTAX Invalid GeoFilter unit');
   if (!isOnMap({ longitude, latitude })) fail('SEARCH_SYNTAX Invalid GeoFilter lat/lon');
   if (radius <= 0) fail('SEARCH_SYNTAX Invalid GeoFilter radius');
   return { center: { longitude, latitude }, meters: radius * meters };
+}
+
+export function missingParam(name: ByteString): never {
+  return fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${name}\``);
 }
 
 interface Bound {
@@ -64,8 +66,7 @@ export class Clauses {
   textOf({ kind, text, isParam }: Token): ByteString {
     if (kind !== 'param' && isParam !== true) return kind === 'wildcard' ? text : unescaped(text);
     const value = this.#params.get(text);
-    if (value === undefined)
-      this.#later(() => fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${text}\``));
+    if (value === undefined) this.#later(() => missingParam(text));
     return value ?? '';
   }
 
@@ -203,8 +204,7 @@ export class Clauses {
     return this.#later(() => {
       const radius = this.#number(bound, 'Invalid numeric value:');
       const target = this.#target(field, blob);
-      if (radius < 0) fail(`${VECTOR_ERROR} negative radius (${radius}) given in a range query`);
-      return { kind: 'vector-range', target, radius };
+      return { kind: 'vector-range', target, radius: checkRadius(radius) };
     });
   }
 
@@ -243,13 +243,7 @@ export class Clauses {
   }
 
   #target(field: Field, blobToken: Token): VectorTarget {
-    const blob = this.textOf(blobToken);
-    const expected = blobBytes(field.vector!);
-    if (blob.length !== expected)
-      fail(
-        `${VECTOR_ERROR} query vector blob size (${blob.length}) does not match index's expected size (${expected}).`,
-      );
-    const target = { field, vector: vectorOf(field.vector!, blob), distanceName: null };
+    const target = targetOf(field, this.textOf(blobToken));
     this.targets.push(target);
     return target;
   }
@@ -304,18 +298,4 @@ function applyAttribute(node: QueryNode, name: string, value: ByteString): void 
   } else {
     fail(`SEARCH_OPTION_INVALID Invalid attribute ${name}`);
   }
-}
-
-/** The other options tune an approximate search, so they are checked and cannot change an exact result. */
-function applyVectorOption(target: VectorTarget, name: string, value: ByteString, isRange: boolean): void {
-  if (name === 'yield_distance_as') {
-    target.distanceName = value;
-    return;
-  }
-  if (name === 'shard_k_ratio') unsupported('SHARD_K_RATIO');
-  const isTuning = target.field.vector?.algorithm === 'HNSW' && name === (isRange ? 'epsilon' : 'ef_runtime');
-  if (!isTuning && (isRange || (name !== 'hybrid_policy' && name !== 'batch_size'))) fail(BAD_VECTOR_OPTION);
-  const isValid =
-    name === 'hybrid_policy' ? /^(batches|adhoc_bf)$/i.test(value) : (parseDouble(value) ?? 0) > 0;
-  if (!isValid) fail('SEARCH_VALUE_BAD Invalid value was given (Error parsing vector similarity parameters)');
 }

@@ -24,6 +24,8 @@ export interface MatchOptions {
   readonly isVerbatim: boolean;
   readonly slop: number;
   readonly inOrder: boolean;
+  /** False in FT.HYBRID. */
+  readonly scoresTags: boolean;
 }
 
 /** The TEXT fields that words have to be in; null for any. */
@@ -100,7 +102,8 @@ export class Compiler {
         const child = this.compile(node.child, scope);
         const positions: Matcher['positions'] =
           child.positions &&
-          ((document) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)));
+          ((document, isScoredOnly) =>
+            child.score(document) === NO_MATCH ? [] : child.positions!(document, isScoredOnly));
         return { ...among(documents, (document) => Math.max(0, child.score(document))), positions };
       }
       case 'in-fields': {
@@ -204,7 +207,7 @@ export class Compiler {
     const matchers = tags.map((tag) => {
       const term = table.get(tag);
       if (term === undefined) return EMPTY;
-      const idf = this.#idf(term);
+      const idf = this.#options.scoresTags ? this.#idf(term) : 0;
       return among(term.documents, (document) =>
         term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH,
       );

@@ -5,7 +5,7 @@ import type { Document } from '../indexing/document.js';
 import { firstSorted } from '../values.js';
 import { Compiler, distancesTo } from './compile.js';
 import { EMPTY, intersection, NO_MATCH } from './matchers.js';
-import type { Request } from './request.js';
+import type { Selection } from './request.js';
 
 const TRUNCATED = 'Max prefix expansions limit was reached';
 
@@ -22,6 +22,8 @@ export interface Found {
   readonly warnings: readonly string[];
   /** The distances that the query has named. */
   distancesOf(match: Match): [ByteString, number][];
+  /** Where the words are that have given the match its score. */
+  positionsOf(match: Match): readonly number[];
 }
 
 /** A zero vector has no cosine distance, and comes last. */
@@ -29,7 +31,7 @@ export function compareDistances(one: number | undefined, other: number | undefi
   return one! - other! || Number(Number.isNaN(one)) - Number(Number.isNaN(other));
 }
 
-export function find({ node, nowMs }: CommandContext, request: Request): Found {
+export function find({ node, nowMs }: CommandContext, request: Selection): Found {
   const { index, query, inKeys, inFields } = request;
   const { nearest } = query;
   const database = node.keyspace.database(0);
@@ -75,6 +77,7 @@ export function find({ node, nowMs }: CommandContext, request: Request): Found {
   return {
     matches,
     warnings: compiler.isTruncated ? [TRUNCATED] : [],
+    positionsOf: ({ document }) => matcher.positions?.(document, true) ?? [],
     distancesOf: (match) =>
       query.targets.flatMap((target) => {
         const distance =

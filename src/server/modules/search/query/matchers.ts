@@ -10,8 +10,11 @@ export interface Matcher {
   /** Every document that may match, once. */
   candidates(): Iterable<Document>;
   score(document: Document): number;
-  /** Where its words are in a document that it matches, ascending. Absent if it is not about words. */
-  readonly positions?: ((document: Document) => readonly number[]) | undefined;
+  /**
+   * Where its words are in a document that it matches, ascending. Absent if it is not about words.
+   * @param isScoredOnly leaves out the words that add nothing to the score.
+   */
+  readonly positions?: ((document: Document, isScoredOnly?: boolean) => readonly number[]) | undefined;
 }
 
 export const EMPTY: Matcher = { size: 0, candidates: () => [], score: () => NO_MATCH };
@@ -30,12 +33,14 @@ export function weighted(matcher: Matcher, weight: number): Matcher {
   };
 }
 
-function positionsOf(children: readonly Matcher[]): Matcher['positions'] {
+function positionsOf(children: readonly Matcher[], addsScores: boolean): Matcher['positions'] {
   const worded = children.filter(({ positions }) => positions !== undefined);
   if (worded.length === 0) return undefined;
-  return (document) =>
+  return (document, isScoredOnly) =>
     worded
-      .flatMap((child) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)))
+      .filter((child) => child.score(document) !== NO_MATCH)
+      .slice(0, isScoredOnly && !addsScores ? 1 : undefined)
+      .flatMap((child) => child.positions!(document, isScoredOnly))
       .sort((one, other) => one - other);
 }
 
@@ -68,7 +73,7 @@ export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
       if (scores !== null || tests > size) return listed().get(document) ?? NO_MATCH;
       return children.reduce((sum, child) => combine(sum, child.score(document)), NO_MATCH);
     },
-    positions: positionsOf(children),
+    positions: positionsOf(children, addsScores),
   };
 }
 
@@ -99,7 +104,7 @@ export function intersection(children: readonly Matcher[], slop = -1, inOrder = 
       lastDocument = document;
       return lastScore;
     },
-    positions: positionsOf(children),
+    positions: positionsOf(children, true),
   };
 }
 

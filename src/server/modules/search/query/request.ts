@@ -7,6 +7,7 @@ import { badArguments, fail, unsupported } from '../errors.js';
 import { Indexes } from '../indexing/indexes.js';
 import { checkLanguage } from '../indexing/parse-schema.js';
 import type { SearchIndex } from '../indexing/search-index.js';
+import type { MatchOptions } from './compile.js';
 import { parseQuery } from './parse-query.js';
 import type { Query, QueryNode } from './syntax.js';
 
@@ -15,11 +16,41 @@ const REFUSED =
 /** The name of the command, the index and the query. */
 const FIRST_OPTION = 3;
 
-export class Request {
+export type Params = ReadonlyMap<ByteString, ByteString>;
+
+/** An index, and how a command reads it. */
+export interface IndexView {
+  readonly index: SearchIndex;
+  readonly config: SearchConfig;
+  /** In dialect 3, a JSON path gives the JSON array of all its matches. */
+  readonly listsMatches: boolean;
+}
+
+/** Everything that decides which documents are found, and with which scores. */
+export interface Selection extends MatchOptions, Pick<IndexView, 'index' | 'config'> {
+  readonly query: Query;
+  /** Further conditions, from the options FILTER and GEOFILTER. */
+  readonly filters: readonly QueryNode[];
+  readonly inKeys: ReadonlySet<ByteString> | null;
+  readonly inFields: readonly ByteString[] | null;
+}
+
+/** Without any option. */
+export const PLAIN_SELECTION = {
+  filters: [],
+  inKeys: null,
+  inFields: null,
+  isVerbatim: false,
+  slop: -1,
+  inOrder: false,
+};
+
+export class Request implements IndexView, Selection {
   readonly index: SearchIndex;
   readonly config: SearchConfig;
   readonly query: Query;
-  /** Further conditions, from the options FILTER and GEOFILTER. */
+  readonly listsMatches: boolean;
+  readonly scoresTags = true;
   readonly filters: QueryNode[] = [];
   inKeys: ReadonlySet<ByteString> | null = null;
   inFields: readonly ByteString[] | null = null;
@@ -29,7 +60,7 @@ export class Request {
   /** Applies to the wait for other shards. Local work takes no virtual time. */
   timeoutMs: number;
   #dialect: number;
-  #params: Map<ByteString, ByteString> | null = null;
+  #params: Params | null = null;
   #keepsStopWords = false;
 
   /** @param takeOption reads an option of the command itself, and returns false if the next argument is none. */
@@ -44,10 +75,11 @@ export class Request {
     this.#dialect = this.config['search-default-dialect'];
     const args = new Arguments(argv, FIRST_OPTION);
     while (args.remaining > 0) if (!takeOption(args, this)) this.#takeCommonOption(args);
-    if (this.#dialect > 2) unsupported(`DIALECT ${this.#dialect}`);
+    if (this.#dialect > 3) unsupported(`DIALECT ${this.#dialect}`);
+    this.listsMatches = this.#dialect === 3;
     const { schema } = this.index;
     const grammar = this.#keepsStopWords ? { ...schema, stopWords: new Set<ByteString>() } : schema;
-    this.query = parseQuery(argv[2]!, this.#dialect as 1 | 2, grammar, this.#params ?? new Map());
+    this.query = parseQuery(argv[2]!, this.#dialect === 1 ? 1 : 2, grammar, this.#params ?? new Map());
   }
 
   #takeCommonOption(args: Arguments): void {
@@ -59,11 +91,9 @@ export class Request {
     else if (word === 'SLOP') this.slop = args.integer(word, -1);
     else if (word === 'INKEYS') this.inKeys = new Set(args.list(word));
     else if (word === 'INFIELDS') this.inFields = args.list(word);
-    else if (word === 'PARAMS') this.#takeParams(args.list(word));
-    else if (word === 'TIMEOUT') {
-      this.timeoutMs = integerIn(args.next() ?? badArguments('Need argument for TIMEOUT')) ?? -1;
-      if (this.timeoutMs < 0) badArguments('TIMEOUT requires a non negative integer');
-    } else if (word === 'DIALECT') {
+    else if (word === 'PARAMS') this.#params = takeParams(args, this.#params);
+    else if (word === 'TIMEOUT') this.timeoutMs = takeTimeout(args);
+    else if (word === 'DIALECT') {
       this.#dialect = integerIn(args.next() ?? badArguments('Need an argument for DIALECT')) ?? 0;
       if (this.#dialect < 1 || this.#dialect > 4)
         badArguments('DIALECT requires a non negative integer >=1 and <= 4');
@@ -74,24 +104,33 @@ export class Request {
       if (toUpperAscii(choice) !== (word === 'SCORER' ? 'BM25STD' : 'STRING'))
         unsupported(`${word} ${choice}`);
     } else if (REFUSED.includes(word)) unsupported(word);
-    // Totals are always exact.
+    // The total of FT.SEARCH is always exact.
     else if (word !== 'WITHCOUNT')
       fail(
         `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\` at position ${position - FIRST_OPTION + 1} for <main>`,
       );
   }
+}
 
-  #takeParams(list: readonly ByteString[]): void {
-    if (this.#params !== null)
-      fail('SEARCH_ADD_ARGS Multiple PARAMS are not allowed. Parameters can be defined only once');
-    if (list.length === 0 || list.length % 2 === 1)
-      fail('SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs');
-    this.#params = new Map();
-    for (let at = 0; at < list.length; at += 2) {
-      if (this.#params.has(list[at]!)) fail(`SEARCH_ADD_ARGS Duplicate parameter \`${list[at]}\``);
-      this.#params.set(list[at]!, list[at + 1]!);
-    }
+/** After PARAMS. @param earlier those of an earlier PARAMS. */
+export function takeParams(args: Arguments, earlier: Params | null): Params {
+  const list = args.list('PARAMS');
+  if (earlier !== null)
+    fail('SEARCH_ADD_ARGS Multiple PARAMS are not allowed. Parameters can be defined only once');
+  if (list.length === 0 || list.length % 2 === 1)
+    fail('SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs');
+  const params = new Map<ByteString, ByteString>();
+  for (let at = 0; at < list.length; at += 2) {
+    if (params.has(list[at]!)) fail(`SEARCH_ADD_ARGS Duplicate parameter \`${list[at]}\``);
+    params.set(list[at]!, list[at + 1]!);
   }
+  return params;
+}
+
+/** After TIMEOUT. */
+export function takeTimeout(args: Arguments): number {
+  const timeoutMs = integerIn(args.next() ?? badArguments('Need argument for TIMEOUT')) ?? -1;
+  return timeoutMs < 0 ? badArguments('TIMEOUT requires a non negative integer') : timeoutMs;
 }
 
 export interface Page {

@@ -1,0 +1,100 @@
+/** The cursors of FT.AGGREGATE. They belong to one index on one node, and are neither saved nor replicated. */
+import type { CommandContext } from '../../../commands/context.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import { OK, type Reply } from '../../../resp/reply.js';
+import { Arguments, integerIn } from '../arguments.js';
+import { fail } from '../errors.js';
+import { Indexes } from '../indexing/indexes.js';
+import type { SearchIndex } from '../indexing/search-index.js';
+import { type Pages, pageReply } from './pages.js';
+
+/** Redis's defaults. */
+export const MAX_CURSORS = 128;
+const MAX_IDLE_MS = 300_000;
+const DEFAULT_PAGE_SIZE = 1000;
+const MAX_ID = 2 ** 31 - 1;
+
+export interface CursorOptions {
+  size: number;
+  maxIdleMs: number;
+}
+
+interface Cursor extends CursorOptions {
+  readonly pages: Pages;
+  usedAtMs: number;
+}
+
+const cursorsByIndex = new WeakMap<SearchIndex, Map<number, Cursor>>();
+
+/** By their ids. Those that were idle for too long are deleted first. */
+export function cursorsOf(index: SearchIndex, nowMs: number): Map<number, Cursor> {
+  const cursors = cursorsByIndex.get(index) ?? new Map<number, Cursor>();
+  cursorsByIndex.set(index, cursors);
+  for (const [id, { usedAtMs, maxIdleMs }] of cursors) if (nowMs - usedAtMs >= maxIdleMs) cursors.delete(id);
+  return cursors;
+}
+
+/** After WITHCURSOR. */
+export function takeCursorOptions(args: Arguments): CursorOptions {
+  const options = { size: DEFAULT_PAGE_SIZE, maxIdleMs: MAX_IDLE_MS };
+  for (;;) {
+    if (args.accept('COUNT')) options.size = args.integer('COUNT', 1);
+    else if (args.accept('MAXIDLE')) options.maxIdleMs = Math.min(args.integer('MAXIDLE', 1), MAX_IDLE_MS);
+    else return options;
+  }
+}
+
+/** Replies with the first page. */
+export function openCursor(
+  context: CommandContext,
+  index: SearchIndex,
+  pages: Pages,
+  options: CursorOptions,
+): Reply {
+  const cursors = cursorsOf(index, context.nowMs);
+  if (cursors.size >= MAX_CURSORS)
+    fail(`SEARCH_LIMIT_OVER INDEX_CURSOR_LIMIT of ${MAX_CURSORS} has been reached for an index`);
+  let id: number;
+  do id = 1 + context.node.random.below(MAX_ID);
+  while (cursors.has(id));
+  return nextPage(context, cursors, id, { ...options, pages, usedAtMs: context.nowMs });
+}
+
+/** Only a short page ends a cursor, so the last one can be empty. An error ends it too. */
+function nextPage(
+  { session: { protocol }, nowMs }: CommandContext,
+  cursors: Map<number, Cursor>,
+  id: number,
+  cursor: Cursor,
+): Reply {
+  cursors.delete(id);
+  const page = cursor.pages.next(cursor.size, protocol === 2);
+  cursor.usedAtMs = nowMs;
+  if (!page.isLast) cursors.set(id, cursor);
+  return [pageReply(page, protocol), page.isLast ? 0 : id];
+}
+
+function lookUp(
+  { node, nowMs }: CommandContext,
+  argv: readonly ByteString[],
+): [Map<number, Cursor>, id: number] {
+  const cursors = cursorsOf(Indexes.of(node).get(argv[2]!), nowMs);
+  return [cursors, (argv[3] === '' ? null : integerIn(argv[3])) ?? fail('Bad cursor ID')];
+}
+
+/** FT.CURSOR READ. Its COUNT also applies to later reads. */
+export function readCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
+  const [cursors, id] = lookUp(context, argv);
+  const args = new Arguments(argv, 4);
+  const size = args.accept('COUNT') ? args.integer('COUNT') : 0;
+  if (args.remaining > 0) fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${args.next()}\``);
+  const cursor = cursors.get(id) ?? fail(`Cursor not found, id: ${id}`);
+  if (size > 0) cursor.size = size;
+  return nextPage(context, cursors, id, cursor);
+}
+
+/** FT.CURSOR DEL. */
+export function deleteCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
+  const [cursors, id] = lookUp(context, argv);
+  return cursors.delete(id) ? OK : fail('Cursor does not exist');
+}

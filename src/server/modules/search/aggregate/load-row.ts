@@ -1,0 +1,36 @@
+/** Reads from a document what a pipeline needs. */
+import type { NodeContext } from '../../../commands/context.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import type { Document } from '../indexing/document.js';
+import { loadAll, sourceOf } from '../indexing/source.js';
+import type { IndexView } from '../query/request.js';
+import type { Cell } from '../values.js';
+import type { Pipeline } from './pipeline.js';
+import { Row } from './row.js';
+
+/** @param given the scores and distances of the document, by their names. Undefined for one that it lacks. */
+export function loadRow(
+  node: NodeContext,
+  { index, listsMatches }: IndexView,
+  { columns, loadsAll }: Pipeline,
+  document: Document,
+  given: ReadonlyMap<ByteString, number | undefined>,
+): Row {
+  const row = new Row();
+  for (const [name, value] of given) if (value !== undefined && columns.has(name)) row.set(name, value);
+  const source = sourceOf(node.keyspace.database(0).peek(document.key), index.schema.isJson);
+  if (loadsAll && source !== null)
+    for (const [name, value] of loadAll(source, listsMatches)) row.set(name, value);
+  const cellOf = (name: ByteString, path: ByteString | null): Cell | undefined => {
+    if (path === '__key') return [document.key];
+    if (path !== null && !given.has(path)) return index.cellOf(document, source, path, listsMatches);
+    const value =
+      path === null ? document.values.get(index.schema.fields.get(name)!)?.sortKey : given.get(path);
+    return value === undefined ? undefined : [value];
+  };
+  for (const [name, path] of columns) {
+    const cell = cellOf(name, path);
+    if (cell !== undefined) row.cells.set(name, cell);
+  }
+  return row;
+}

@@ -1,0 +1,58 @@
+/** Reads the rows of a pipeline: all at once, or a page at a time for a cursor. */
+import type { Reply } from '../../../resp/reply.js';
+import { SearchError } from '../errors.js';
+import { fieldsReply, record, resultsReply } from '../replies.js';
+import type { Pipeline } from './pipeline.js';
+import type { Row } from './row.js';
+
+export interface RowPage {
+  readonly rows: readonly Reply[];
+  readonly total: number;
+  readonly warnings: readonly string[];
+  readonly isLast: boolean;
+}
+
+export class Pages {
+  readonly #pipeline: Pipeline;
+  readonly #rows: Iterator<Row>;
+  #warnings: string[];
+
+  /** @param warnings those of the query, which the first page has. */
+  constructor(pipeline: Pipeline, rows: Iterable<Row>, warnings: readonly string[]) {
+    this.#pipeline = pipeline;
+    this.#rows = pipeline.run(rows);
+    this.#warnings = [...warnings];
+  }
+
+  /**
+   * A row that fails ends the query: with an error if it is the first of its page, and otherwise with a warning.
+   * @param countsEarly takes the count after the first row, because in RESP2 it is sent ahead of the rows.
+   */
+  next(size: number, countsEarly: boolean): RowPage {
+    const { progress } = this.#pipeline;
+    const warnings = this.#warnings;
+    const rows: Reply[] = [];
+    let earlyTotal: number | undefined;
+    this.#warnings = [];
+    progress.total = 0;
+    try {
+      for (progress.wanted = size; progress.wanted > 0; progress.wanted--) {
+        const { done, value } = this.#rows.next();
+        if (done) break;
+        if (countsEarly) earlyTotal ??= progress.total;
+        rows.push(fieldsReply(this.#pipeline.fieldsOf(value)));
+      }
+    } catch (error) {
+      if (!(error instanceof SearchError) || rows.length === 0) throw error;
+      warnings.push(error.message);
+    }
+    return { rows, total: earlyTotal ?? progress.total, warnings, isLast: rows.length < size };
+  }
+}
+
+/** As FT.AGGREGATE sends it. */
+export function pageReply({ total, rows, warnings }: Omit<RowPage, 'isLast'>, protocol: number): Reply {
+  if (protocol === 2) return [total, ...rows];
+  const maps = rows.map((row) => record({ extra_attributes: row, values: [] }));
+  return resultsReply(total, maps, warnings);
+}

@@ -1,0 +1,126 @@
+/** The stages of a running aggregation. Each one pulls rows from the one before it, and only as many as it needs. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { overLimit } from '../errors.js';
+import type { Page } from '../query/request.js';
+import { type Cell, compareSortKeys, firstSorted, identityOf } from '../values.js';
+import type { Row } from './row.js';
+import type { SortKey } from './steps.js';
+
+/** What the stages share while a page is read. */
+export interface Progress {
+  /** The leading count of the reply: the rows or groups read for this page so far that no FILTER has removed. */
+  total: number;
+  /** How many more rows the page needs. */
+  wanted: number;
+}
+
+interface Group {
+  readonly key: readonly Cell[];
+  readonly members: Row[];
+}
+
+const MAX_GROUPS_PER_ROW = 100_000;
+
+/** The rows of an array are all there, so they count at once. */
+export function* counted(rows: Iterable<Row>, progress: Progress): Iterable<Row> {
+  const isComplete = Array.isArray(rows);
+  if (isComplete) progress.total = rows.length;
+  for (const row of rows) {
+    if (!isComplete) progress.total++;
+    yield row;
+  }
+}
+
+/** Reads as many rows as the page still needs before it passes on the first of them. */
+export function* batched(rows: Iterable<Row>, progress: Progress): Iterable<Row> {
+  let batch: Row[] = [];
+  for (const row of rows) {
+    if (batch.push(row) < progress.wanted) continue;
+    yield* batch;
+    batch = [];
+  }
+  yield* batch;
+}
+
+export function* filtered(
+  rows: Iterable<Row>,
+  passes: (row: Row) => boolean,
+  progress: Progress,
+): Iterable<Row> {
+  for (const row of rows) {
+    if (passes(row)) yield row;
+    else if (progress.total > 0) progress.total--;
+  }
+}
+
+/** SORTBY and LIMIT. @param readsAll also reads the rows after the page, so that they count. */
+export function* arranged(
+  input: Iterable<Row>,
+  keys: readonly SortKey[] | null,
+  { offset, count }: Page,
+  readsAll: boolean,
+  progress: Progress,
+): Iterable<Row> {
+  let rows = input;
+  if (keys !== null) rows = sorted([...input], keys, offset + count);
+  // LIMIT 0 0 asks for the count, so all rows have to pass the steps before it.
+  else if (readsAll || count === 0) rows = [...input];
+  if (count === 0) return;
+  // While it skips rows, LIMIT asks for just those and its own.
+  const { wanted } = progress;
+  if (offset > 0) progress.wanted = offset + Math.min(count, wanted);
+  let seen = 0;
+  for (const row of rows) {
+    if (++seen > offset) yield row;
+    else progress.wanted = seen === offset ? wanted : progress.wanted - 1;
+    if (seen === offset + count) return;
+  }
+}
+
+function sorted(rows: readonly Row[], keys: readonly SortKey[], count: number): Row[] {
+  const compare = ([place, row]: [number, Row], [otherPlace, other]: [number, Row]): number => {
+    for (const { name, isDescending } of keys) {
+      const order = compareSortKeys(row.get(name), other.get(name), isDescending);
+      if (order !== 0) return order;
+    }
+    return keys.at(-1)?.isDescending ? otherPlace - place : place - otherPlace;
+  };
+  return firstSorted(rows.entries(), count, compare).map(([, row]) => row);
+}
+
+export function groupsOf(
+  rows: Iterable<Row>,
+  names: readonly ByteString[],
+  progress: Progress,
+): Iterable<Group> {
+  const groups = new Map<string, Group>();
+  for (const row of rows) {
+    for (const key of groupKeysOf(row, names)) {
+      const identity = identityOf(key.map(([value]) => value));
+      const group = groups.get(identity) ?? { key, members: [] };
+      groups.set(identity, group);
+      group.members.push(row);
+    }
+  }
+  progress.total = groups.size;
+  return groups.values();
+}
+
+/** A row with a list, such as from split(), belongs to the group of each element. */
+function groupKeysOf(row: Row, names: readonly ByteString[]): Cell[][] {
+  let keys: Cell[][] = [[]];
+  for (const name of names) {
+    const cell = row.cells.get(name) ?? [null];
+    const [value] = cell;
+    const elements: Cell[] =
+      typeof value !== 'object' || value === null
+        ? [cell]
+        : value.length === 0
+          ? [[null]]
+          : value.map((element) => [element]);
+    if (keys.length * elements.length > MAX_GROUPS_PER_ROW)
+      overLimit('The number of groups of one row', MAX_GROUPS_PER_ROW);
+    keys = keys.flatMap((key) => elements.map((element) => [...key, element]));
+  }
+  return keys;
+}

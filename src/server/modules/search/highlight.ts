@@ -1,0 +1,58 @@
+/** HIGHLIGHT of FT.SEARCH. https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/highlight/ */
+import type { ByteString } from '../../resp/byte-string.js';
+import { type Arguments, badValue, NO_ARGUMENT } from './arguments.js';
+import { fail, MAX_HIGHLIGHTED_BYTES, overLimit, unsupported } from './errors.js';
+import type { Document } from './indexing/document.js';
+import type { Field, Schema } from './indexing/schema.js';
+import { wordSpansOf } from './indexing/words.js';
+
+export class Highlight {
+  /** Empty for all fields. */
+  readonly #names: ReadonlySet<ByteString>;
+  readonly #schema: Schema;
+  readonly #tags: readonly [open: ByteString, close: ByteString] = ['<b>', '</b>'];
+
+  /** After HIGHLIGHT. */
+  constructor(args: Arguments, schema: Schema) {
+    this.#schema = schema;
+    this.#names = new Set(args.accept('FIELDS') ? args.list('HIGHLIGHT') : []);
+    while (args.accept('TAGS')) {
+      if (args.remaining < 2) badValue('HIGHLIGHT', NO_ARGUMENT);
+      this.#tags = [args.next()!, args.next()!];
+    }
+    checkNotJson(schema);
+    if (schema.flags.has('NOHL')) unsupported('HIGHLIGHT on an index with NOHL');
+    for (const name of this.#names)
+      if (!schema.fields.has(name)) fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` is not in schema`);
+  }
+
+  /**
+   * @param name a field of the schema or of the hash.
+   * @param positions those of the words that the query has matched in the document.
+   */
+  apply(document: Document, name: ByteString, text: ByteString, positions: ReadonlySet<number>): ByteString {
+    const field = this.#fieldOf(name);
+    let position = field && document.values.get(field)?.wordsBefore;
+    if (position === undefined) return text;
+    let [marked, copied] = ['', 0];
+    for (const { word, start, end } of wordSpansOf(text)) {
+      if (this.#schema.stopWords.has(word) || !positions.has(++position)) continue;
+      marked += text.slice(copied, start) + this.#tags[0] + text.slice(start, end) + this.#tags[1];
+      copied = end;
+      if (marked.length - copied > MAX_HIGHLIGHTED_BYTES)
+        overLimit('The length of the tags in one field', MAX_HIGHLIGHTED_BYTES);
+    }
+    return marked + text.slice(copied);
+  }
+
+  #fieldOf(name: ByteString): Field | undefined {
+    const { fields } = this.#schema;
+    const field =
+      fields.get(name) ?? [...fields.values()].find(({ path, type }) => path === name && type === 'TEXT');
+    return field !== undefined && (this.#names.size === 0 || this.#names.has(field.name)) ? field : undefined;
+  }
+}
+
+export function checkNotJson({ isJson }: Schema): void {
+  if (isJson) fail('SEARCH_QUERY_BAD HIGHLIGHT/SUMMARIZE is not supported with JSON indexes');
+}

@@ -1,0 +1,104 @@
+/** FT.HYBRID: fuses the rankings of a text query and a vector query, and runs the steps of an aggregation on the result. */
+import type { CommandContext } from '../../../commands/context.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import { DoubleReply, type Reply } from '../../../resp/reply.js';
+import { loadRow } from '../aggregate/load-row.js';
+import { Pages } from '../aggregate/pages.js';
+import { Pipeline } from '../aggregate/pipeline.js';
+import type { Step } from '../aggregate/steps.js';
+import { hasShards } from '../cluster.js';
+import { searchConfig } from '../directives.js';
+import { fail, unsupported } from '../errors.js';
+import type { Document } from '../indexing/document.js';
+import { Indexes } from '../indexing/indexes.js';
+import type { IndexView } from '../query/request.js';
+import { record, simple } from '../replies.js';
+import { type Fusion, type HybridArguments, parseHybrid } from './parse-hybrid.js';
+import { type Ranking, textSide, vectorSide } from './sides.js';
+
+interface Fused {
+  readonly document: Document;
+  score: number;
+  /** The scores of the text side and of the vector side, where they have found the document. */
+  readonly parts: [number?, number?];
+}
+
+const DEFAULT_PAGE: Step = { kind: 'arrange', keys: null, page: { offset: 0, count: 10 } };
+
+export function hybrid(context: CommandContext, argv: readonly ByteString[]): Reply {
+  if (hasShards(context)) unsupported('FT.HYBRID in a cluster');
+  const { node } = context;
+  const config = searchConfig(node.config);
+  const index = Indexes.of(node).get(argv[1]!);
+  const view: IndexView = { index, config, listsMatches: config['search-default-dialect'] > 2 };
+  const args = parseHybrid(argv);
+  const sides = [textSide(view, args), vectorSide(view, args)];
+  const pipeline = new Pipeline(stepsOf(args), view, [], 'all', node.random);
+
+  const rankings = sides.map((side) => side(context));
+  const rows = ordered(fuse(rankings, args.fusion), args.steps).map((fused) =>
+    loadRow(node, view, pipeline, fused.document, scoresOf(fused, args)),
+  );
+  const pages = new Pages(
+    pipeline,
+    rows,
+    rankings.flatMap(({ warnings }) => warnings),
+  );
+  const page = pages.next(Number.POSITIVE_INFINITY, true);
+  return record({
+    total_results: page.total,
+    results: [...page.rows],
+    warnings: [...new Set(page.warnings)].map(simple),
+    execution_time: new DoubleReply(0),
+  });
+}
+
+function fuse(rankings: readonly Ranking[], { method, constant, alpha, beta }: Fusion): Fused[] {
+  const byDocument = new Map<Document, Fused>();
+  for (const [side, { hits }] of rankings.entries()) {
+    for (const [place, { document, score }] of hits.entries()) {
+      const fused = byDocument.get(document) ?? { document, score: 0, parts: [] };
+      byDocument.set(document, fused);
+      fused.parts[side] = score;
+      fused.score += method === 'RRF' ? 1 / (constant + place + 1) : (side === 0 ? alpha : beta) * score;
+    }
+  }
+  return [...byDocument.values()];
+}
+
+/** SORTBY takes the place of the order by score, so its ties go by the numbers of the documents too. */
+function ordered(all: Fused[], steps: readonly Step[]): Fused[] {
+  const isByScore = steps.find((step) => step.kind === 'arrange')?.keys == null;
+  return all.sort(
+    (one, other) => (isByScore ? other.score - one.score : 0) || one.document.id - other.document.id,
+  );
+}
+
+function scoresOf(
+  { score, parts }: Fused,
+  { text, vector, fusion }: HybridArguments,
+): Map<ByteString, number | undefined> {
+  const scores = new Map<ByteString, number | undefined>([[fusion.alias ?? '__score', score]]);
+  if (text.alias !== null) scores.set(text.alias, parts[0]);
+  if (vector.alias !== null) scores.set(vector.alias, parts[1]);
+  return scores;
+}
+
+/** Rows have the text score, the loaded fields, the vector score and the fused score, in this order. */
+function stepsOf({ text, vector, fusion, steps }: HybridArguments): Step[] {
+  const load = (...names: (ByteString | null)[]): Step => ({
+    kind: 'load',
+    fields: names.flatMap((name) => (name === null ? [] : [{ path: name, name }])),
+  });
+  const aliases = [text.alias, vector.alias, fusion.alias].filter((alias) => alias !== null);
+  const repeated = aliases.find((alias, at) => aliases.indexOf(alias) !== at);
+  if (repeated !== undefined) fail(`SEARCH_FIELD_DUP Property \`${repeated}\` specified more than once`);
+  const isLoad = ({ kind }: Step): boolean => kind === 'load' || kind === 'load-all';
+  return [
+    load(text.alias),
+    ...(steps.some(isLoad) ? steps.filter(isLoad) : [load('__key', '__score')]),
+    load(vector.alias, fusion.alias),
+    ...steps.filter((step) => !isLoad(step)),
+    ...(steps.some(({ kind }) => kind === 'arrange') ? [] : [DEFAULT_PAGE]),
+  ];
+}

@@ -1,0 +1,188 @@
+/** Reads the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/ */
+import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
+import { type Step, takeStep } from '../aggregate/steps.js';
+import { Arguments, badValue } from '../arguments.js';
+import { badArguments, fail, unsupported } from '../errors.js';
+import { type Params, takeParams, takeTimeout } from '../query/request.js';
+
+export interface TextSide {
+  readonly query: ByteString;
+  alias: ByteString | null;
+}
+
+export interface VectorSide {
+  readonly field: ByteString;
+  /** The name of the parameter that has the vector. */
+  readonly param: ByteString;
+  /** K of KNN. */
+  count: number;
+  /** Set for RANGE. */
+  radius: number | null;
+  filter: ByteString | null;
+  /** Named as the attributes of a vector clause. */
+  readonly tuning: [name: string, value: ByteString][];
+  alias: ByteString | null;
+}
+
+export interface Fusion {
+  method: 'RRF' | 'LINEAR';
+  window: number;
+  constant: number;
+  alpha: number;
+  beta: number;
+  alias: ByteString | null;
+}
+
+export interface HybridArguments {
+  readonly text: TextSide;
+  readonly vector: VectorSide;
+  readonly fusion: Fusion;
+  readonly steps: readonly Step[];
+  readonly params: Params;
+}
+
+const ALIAS = 'YIELD_SCORE_AS';
+const DEFAULT_NEIGHBOURS = 10;
+const DEFAULT_FUSION: Fusion = {
+  method: 'RRF',
+  window: 20,
+  constant: 60,
+  alpha: 0.3,
+  beta: 0.7,
+  alias: null,
+};
+const REFUSED = ['WITHCURSOR', 'EXPLAINSCORE', 'FORMAT', 'WITHSCORES'];
+
+export function parseHybrid(argv: readonly ByteString[]): HybridArguments {
+  const args = new Arguments(argv, 2);
+  const text = takeTextSide(args);
+  const vector = takeVectorSide(args);
+  const fusion = { ...DEFAULT_FUSION };
+  if (args.accept('COMBINE')) takeFusion(args, fusion);
+  const steps: Step[] = [];
+  let params: Params | null = null;
+  while (args.remaining > 0) {
+    if (args.accept('PARAMS')) params = takeParams(args, params);
+    else if (args.accept('TIMEOUT')) takeTimeout(args);
+    // NOSORT allows any order, so also that of the scores.
+    else if (!args.accept('NOSORT') && !takeStep(args, steps, true)) unknownArgument(args, 'FT.HYBRID');
+  }
+  return { text, vector, fusion, steps, params: params ?? new Map() };
+}
+
+function unknownArgument(args: Arguments, place: string): never {
+  if (args.word === 'DIALECT')
+    badArguments(
+      'DIALECT is not supported in FT.HYBRID or any of its subqueries. Please check the documentation on search-default-dialect configuration.',
+    );
+  if (REFUSED.includes(args.word)) unsupported(`${args.word} in FT.HYBRID`);
+  return badArguments(`Unknown argument \`${args.next()}\` in ${place}`);
+}
+
+function takeTextSide(args: Arguments): TextSide {
+  if (!args.accept('SEARCH')) fail('SEARCH_SYNTAX SEARCH argument is required');
+  const side: TextSide = { query: args.text('SEARCH'), alias: null };
+  while (args.remaining > 0 && args.word !== 'VSIM') {
+    if (args.accept(ALIAS)) side.alias = args.text(ALIAS);
+    else if (args.accept('SCORER')) {
+      const scorer = args.text('SCORER');
+      if (toUpperAscii(scorer) !== 'BM25STD') unsupported(`SCORER ${scorer}`);
+    } else unknownArgument(args, 'SEARCH');
+  }
+  return side;
+}
+
+function takeVectorSide(args: Arguments): VectorSide {
+  if (!args.accept('VSIM')) fail('SEARCH_SYNTAX VSIM argument is required');
+  const field = args.text('VSIM');
+  if (!field.startsWith('@')) fail('SEARCH_SYNTAX Missing @ prefix for vector field name');
+  const param = args.text('VSIM');
+  if (!param.startsWith('$')) unsupported('A vector of VSIM that is not a $parameter');
+  const side: VectorSide = {
+    field: field.slice(1),
+    param: param.slice(1),
+    count: DEFAULT_NEIGHBOURS,
+    radius: null,
+    filter: null,
+    tuning: [],
+    alias: null,
+  };
+  if (args.word === 'KNN' || args.word === 'RANGE') takeMethod(args, side);
+  if (args.accept('FILTER')) takeFilter(args, side);
+  if (args.accept(ALIAS)) side.alias = args.text(ALIAS);
+  return side;
+}
+
+/**
+ * Reads a count and that many arguments, which are names with their values.
+ * @param take reads the value, and returns false if it does not know the name.
+ * @returns the names that were given.
+ */
+function takePairs(
+  args: Arguments,
+  place: string,
+  take: (name: string, pairs: Arguments) => boolean,
+): Set<string> {
+  const pairs = new Arguments(args.list(place));
+  if (pairs.remaining === 0)
+    badArguments(
+      `Explicitly specifying ${place} requires at least one argument, argument count must be positive`,
+    );
+  const names = new Set<string>();
+  while (pairs.remaining > 0) {
+    const { word } = pairs;
+    const written = pairs.next();
+    if (names.has(word)) fail(`SEARCH_PARAM_DUP Duplicate ${word} argument`);
+    if (!take(word, pairs)) badArguments(`Unknown argument \`${written}\` in ${place}`);
+    names.add(word);
+  }
+  return names;
+}
+
+function takeMethod(args: Arguments, side: VectorSide): void {
+  const method = toUpperAscii(args.next()!);
+  const [required, ...tuning] =
+    method === 'KNN' ? ['K', 'EF_RUNTIME', 'SHARD_K_RATIO'] : ['RADIUS', 'EPSILON'];
+  const names = takePairs(args, method, (name, pairs) => {
+    if (name === ALIAS) side.alias = pairs.text(name);
+    else if (tuning.includes(name)) side.tuning.push([toLowerAscii(name), pairs.text(name)]);
+    else if (name !== required) return false;
+    else if (name === 'K') side.count = pairs.integer(name, 1);
+    else side.radius = pairs.number(name);
+    return true;
+  });
+  if (!names.has(required!)) badArguments(`Missing required argument ${required}`);
+}
+
+/** The query and its policy, with or without a count in front. */
+function takeFilter(outer: Arguments, side: VectorSide): void {
+  const isCounted = /^\d+$/.test(outer.word);
+  const args = isCounted ? new Arguments(outer.list('FILTER')) : outer;
+  side.filter = args.text('FILTER');
+  for (;;) {
+    if (args.accept('POLICY'))
+      side.tuning.push(['hybrid_policy', args.text('POLICY').replace(/^adhoc$/i, 'adhoc_bf')]);
+    else if (args.accept('BATCH_SIZE')) side.tuning.push(['batch_size', args.text('BATCH_SIZE')]);
+    else break;
+  }
+  if (isCounted && args.remaining > 0) unknownArgument(args, 'FILTER');
+}
+
+function takeFusion(args: Arguments, fusion: Fusion): void {
+  const method = toUpperAscii(args.text('COMBINE'));
+  if (method === 'FUNCTION') unsupported('COMBINE FUNCTION');
+  fusion.method =
+    method === 'RRF' || method === 'LINEAR' ? method : badValue('COMBINE', 'Expected RRF or LINEAR');
+  const names = takePairs(args, method, (name, pairs) => {
+    if (name === ALIAS) fusion.alias = pairs.text(name);
+    else if (name === 'WINDOW') fusion.window = pairs.integer(name, 1);
+    else if (name === 'CONSTANT' && method === 'RRF') fusion.constant = pairs.number(name);
+    else if (name === 'ALPHA' && method === 'LINEAR') fusion.alpha = pairs.number(name);
+    else if (name === 'BETA' && method === 'LINEAR') fusion.beta = pairs.number(name);
+    else return false;
+    return true;
+  });
+  if (names.has('ALPHA') !== names.has('BETA'))
+    fail(`SEARCH_SYNTAX Missing value for ${names.has('ALPHA') ? 'BETA' : 'ALPHA'}`);
+  if (args.accept(ALIAS)) fusion.alias = args.text(ALIAS);
+}

@@ -1,0 +1,89 @@
+/** The two queries of FT.HYBRID. Each gives a ranking of documents. */
+import type { CommandContext } from '../../../commands/context.js';
+import type { ByteString } from '../../../resp/byte-string.js';
+import { fail } from '../errors.js';
+import type { Document } from '../indexing/document.js';
+import { missingParam } from '../query/clauses.js';
+import { compareDistances, type Found, find } from '../query/find.js';
+import { parseQuery } from '../query/parse-query.js';
+import { type IndexView, PLAIN_SELECTION } from '../query/request.js';
+import type { Query, QueryNode } from '../query/syntax.js';
+import { applyVectorOption, checkRadius, targetOf } from '../query/vector-target.js';
+import { firstSorted } from '../values.js';
+import type { HybridArguments } from './parse-hybrid.js';
+
+export interface Ranking {
+  /** The best comes first. */
+  readonly hits: readonly { readonly document: Document; readonly score: number }[];
+  readonly warnings: readonly string[];
+}
+
+/** A query that is checked, and has not run yet. */
+export type Side = (context: CommandContext) => Ranking;
+
+/** The score for a distance. With IP, Redis favours the farthest vectors. */
+const SIMILARITIES = {
+  L2: (distance: number) => 1 / (1 + distance),
+  COSINE: (distance: number) => 1 - distance / 2,
+  IP: (distance: number) => (1 + distance) / 2,
+};
+
+function parsePart(
+  { index }: IndexView,
+  { params }: HybridArguments,
+  text: ByteString,
+  place: string,
+): Query {
+  const query = parseQuery(text, 2, index.schema, params);
+  if (query.targets.length > 0)
+    fail(`SEARCH_VECTOR_NOT_ALLOWED Vector expressions are not allowed in FT.HYBRID ${place}`);
+  return query;
+}
+
+function run(context: CommandContext, { index, config }: IndexView, query: Query): Found {
+  return find(context, { ...PLAIN_SELECTION, index, config, query, scoresTags: false });
+}
+
+export function textSide(view: IndexView, args: HybridArguments): Side {
+  const query = parsePart(view, args, args.text.query, 'SEARCH');
+  return (context) => {
+    const { matches, warnings } = run(context, view, query);
+    const hits = firstSorted(
+      matches,
+      args.fusion.window,
+      (one, other) => other.score - one.score || one.document.id - other.document.id,
+    );
+    return { hits, warnings };
+  };
+}
+
+export function vectorSide(view: IndexView, args: HybridArguments): Side {
+  const { field: name, param, count, radius, filter, tuning } = args.vector;
+  const field = view.index.schema.fields.get(name) ?? fail(`SEARCH_SYNTAX Unknown field \`${name}\``);
+  const { metric } = field.vector ?? fail(`SEARCH_SYNTAX Expected a VECTOR field \`${name}\``);
+  const parsed = filter === null ? null : parsePart(view, args, filter, 'VSIM FILTER').root;
+  const restriction = parsed?.kind === 'all' ? null : parsed;
+  const target = targetOf(field, args.params.get(param) ?? missingParam(param));
+  for (const [option, value] of tuning) applyVectorOption(target, option, value, radius !== null);
+  target.distanceName = '__distance';
+  let query: Query = { root: restriction ?? { kind: 'all' }, nearest: { target, count }, targets: [target] };
+  if (radius !== null) {
+    const range: QueryNode = { kind: 'vector-range', target, radius: checkRadius(radius) };
+    const root: QueryNode = restriction === null ? range : { kind: 'and', children: [restriction, range] };
+    query = { root, nearest: null, targets: [target] };
+  }
+  // Redis ranks a filtered range by the numbers of its documents.
+  const isByDistance = radius === null || restriction === null;
+  return (context) => {
+    const found = run(context, view, query);
+    const best = firstSorted(
+      found.matches.map((match) => ({ document: match.document, distance: found.distancesOf(match)[0]![1] })),
+      args.fusion.window,
+      (one, other) =>
+        (isByDistance ? compareDistances(one.distance, other.distance) : 0) ||
+        one.document.id - other.document.id,
+    );
+    const hits = best.map(({ document, distance }) => ({ document, score: SIMILARITIES[metric](distance) }));
+    return { hits, warnings: found.warnings };
+  };
+}
