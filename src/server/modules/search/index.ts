@@ -49,13 +49,7 @@ function indexPositionOf(name: string): number {
   return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|HYBRID|INFO|TAGVALS/.test(name) ? 1 : 0;
 }
 
-function declare(
-  name: string,
-  [arity, flags, categories]: Facts,
-  summary: string,
-  run: CommandHandler,
-): Command {
-  const indexAt = indexPositionOf(name);
+function describe(name: string, [arity, flags, categories]: Facts, summary: string): Command {
   return {
     name,
     summary,
@@ -64,6 +58,13 @@ function declare(
     arity,
     flags: [...flags, 'module'],
     aclCategories: [...categories, moduleCategory('search')],
+  };
+}
+
+function declare(name: string, facts: Facts, summary: string, run: CommandHandler): Command {
+  const indexAt = indexPositionOf(name);
+  return {
+    ...describe(name, facts, summary),
     run: (context, argv) =>
       replying(() => {
         if (indexAt !== 0) checkAccess(context, argv[indexAt]!);
@@ -122,12 +123,7 @@ function read(
 
 function cursorCommand(): Command {
   const facts: Facts = [-4, ['readonly'], ['read']];
-  const { run: _, ...container } = declare(
-    'FT.CURSOR',
-    [-2, [], []],
-    'A container for the cursors of FT.AGGREGATE.',
-    () => OK,
-  );
+  const container = describe('FT.CURSOR', [-2, [], []], 'A container for the cursors of FT.AGGREGATE.');
   const refused = ['GC', 'PROFILE'].map((name) =>
     declare(name, facts, REFUSED_SUMMARY, () => unsupported(`FT.CURSOR ${name}`)),
   );

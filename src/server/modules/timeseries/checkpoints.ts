@@ -21,7 +21,7 @@ export function forgetFrom(rule: Rule, time: bigint): void {
   while (list.length > 0 && list.at(-1)!.time > time) list.pop();
 }
 
-export function totalsOf(source: Series, rule: Rule, span: Span): Bucket {
+export function totalsOf(source: Pick<Series, 'within'>, rule: Rule, span: Span): Bucket {
   const [first] = source.within(span);
   const known = byRule.get(rule);
   const list = known !== undefined && known.first === first ? known.list : [];

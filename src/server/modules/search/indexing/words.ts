@@ -17,7 +17,9 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
 
 const NOT_ASCII = /[\x80-\xff]/;
 /** Spaces, tabs and ASCII punctuation separate words. Other control characters, line breaks too, do not. */
-const WORD = /(?:[^\t -/:-@[-^`{-~]+|\\[\s\S]?)+/g;
+const PLAIN_WORD = /[^\t -/:-@[-^`{-~]+/g;
+/** Pieces that touch each other are one word. */
+const PIECE = new RegExp(String.raw`${PLAIN_WORD.source}|\\[\s\S]?`, 'g');
 /** What a word loses: its escapes and its control characters. */
 const DROPPED = /\\(\\?)|[^\t -~\x80-\xff]/g;
 const ESCAPE = /\\([^A-Za-z0-9\x80-\xff])/g;
@@ -42,18 +44,21 @@ export interface WordSpan {
 
 /** With stop words. A NUL ends the text. */
 export function wordSpansOf(text: ByteString): WordSpan[] {
-  const spans: WordSpan[] = [];
-  for (const { 0: written, index: start } of asCString(text).matchAll(WORD)) {
-    const word = lowerCase(written.replace(DROPPED, '$1'));
-    if (word !== '') spans.push({ word, start, end: start + written.length });
+  const spans: { start: number; end: number }[] = [];
+  for (const { 0: piece, index: start } of asCString(text).matchAll(PIECE)) {
+    const last = spans.at(-1);
+    if (last?.end === start) last.end += piece.length;
+    else spans.push({ start, end: start + piece.length });
   }
-  return spans;
+  return spans
+    .map(({ start, end }) => ({ word: lowerCase(text.slice(start, end).replace(DROPPED, '$1')), start, end }))
+    .filter(({ word }) => word !== '');
 }
 
 /** In lower case, with stop words. */
 export function wordsOf(text: ByteString): ByteString[] {
   // Most texts have nothing to drop, and can be lowercased at once.
-  if (text.search(DROPPED) < 0) return lowerCase(text).match(WORD) ?? [];
+  if (text.search(DROPPED) < 0) return lowerCase(text).match(PLAIN_WORD) ?? [];
   return wordSpansOf(text).map(({ word }) => word);
 }
 

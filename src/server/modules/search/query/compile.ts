@@ -19,6 +19,8 @@ import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.j
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.75;
+/** A prefix, suffix or fuzzy word with a character beyond U+FFFF, such as an emoji, finds no text. */
+const BEYOND_BASIC_PLANE = /[\xf0-\xf4]/;
 
 export interface MatchOptions {
   readonly isVerbatim: boolean;
@@ -176,6 +178,7 @@ export class Compiler {
     if (this.#needsOrder) this.#checkOrder(scope);
     const text = lowerCase(pattern.text);
     if (pattern.kind !== 'word') {
+      if (BEYOND_BASIC_PLANE.test(text) && pattern.kind !== 'wildcard') return EMPTY;
       const words = this.#expand(this.#index.words, { ...pattern, text });
       // Redis keeps a stem as a word with a plus sign in front, which a pattern can match.
       const stems =
