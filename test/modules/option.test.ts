@@ -8,6 +8,7 @@ it('a module command is unknown without the option, and prints one hint', async 
   for (const key of ['a', 'b'])
     await expect(server.primary.command('JSON.GET', key)).rejects.toThrow('unknown command');
   expect(warn.mock.calls).toEqual([[expect.stringContaining('modules: true'), 'RedisTestClusterWarning']]);
+  expect(warn.mock.calls[0]?.[0]).toContain('"redisTestCluster": { "server": { "modules": true } }');
   warn.mockRestore();
 });
 

@@ -13,6 +13,8 @@ const KNOWN_DIFFERENCES = [
   /^ts-rare-1-(72\/17|78\/5[89])$/,
   // The score of a document with several matches of one prefix; SLOP with an optional word.
   /^search-(scores-1-6\/40|rare-1-24\/15)$/,
+  // FT.TAGVALS garbles an emoji.
+  /^search-typed-2-40\/11$/,
 ];
 
 /** The recording allows for another hash function. Ours is the same, so even false positives and chunks have to agree. */

@@ -26,6 +26,28 @@ async function documentCount(node: TestNode): Promise<unknown> {
   return info[info.indexOf('num_docs') + 1];
 }
 
+it('refuses FT.HYBRID and cursors, and merges highlights and the values of dialect 3', async () => {
+  await using setup = await start({ replicas: 0 });
+  const { cluster, a } = setup;
+  await expect(run(a, 'FT.HYBRID shop SEARCH * VSIM @v $q PARAMS 2 q aaaa')).rejects.toThrow(
+    'FT.HYBRID in a cluster is not supported',
+  );
+  await expect(run(a, 'FT.AGGREGATE shop * WITHCURSOR')).rejects.toThrow(
+    'WITHCURSOR in a cluster is not supported',
+  );
+  await run(a, 'FT.CREATE texts PREFIX 1 t: SCHEMA t TEXT');
+  await run(cluster.nodeForKey('t:1'), "HSET t:1 t 'Running shoes'");
+  expect(await run(a, 'FT.SEARCH texts run HIGHLIGHT')).toEqual([1, 't:1', ['t', '<b>Running</b> shoes']]);
+  await run(a, 'FT.CREATE lists ON JSON SCHEMA $.n[*] AS n NUMERIC');
+  for (const [key, list] of Object.entries({ '{a}j': '[10,1]', '{b}j': '[9,20]' }))
+    await run(cluster.nodeForKey(key), `JSON.SET ${key} $ {"n":${list}}`);
+  expect(await run(a, 'FT.AGGREGATE lists * SORTBY 1 @n DIALECT 3')).toEqual([
+    2,
+    ['n', '[9,20]'],
+    ['n', '[10,1]'],
+  ]);
+});
+
 it('merges pages, neighbours and groups on any node, also with a password', async () => {
   await using setup = await start({ config: { requirepass: 'secret', masterauth: 'secret' } });
   for (const node of [setup.b, setup.cluster.replicas[0]!]) {

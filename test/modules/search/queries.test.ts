@@ -17,16 +17,18 @@ beforeAll(async () => {
 afterAll(() => server.stop());
 
 it.each([
-  ['FT.HYBRID shop', 'FT.HYBRID'],
+  ['FT.HYBRID shop SEARCH red SCORER TFIDF VSIM @v $q', 'SCORER TFIDF'],
   ['FT.PROFILE shop SEARCH QUERY *', 'FT.PROFILE'],
   ['FT.SUGADD s a 1', 'FT.SUGADD'],
-  ['FT.AGGREGATE shop * WITHCURSOR', 'WITHCURSOR'],
-  ['FT.SEARCH shop red HIGHLIGHT', 'HIGHLIGHT'],
+  ['FT.AGGREGATE shop * WITHCOUNT WITHCURSOR', 'WITHCURSOR'],
+  ['FT.CURSOR GC shop 0', 'FT.CURSOR GC'],
+  ['FT.SEARCH shop red SUMMARIZE', 'SUMMARIZE'],
   ['FT.SEARCH shop red SCORER TFIDF', 'SCORER TFIDF'],
   ['FT.AGGREGATE shop red SCORER TFIDF ADDSCORES', 'SCORER TFIDF'],
-  ['CONFIG SET search-default-dialect 3', 'DIALECT 3'],
+  ['CONFIG SET search-default-dialect 4', 'DIALECT 4'],
+  ['CONFIG SET search-on-timeout fail', 'search-on-timeout'],
   ['FT.SEARCH shop red LANGUAGE german', 'LANGUAGE german'],
-  ['FT.SEARCH shop red DIALECT 3', 'DIALECT 3'],
+  ['FT.SEARCH shop red DIALECT 4', 'DIALECT 4'],
   ['FT.CREATE x TEMPORARY 5 SCHEMA t TEXT', 'TEMPORARY'],
   ['FT.CREATE x SCHEMA t TEXT PHONETIC dm:en', 'PHONETIC'],
   ['FT.CREATE x SCHEMA s GEOSHAPE', 'GEOSHAPE'],
@@ -40,7 +42,7 @@ it.each([
 
 it.each([
   ['depth of the query', 'FT.SEARCH', [`${'('.repeat(257)}red${')'.repeat(257)}`]],
-  ['depth of the query', 'FT.SEARCH', ['-a '.repeat(300)]],
+  ['depth of the query', 'FT.SEARCH', [`${'-a | '.repeat(300)}a`]],
   ['length of the query', 'FT.SEARCH', ['a'.repeat(2 ** 20 + 1)]],
   ['depth of the expression', 'FT.AGGREGATE', ['*', 'FILTER', `${'!'.repeat(300)}1`]],
   ['tokens in the expression', 'FT.AGGREGATE', ['*', 'FILTER', `${'1+'.repeat(3000)}1`]],
@@ -139,6 +141,19 @@ it('follows the directives of the module', async () => {
   for (const n of [1, 2, 3]) await run(own.primary, `HSET k${n} t word${n} n ${n}`);
   expect(await run(own.primary, 'FT.SEARCH shop @n>2 NOCONTENT')).toEqual([1, 'k3']);
   expect(await keysOf(own.primary, 'word*')).toEqual(['k1', 'k2']);
+});
+
+it('does not start with a directive of the module that it lacks, and names it', async () => {
+  await expect(startServer({ ...OPTIONS, config: { 'search-workers': 4 } })).rejects.toThrow(
+    'search-workers is not supported',
+  );
+});
+
+it('limits the tags that HIGHLIGHT adds to one field', async () => {
+  const tag = 'x'.repeat(9 * 2 ** 20);
+  await expect(
+    server.primary.command('FT.SEARCH', 'shop', 'red', 'HIGHLIGHT', 'TAGS', tag, tag),
+  ).rejects.toThrow('tags in one field exceeds');
 });
 
 const QUERY_PARTS = String.raw`red the shoe* *oe* w'r?d' %rod% @t: @g: @n: @p: @v: @n> @t|g: ismissing(@g) $q $x 1 -2.5 inf km VECTOR_RANGE KNN @v AS => $weight: ( ) [ ] { } | - ~ * " ' \ ; é`;

@@ -16,3 +16,6 @@ export async function keysOf(node: TestNode, query = '*', index = 'shop'): Promi
   )) as string[];
   return keys.sort();
 }
+
+/** A FLOAT32 vector. */
+export const blob = (...values: number[]): Buffer => Buffer.from(Float32Array.from(values).buffer);
