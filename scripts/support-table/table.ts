@@ -27,6 +27,9 @@ const PARTIAL = new Set([
   'script|debug',
 ]);
 
+/** A subcommand belongs to the module of its container. */
+const moduleOf = (name: string): string | undefined => moduleWithCommand(name.split('|')[0]!);
+
 interface Row {
   readonly name: string;
   readonly group: string;
@@ -47,7 +50,7 @@ export function supportTable(compared: Compared): string {
     ...columns.map((column) => {
       if (!versions.has(column.version)) return '';
       if (isRefused) return 'refused';
-      if (moduleWithCommand(name) !== undefined) return 'option';
+      if (moduleOf(name) !== undefined) return 'option';
       if (PARTIAL.has(name)) return 'partly';
       return column.compared.has(name) ? 'same' : 'yes';
     }),
@@ -111,7 +114,7 @@ function allRows(): Row[] {
       if (command.module !== undefined && declaration.isSystemCommand) return;
       const row = rows.get(name) ?? {
         name,
-        group: moduleWithCommand(name) ?? declaration.group,
+        group: moduleOf(name) ?? declaration.group,
         isRefused: declaration.summary === REFUSED_SUMMARY,
         versions: new Set<RedisVersion>(),
       };
