@@ -8,6 +8,7 @@ import { fail } from '../errors.js';
 import type { Document, Occurrences } from '../indexing/document.js';
 import type { Field } from '../indexing/schema.js';
 import type { NumberEntry, SearchIndex } from '../indexing/search-index.js';
+import { hasOneMatch } from '../indexing/source.js';
 import type { Term, TermTable } from '../indexing/term-table.js';
 import { distancesOf, type Vector } from '../indexing/vectors.js';
 import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
@@ -18,11 +19,15 @@ import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.j
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.75;
+/** A prefix, suffix or fuzzy word with a character beyond U+FFFF, such as an emoji, finds no text. */
+const BEYOND_BASIC_PLANE = /[\xf0-\xf4]/;
 
 export interface MatchOptions {
   readonly isVerbatim: boolean;
   readonly slop: number;
   readonly inOrder: boolean;
+  /** False in FT.HYBRID. */
+  readonly scoresTags: boolean;
 }
 
 /** The TEXT fields that words have to be in; null for any. */
@@ -57,6 +62,8 @@ export class Compiler {
   readonly #index: SearchIndex;
   readonly #options: MatchOptions;
   readonly #config: SearchConfig;
+  /** True while the parts of an intersection with SLOP or INORDER are compiled. */
+  #needsOrder = false;
 
   constructor(index: SearchIndex, options: MatchOptions, config: SearchConfig) {
     this.#index = index;
@@ -77,12 +84,14 @@ export class Compiler {
         return EMPTY;
       case 'all':
         return among(documents, (document) => this.#bm25(1, 1, document));
-      case 'and':
-        return intersection(
-          all(node.children),
-          node.slop ?? this.#options.slop,
-          node.inOrder ?? this.#options.inOrder,
-        );
+      case 'and': {
+        const { slop = this.#options.slop, inOrder = this.#options.inOrder } = node;
+        const outside = this.#needsOrder;
+        this.#needsOrder ||= slop >= 0 || inOrder;
+        const children = all(node.children);
+        this.#needsOrder = outside;
+        return intersection(children, slop, inOrder);
+      }
       case 'phrase':
         return intersection(all(node.children), 0, true);
       case 'or':
@@ -95,7 +104,8 @@ export class Compiler {
         const child = this.compile(node.child, scope);
         const positions: Matcher['positions'] =
           child.positions &&
-          ((document) => (child.score(document) === NO_MATCH ? [] : child.positions!(document)));
+          ((document, isScoredOnly) =>
+            child.score(document) === NO_MATCH ? [] : child.positions!(document, isScoredOnly));
         return { ...among(documents, (document) => Math.max(0, child.score(document))), positions };
       }
       case 'in-fields': {
@@ -155,9 +165,20 @@ export class Compiler {
     };
   }
 
+  #checkOrder(scope: Scope): void {
+    const { isJson, fields } = this.#index.schema;
+    for (const { type, path, name } of isJson ? (scope ?? fields.values()) : [])
+      if (type === 'TEXT' && !hasOneMatch(path))
+        fail(
+          `SEARCH_ORDER_OPTION_BAD slop/inorder are not supported for field \`${name}\` since it has undefined ordering`,
+        );
+  }
+
   #words(pattern: Pattern, scope: Scope): Matcher {
+    if (this.#needsOrder) this.#checkOrder(scope);
     const text = lowerCase(pattern.text);
     if (pattern.kind !== 'word') {
+      if (BEYOND_BASIC_PLANE.test(text) && pattern.kind !== 'wildcard') return EMPTY;
       const words = this.#expand(this.#index.words, { ...pattern, text });
       // Redis keeps a stem as a word with a plus sign in front, which a pattern can match.
       const stems =
@@ -182,11 +203,14 @@ export class Compiler {
   #tags(field: Field, pattern: Pattern): Matcher {
     const table = this.#index.tagsOf(field);
     const text = field.flags.has('CASESENSITIVE') ? pattern.text : lowerCase(pattern.text);
+    // Redis refuses an empty parameter, but not an empty pair of quotes.
+    if (pattern.kind === 'word' && !pattern.isVerbatim && text === '' && !field.flags.has('INDEXEMPTY'))
+      refuseEmpty();
     const tags = pattern.kind === 'word' ? [text] : this.#expand(table, { ...pattern, text });
     const matchers = tags.map((tag) => {
       const term = table.get(tag);
       if (term === undefined) return EMPTY;
-      const idf = this.#idf(term);
+      const idf = this.#options.scoresTags ? this.#idf(term) : 0;
       return among(term.documents, (document) =>
         term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH,
       );
