@@ -26,8 +26,8 @@ export class Patches {
     if (!names.some((name) => isSpy(Reflect.get(owner, name)))) this.intercept(target, handler);
   }
 
-  replace(target: Target, descriptor: PropertyDescriptor): void {
-    const { owner, names } = locate(target);
+  replace(target: Target, descriptor: PropertyDescriptor, root?: object): void {
+    const { owner, names } = locate(target, root);
     for (const name of names) this.onUndo(addReplacement(owner, name, descriptor));
   }
 

@@ -27,10 +27,6 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): void {
 
   const { timeOrigin } = performance;
   patches.replace('performance.timeOrigin', { get: () => clockOf()?.originMs ?? timeOrigin });
-  wrap('performance.mark', (clock, [name, options], real) =>
-    real(name, { startTime: clock.readMonotonicMs(), ...Object(options) }),
-  );
-  wrap('performance.measure', (clock, args, real) => real(...withEnd(args, clock.readMonotonicMs())));
   wrap('process.uptime', (clock) => clock.readMonotonicMs() / 1000);
 
   // process.hrtime() counts from another origin than performance.now().
@@ -44,9 +40,20 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): void {
     const [seconds, ns] = [Math.floor(ms / 1000) - sinceSeconds, (ms % 1000) * 1e6 - sinceNs];
     return ns < 0 ? [seconds - 1, ns + 1e9] : [seconds, ns];
   });
+  patchTimeStamps(patches, clockOf);
+  patchDateHeader(patches, clockOf);
+}
+
+/** Replaces the functions that take the present from the engine, and not from Date.now() or performance.now(). */
+export function patchTimeStamps(patches: Patches, clockOf: Source<Clock>): void {
+  const wrap = (target: Target, substitute: Substitute<Clock>): void =>
+    patches.interceptUnlessSpied(target, substituting(clockOf, substitute));
+  wrap('performance.mark', (clock, [name, options], real) =>
+    real(name, { startTime: clock.readMonotonicMs(), ...Object(options) }),
+  );
+  wrap('performance.measure', (clock, args, real) => real(...withEnd(args, clock.readMonotonicMs())));
   patchIntl(patches, clockOf);
   patchTemporal(patches, clockOf);
-  patchDateHeader(patches, clockOf);
 }
 
 /** A spy from before the call answers inside too. One that only watches answers with the real time, which is replaced. */
@@ -115,7 +122,7 @@ function patchTemporal(patches: Patches, clockOf: Source<Clock>): void {
 }
 
 /** Caches and cookies count from the Date header of a response. */
-function patchDateHeader(patches: Patches, clockOf: Source<Clock>): void {
+export function patchDateHeader(patches: Patches, clockOf: Source<Clock>): void {
   patches.intercept('http.ServerResponse.prototype._storeHeader', (real, self, args) => {
     const store = (): unknown => real.apply(self, args);
     const clock = clockOf();
