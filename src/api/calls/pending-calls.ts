@@ -29,6 +29,11 @@ export class PendingCalls {
     this.#describeNodes = describeNodes;
   }
 
+  /** The calls that are running, without those that they have made in turn. */
+  get count(): number {
+    return [...this.#pending.keys()].filter((call) => !call.isStep).length;
+  }
+
   /** Refuses what the code of a cancelled call or of a failed test still asks for. @throws RedisTestClusterError CANCELLED */
   admit(): void {
     const caller = currentCaller();

@@ -41,6 +41,11 @@ export class NodeClocks {
     };
   }
 
+  /** In the order of the kits. An owner that lets the clocks flow hands them to these itself, in place of takeOver(). */
+  get waits(): Waits[] {
+    return this.#parts.map(({ waits }) => waits);
+  }
+
   get steadyMs(): number {
     return this.#first.kit.pump.clock.steadyMs();
   }

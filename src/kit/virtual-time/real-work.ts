@@ -73,18 +73,18 @@ export class RealWork {
   readonly #requests = new Set<number>();
   /** Those of native addons. */
   readonly #addons = new Set<number>();
-  readonly #enterCallback: () => void;
+  readonly #enterCallback: (() => void) | null;
   /** Enabled only while there are requests, because it runs after every callback of the process. */
   readonly #callbacks = createHook({
     trackPromises: false,
     // From Node.js 24 on, the callback of an addon has no async context.
-    before: (id: number) => this.#addons.has(id) && this.#enterCallback(),
-    after: (id: number) => this.#onCallback(id),
+    before: (id: number) => this.#addons.has(id) && this.#enterCallback?.(),
+    after: (id: number) => this.onCallback(id),
   } as object);
   #hasRun = false;
 
-  /** @param enterCallback puts the running callback inside. */
-  constructor(enterCallback: () => void) {
+  /** @param enterCallback puts the running callback inside. Null: the owner has an async hook, and calls onCallback() from it. */
+  constructor(enterCallback: (() => void) | null) {
     this.#enterCallback = enterCallback;
   }
 
@@ -99,7 +99,7 @@ export class RealWork {
       this.#addRequest(id, { what: 'a crypto operation', isSelfContained: true, isBusy });
     } else if (handle !== undefined) {
       this.#addHandle(id, handle, resource);
-    } else if (!OWN_TYPE.test(type) && type !== IDLE_ADDON_TYPE) {
+    } else if (isOfAddon(type)) {
       this.#addons.add(id);
       this.#addRequest(id, { what: `a native addon (${type})`, isSelfContained: false, isBusy: always });
     }
@@ -166,7 +166,7 @@ export class RealWork {
   }
 
   #addRequest(id: number, work: Tracked): void {
-    if (this.#requests.size === 0) this.#callbacks.enable();
+    if (this.#requests.size === 0 && this.#enterCallback !== null) this.#callbacks.enable();
     this.#requests.add(id);
     this.#tracked.set(id, work);
   }
@@ -184,7 +184,7 @@ export class RealWork {
     });
   }
 
-  #onCallback(id: number): void {
+  onCallback(id: number): void {
     if (this.#requests.has(id)) this.#end(id);
   }
 
@@ -198,6 +198,17 @@ export class RealWork {
     this.#addons.delete(key as number);
     if (this.#requests.delete(key as number) && this.#requests.size === 0) this.#callbacks.disable();
   }
+}
+
+/** Whether an async resource of this type can be work. Most are not, so a caller that sees all of them asks once for each type. */
+export function mayBeWork(type: string): boolean {
+  return (
+    REQUESTS.some(([pattern]) => pattern.test(type)) || CRYPTO_JOB.test(type) || type in HANDLES || isOfAddon(type)
+  );
+}
+
+export function isOfAddon(type: string): boolean {
+  return !OWN_TYPE.test(type) && type !== IDLE_ADDON_TYPE;
 }
 
 function always(): boolean {

@@ -23,6 +23,10 @@ export class Waits implements ClockOwner {
     this.#pump = pump;
   }
 
+  get count(): number {
+    return this.#waits.size;
+  }
+
   get msToNext(): number {
     let dueAtMs = Number.POSITIVE_INFINITY;
     for (const wait of this.#waits) dueAtMs = Math.min(dueAtMs, wait.dueAtMs);

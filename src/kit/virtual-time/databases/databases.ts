@@ -13,7 +13,7 @@ const WAY_OUT = "set outsidePeers: 'always-real-time'";
 
 export interface DatabaseUser {
   activity: number;
-  readonly clock: ApplicationClock;
+  readonly clock: Pick<ApplicationClock, 'dateMs'>;
   readonly isActive: boolean;
 }
 
@@ -38,6 +38,11 @@ export class Databases {
 
   constructor(application: DatabaseUser) {
     this.#application = application;
+  }
+
+  /** The name of the database that was used last, if any was. */
+  get lastUsed(): string | null {
+    return this.#lastUsed;
   }
 
   /** Call it before the socket connects. */
