@@ -59,6 +59,8 @@ export class RealTimePump {
   #liftMs = 0;
   /** The offset with which the clock began to follow the Date. */
   #dateOffsetMs = 0;
+  /** Skipped time that counts as real time. */
+  #creditMs = 0;
 
   constructor(clock: VirtualClock, mode: ClockMode) {
     this.clock = clock;
@@ -75,6 +77,20 @@ export class RealTimePump {
 
   get mode(): ClockMode {
     return this.#mode;
+  }
+
+  /** How far a flowing clock is ahead of real time. */
+  get leadMs(): number {
+    return this.#offsetMs;
+  }
+
+  /**
+   * Makes real time itself later for this clock, as it has become for the clients. A rewind does not undo that.
+   * @param leadMs the lead before the jumps that this accounts for.
+   */
+  creditRealTime(byMs: number, leadMs: number): void {
+    this.#creditMs += byMs;
+    this.#offsetMs = leadMs;
   }
 
   /** Switches the mode without changing the current time. */
@@ -223,7 +239,7 @@ export class RealTimePump {
 
   /** The real or faked time that the clock follows. */
   #sourceMs(): number {
-    if (this.#mode !== 'follow') return realNowMs();
+    if (this.#mode !== 'follow') return realNowMs() + this.#creditMs;
     const dateMs = Math.floor(currentNowMs());
     // A Date that started in 1970 keeps its lift while it runs on from there.
     if (dateMs >= LIFTED_UNTIL_MS) this.#liftMs = 0;

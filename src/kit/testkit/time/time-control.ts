@@ -32,6 +32,8 @@ export interface ClockOwner {
   sleep(durationMs: number, skipsIdle: boolean): Promise<void>;
   /** Resolves after the next timer of the nodes or the clients, or after `limitMs`. */
   nextInstant(limitMs: number): Promise<void>;
+  /** Throws if the clock cannot stand still. */
+  assertCanPause?(): void;
 }
 
 /** While a pump has an owner, every TimeControl waits for it instead of moving the clock. */

@@ -102,6 +102,7 @@ export class Time {
   }
 
   pause(): void {
+    clockOwners.get(this.#kit.pump)?.assertCanPause?.();
     this.#firstMode ??= this.#lentMode ?? this.#kit.pump.mode;
     this.#skipping?.stop();
     this.#setMode('manual');
