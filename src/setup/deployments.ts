@@ -93,12 +93,13 @@ export class Deployments implements Nodes {
     return this.handles.flatMap(({ parts }) => parts.rules);
   }
 
-  routeOf(address: Address): ReturnType<Nodes['routeOf']> {
+  /** @param variables those of the client, whose login the node accepts from now on. */
+  routeOf(address: Address, variables: Variables = process.env): ReturnType<Nodes['routeOf']> {
     const found = this.#find(address);
     if (found === undefined) return undefined;
     const { route, place } = found;
     if (place !== undefined) this.onRedirect?.(address, place);
-    if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, process.env);
+    if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, variables);
     return {
       route,
       why: place === undefined ? 'the nodes announce it, or have had it' : reasonFor(place, address.port),
