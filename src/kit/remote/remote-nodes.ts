@@ -2,6 +2,7 @@
 
 import * as v from 'valibot';
 import { ADDRESS_VARIABLE } from '../../api/address.js';
+import { launchers } from '../../api/launcher.js';
 import { BY_RESET } from '../../api/calls/cancelled-error.js';
 import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { TopologyKind } from '../../api/capabilities.js';
@@ -42,7 +43,7 @@ export async function connectNodes(
 ): Promise<RemoteNodes> {
   assertSocketsCanWork(call);
   checkFields(call, connectOptions(), options);
-  const address = given === undefined ? variable(ADDRESS_VARIABLE) : given;
+  const address = given === undefined ? variable(ADDRESS_VARIABLE) || launchers[0]?.addressOf(topology) : given;
   if (address === undefined || address === '')
     throw new RedisTestClusterError(
       'NOT_STARTED',

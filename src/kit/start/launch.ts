@@ -1,6 +1,7 @@
 /** The steps that every start shares: choose a backend, let a topology form on it, record the baseline, start the clock. */
 
 import type { TopologyKind } from '../../api/capabilities.js';
+import { launchers } from '../../api/launcher.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { noteCodeUse, saveCodeCache, saveCodeCacheOnExit } from '../../loading/code-cache.js';
@@ -45,6 +46,7 @@ export async function launch<Handle extends Deployment>(
   options: ResolvedClusterOptions,
   how: Launch<Handle>,
 ): Promise<Handle> {
+  if (how.hasSockets) launchers[0]?.noteOwnNodes();
   for (let attempt = 1; ; attempt++) {
     try {
       return await launchOnce(options, how);
