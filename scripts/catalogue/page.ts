@@ -8,6 +8,10 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
     'Under the setup entry',
     'These are replaced from the load of the [setup entry](setup.md) until the process ends, and in every Node.js process and thread below a test.',
   ],
+  run: [
+    'Under redis-test-cluster run',
+    'These are replaced in every Node.js process and thread of [`run`](run.md), besides those of the setup entry. With `--real-time`, only `vm.createContext` is.',
+  ],
   connections: [
     'After the first virtual time',
     'These are replaced from the first [virtual time](time.md) of a deployment until that deployment stops, so that its clients can reconnect.',

@@ -4,11 +4,12 @@ import { createRequire } from 'node:module';
 /**
  * When a group is in place.
  * - `guard`: from the load of the setup entry until the process ends, and in the Node.js processes and threads that it starts.
+ * - `run`: for the whole life of each Node.js process and thread under `redis-test-cluster run`, which also has the guard.
  * - `connections`: from a deployment's first virtual time until it stops.
  * - `virtual time`: while code runs in virtual time.
  * - `cancellation`: from the first cancelled call until the process ends.
  */
-export type Period = 'guard' | 'connections' | 'virtual time' | 'cancellation';
+export type Period = 'guard' | 'run' | 'connections' | 'virtual time' | 'cancellation';
 
 export interface Group {
   readonly purpose: string;
@@ -167,6 +168,59 @@ export const CATALOGUE = [
     targets: ['net.Server.prototype.emit', 'net.Socket.prototype.destroy'],
   },
   {
+    purpose: 'Clocks show real time plus the time that the launcher has skipped.',
+    periods: ['run'],
+    targets: [
+      'Date',
+      'Date.now',
+      'Date.prototype.constructor',
+      'Intl.DateTimeFormat.prototype.format',
+      'Intl.DateTimeFormat.prototype.formatToParts',
+      'performance.now',
+      'performance.timeOrigin',
+      'performance.mark',
+      'performance.measure',
+      'process.uptime',
+      'process.hrtime',
+    ],
+  },
+  {
+    purpose: 'Temporal and the Date header of a response show the same.',
+    periods: ['run'],
+    targets: [
+      'Temporal.Now.instant',
+      'Temporal.Now.zonedDateTimeISO',
+      'Temporal.Now.plainDateTimeISO',
+      'Temporal.Now.plainDateISO',
+      'Temporal.Now.plainTimeISO',
+      'http.ServerResponse.prototype._storeHeader',
+      'net.Server.prototype.emit',
+      'ServerHttp2Stream.respond',
+    ],
+    only: 'from Node.js 26 on, and after the first server has begun to listen',
+  },
+  {
+    purpose: 'A jump makes the timers older, and a new sandbox gets the clock.',
+    periods: ['run'],
+    targets: ['TimersList.msecs', 'vm.createContext'],
+  },
+  {
+    purpose:
+      'The clock waits for work that no callback shows, and a blocked thread still answers the launcher.',
+    periods: ['run'],
+    targets: [
+      'WebAssembly.compile',
+      'WebAssembly.compileStreaming',
+      'WebAssembly.instantiate',
+      'WebAssembly.instantiateStreaming',
+      'SubtleCrypto.*',
+      'Atomics.wait',
+      'Atomics.waitAsync',
+      'process.dlopen',
+      'tls.TLSSocket.prototype._init',
+    ],
+  },
+  {
     purpose: 'The error of a cancelled call is no unhandled rejection.',
     periods: ['cancellation'],
     targets: ['process.emit'],
@@ -191,13 +245,13 @@ export const builtin = ((id: string) =>
 
 /**
  * The object that has a target, and the names of the properties that are meant. There are none if this runtime lacks the object.
- * @param root stands for the first name of the path. Default: that of the globals in which this code runs.
+ * @param root stands for the first name of the path, or for the globals if it has only one. Default: the globals in which this code runs.
  */
 export function locate(target: Target, root?: object): { readonly owner: object; readonly names: string[] } {
   const path = target.split('.');
   const name = path.pop() as string;
   const [first, ...rest] = path;
-  const start = first === undefined ? globalThis : (root ?? rootOf(first));
+  const start = root ?? (first === undefined ? globalThis : rootOf(first));
   const owner = rest.reduce<unknown>((parent, key) => Reflect.get(Object(parent), key), start);
   if (owner === undefined || owner === null) return { owner: {}, names: [] };
   const names =

@@ -7,14 +7,18 @@ export interface WorkHolder {
   hold(promise: unknown, what: string, isSelfContained?: boolean): Promise<unknown>;
 }
 
-export function patchHiddenWork(patches: Patches, source: Source<WorkHolder>): void {
-  // V8 compiles on its own threads. In Jest, fetch() compiles its parser in the realm of Node.js, not in that of the test.
+/** V8 compiles on its own threads. @param realm the globals of the thread or of a sandbox. */
+export function patchCompilation(patches: Patches, source: Source<WorkHolder>, realm: object): void {
   const compiling = substituting(source, (work, args, real) =>
     work.hold(real(...args), 'the compilation of WebAssembly'),
   );
   for (const name of ['compile', 'instantiate', 'compileStreaming', 'instantiateStreaming'] as const)
-    for (const realm of new Set([globalThis, threadGlobals]))
-      patches.intercept(`WebAssembly.${name}`, compiling, Reflect.get(realm, 'WebAssembly') ?? {});
+    patches.intercept(`WebAssembly.${name}`, compiling, Reflect.get(realm, 'WebAssembly') ?? {});
+}
+
+export function patchHiddenWork(patches: Patches, source: Source<WorkHolder>): void {
+  // In Jest, fetch() compiles its parser in the realm of Node.js, not in that of the test.
+  for (const realm of new Set([globalThis, threadGlobals])) patchCompilation(patches, source, realm);
 
   // From Node.js 24 on, the jobs of Web Crypto look like synchronous ones.
   patches.intercept(

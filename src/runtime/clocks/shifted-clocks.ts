@@ -1,0 +1,79 @@
+/**
+ * Makes every clock of a thread show real time plus an offset. They are replaced and not wrapped, so that virtual time, fake timers
+ * and the nodes of this thread all take them for the real ones.
+ */
+import { Patches } from '../patches.js';
+import type { Clock } from './clock.js';
+import { patchDateHeader, patchTimeStamps } from './clocks.js';
+
+/** Whole milliseconds, which only grow. */
+export interface Offset {
+  readonly ms: number;
+}
+
+const NS_PER_S = 1_000_000_000n;
+
+export function shiftClocks(patches: Patches, offset: Offset): void {
+  // To this thread, the time that was skipped before its start has not passed.
+  const bornMs = offset.ms;
+  const realNow = performance.now.bind(performance);
+  const { uptime: realUptime, hrtime: realHrtime } = process;
+  const { bigint: realNs } = realHrtime;
+  const originMs = performance.timeOrigin + bornMs;
+
+  const now = (): number => realNow() + offset.ms - bornMs;
+  const uptime = (): number => realUptime() + (offset.ms - bornMs) / 1000;
+  const bigint = (): bigint => realNs() + BigInt(offset.ms) * 1_000_000n;
+  const hrtime = (since?: [number, number]): [number, number] => {
+    const [seconds, ns] = realHrtime(since);
+    const total = BigInt(seconds) * NS_PER_S + BigInt(ns) + BigInt(offset.ms) * 1_000_000n;
+    return [Number(total / NS_PER_S), Number(total % NS_PER_S)];
+  };
+  patches.replace('performance.now', { value: now, writable: true });
+  patches.replace('performance.timeOrigin', { get: () => originMs });
+  patches.replace('process.uptime', { value: uptime, writable: true });
+  patches.replace('process.hrtime', { value: Object.assign(hrtime, { bigint }), writable: true });
+  const readDateMs = shiftDate(globalThis, offset);
+
+  const clock: Clock = {
+    isFixed: false,
+    originMs,
+    get dateMs() {
+      return readDateMs();
+    },
+    readDateMs,
+    readMonotonicMs: now,
+  };
+  patchTimeStamps(patches, () => clock);
+  // Loading node:http would slow down the start of every process.
+  let hasServer = false;
+  patches.intercept('net.Server.prototype.listen', (real, self, args) => {
+    if (!hasServer) patchDateHeader(patches, () => clock);
+    hasServer = true;
+    return real.apply(self, args);
+  });
+}
+
+/** @param realm the globals of the thread or of a sandbox, which nothing here keeps in memory. @returns the new Date.now(). */
+export function shiftDate(realm: typeof globalThis, offset: Offset): () => number {
+  const RealDate = realm.Date;
+  const { now: realNow } = RealDate;
+  const now = (): number => realNow() + offset.ms;
+  // Not a proxy: fake timers and spies read and copy its own properties.
+  function ShiftedDate(...args: unknown[]): unknown {
+    if (new.target === undefined) return new RealDate(now()).toString();
+    return Reflect.construct(
+      RealDate,
+      args.length === 0 ? [now()] : args,
+      new.target === ShiftedDate ? RealDate : new.target,
+    );
+  }
+  Object.defineProperties(ShiftedDate, Object.getOwnPropertyDescriptors(RealDate));
+  Object.setPrototypeOf(ShiftedDate, Object.getPrototypeOf(RealDate));
+  // These stay for the life of the realm, so nothing has to remember how to undo them.
+  const patches = new Patches();
+  patches.replace('Date.now', { value: now, writable: true }, ShiftedDate);
+  patches.replace('Date.prototype.constructor', { value: ShiftedDate, writable: true }, RealDate);
+  patches.replace('Date', { value: ShiftedDate, writable: true }, realm);
+  return now;
+}
