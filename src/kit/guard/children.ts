@@ -8,21 +8,25 @@ import { keyOf } from './address-book.js';
 import type { Boundary } from './boundary.js';
 import { commandOf, runsOnlyNode } from './commands.js';
 import { type Variables, withAddressesReplaced } from './environment.js';
-import { INHERITED, replacementOf } from './inheritance.js';
+import { INHERITED, type LinkSource, replacementOf } from './inheritance.js';
 import { serversStartedBy } from './own-servers.js';
 import { hasPermissionModel, PRELOAD, withPreload, withPreloadInScript } from './preload.js';
 import { withUrlsReplaced } from './urls.js';
 import { warnOnce } from './warnings.js';
 
 /** What lib/child_process.js makes of the arguments of every function that starts a process, 20 to 26. */
-interface SpawnOptions {
+export interface SpawnOptions {
   readonly file: string;
   readonly args: string[];
   readonly envPairs: string[];
   readonly cwd?: string;
 }
 
-export function patchChildren(patches: Patches, boundaryOf: () => Boundary | undefined): void {
+export function patchChildren(
+  patches: Patches,
+  boundaryOf: () => Boundary | undefined,
+  linkOf: LinkSource,
+): void {
   const start = (given: unknown, isSynchronous: boolean, spawn: (options: unknown) => boolean): void => {
     const boundary = boundaryOf();
     const options = Object(given) as SpawnOptions;
@@ -35,7 +39,7 @@ export function patchChildren(patches: Patches, boundaryOf: () => Boundary | und
     const before = servers.map((key) => own[key]);
     // Already now, so that the server's own environment keeps its address.
     for (const key of servers) own[key] = 'server';
-    if (spawn(guarded(options, boundary, isSynchronous))) return;
+    if (spawn(guarded(options, boundary, isSynchronous, linkOf))) return;
     for (const [index, key] of servers.entries())
       if (before[index] === undefined) delete own[key];
       else own[key] = before[index];
@@ -61,8 +65,17 @@ export function patchChildren(patches: Patches, boundaryOf: () => Boundary | und
   });
 }
 
-function guarded(options: SpawnOptions, boundary: Boundary, isSynchronous: boolean): SpawnOptions {
-  const given: Variables = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
+export function variablesOf({ envPairs }: SpawnOptions): Variables {
+  return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
+}
+
+function guarded(
+  options: SpawnOptions,
+  boundary: Boundary,
+  isSynchronous: boolean,
+  linkOf: LinkSource,
+): SpawnOptions {
+  const given = variablesOf(options);
   const command = commandOf(options.file, options.args, options.cwd ?? '');
   const inheritance = boundary.handOver(given, isSynchronous);
   const { NODE_OPTIONS: nodeOptions } = given;
@@ -74,14 +87,16 @@ function guarded(options: SpawnOptions, boundary: Boundary, isSynchronous: boole
     );
   const replace = replacementOf(boundary.book, inheritance);
   const isKept = isGuarded && runsOnlyNode(command, given);
-  const variables = isKept ? given : withAddressesReplaced(given, replace);
+  const link = linkOf(boundary, given);
+  const launcher = link && isKept ? { ...link, variables: {} } : link;
+  const variables = isKept ? given : { ...withAddressesReplaced(given, replace), ...launcher?.variables };
   const args = options.args.map((arg, index) => {
     const text = isKept || typeof arg !== 'string' ? arg : withUrlsReplaced(arg, replace);
     return isGuarded && index === command.scriptAt ? withPreloadInScript(text) : text;
   });
   // Another program may start Node.js in turn.
   if (isGuarded) {
-    variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null });
+    variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
     variables['NODE_OPTIONS'] = withPreload(nodeOptions);
   }
   return { ...options, args, envPairs: Object.entries(variables).map(([name, value]) => `${name}=${value}`) };

@@ -11,11 +11,17 @@ import { joinRouter } from '../routing/router.js';
 import { Boundary } from './boundary.js';
 import { patchChildren } from './children.js';
 import { withAddressesReplaced } from './environment.js';
-import { INHERITED, type Inheritance, replacementOf } from './inheritance.js';
+import {
+  INHERITED,
+  type Inheritance,
+  type LauncherLink,
+  type LinkSource,
+  replacementOf,
+} from './inheritance.js';
 import { noteListeners } from './own-servers.js';
 import { PRELOAD, withPreload } from './preload.js';
 import { warnOfOpenSockets } from './too-late.js';
-import { UnlistedConnections } from './unlisted.js';
+import { type RefusalSource, UnlistedConnections } from './unlisted.js';
 import { patchWorkers } from './workers.js';
 
 interface Guard {
@@ -23,7 +29,24 @@ interface Guard {
   readonly patches: Patches;
 }
 
-const state = perThread('guard', () => ({ guard: null as Guard | null }));
+/** A thread's part in the process tree of a launcher. */
+export interface Membership {
+  /** It applies wherever no test file has a boundary of its own. */
+  readonly boundary: Boundary;
+  readonly linkOf: LinkSource;
+  readonly refusalOf: RefusalSource;
+}
+
+const state = perThread('guard', () => ({
+  guard: null as Guard | null,
+  membership: null as Membership | null,
+}));
+
+/** From now on, no connection of this thread reaches a Redis server that the launcher does not know of. @returns the guard's patches. */
+export function guardThread(membership: Membership): Patches {
+  state.membership = membership;
+  return installed().patches;
+}
 
 /**
  * Call it before any `await`. From now on, connections to the addresses of Redis wait for the nodes of this file.
@@ -41,33 +64,42 @@ export function guardFile(globals: typeof globalThis): Boundary {
 
 /**
  * In a Node.js child of a test, or in its worker thread: leads the addresses of Redis to the nodes of the parent.
+ * @param join joins the launcher, if there is one. A process that only a launcher has started is no child of a test.
  * @returns false if no test has started this process or thread, and 'missed' if one has, but could not pass the redirects on.
  */
-export function followParent(): boolean | 'missed' {
+export function followParent(join?: (link: LauncherLink) => void): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
+  if (state.membership !== null) return false;
   const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
   if (!text) return text === '' && !isMainThread ? 'missed' : false;
   const inheritance = JSON.parse(text) as Inheritance;
   hideTraces(inheritance);
+  if (inheritance.launcher !== undefined) join?.(inheritance.launcher);
   const { files, patches } = installed();
-  const boundary = new Boundary(process, inheritance);
-  files.add(globalThis, boundary);
+  const shared =
+    inheritance.launcher?.usesItsNodes === true
+      ? (state.membership as Membership | null)?.boundary
+      : undefined;
+  const boundary = shared ?? new Boundary(process, inheritance);
+  if (shared === undefined) files.add(globalThis, boundary);
   warnOfOpenSockets(boundary.book);
   patches.intercept('process.dlopen', (real, self, args) => {
     // valkey-glide connects in native code. An application reads its variables after it has imported the client.
-    if (/valkey-glide/.test(String(args[1])) && files.latest === boundary) {
+    if (/valkey-glide/.test(String(args[1])) && (files.latest ?? shared) === boundary) {
       const replace = replacementOf(boundary.book, boundary.handOver(process.env, false));
       Object.assign(process.env, withAddressesReplaced(process.env, replace));
     }
     return real.apply(self, args);
   });
-  return true;
+  return shared === undefined;
 }
 
 /** The child's own code sees the environment and the flags that it was given. Its children get the guard from the guard. */
-function hideTraces({ nodeOptions = null }: Inheritance): void {
+function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   const { env, execArgv } = process;
   if (isMainThread) delete env[INHERITED];
+  for (const [name, value] of Object.entries(launcher?.variables ?? {}))
+    if (env[name] === value) delete env[name];
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
   // A shell in between may have changed it. A thread may lack the flags of the process.
   const present = env['NODE_OPTIONS'];
@@ -86,12 +118,15 @@ function installed(): Guard {
   const files = new TestFiles<Boundary>(patches);
   state.guard = { files, patches };
   patches.apply(() => {
-    const unlisted = new UnlistedConnections(patches);
+    const boundaryOf = (args: readonly unknown[]): Boundary | undefined =>
+      files.ofCaller(args) ?? state.membership?.boundary;
+    const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
+    const unlisted = new UnlistedConnections(patches, (address) => state.membership?.refusalOf(address));
     joinRouter({
       isLast: true,
-      rulesFor: (args) => files.ofCaller(args)?.rules ?? [],
+      rulesFor: (args) => boundaryOf(args)?.rules ?? [],
       onRealConnection(socket, options, isRouted) {
-        const boundary = files.ofCaller([options]);
+        const boundary = boundaryOf([options]);
         const address = addressIn(options);
         if (isRouted) boundary?.noteConnecting(socket);
         else if (boundary?.book.isMeantAsReal(address) === false) unlisted.watch(socket, address);
@@ -99,8 +134,8 @@ function installed(): Guard {
       onTlsAround: (socket, secure) => unlisted.watchInstead(socket, secure),
     });
     noteListeners(patches, () => files.latest?.book);
-    patchChildren(patches, () => files.ofCaller([]));
-    patchWorkers(patches, () => files.ofCaller([]));
+    patchChildren(patches, () => boundaryOf([]), linkOf);
+    patchWorkers(patches, () => boundaryOf([]), linkOf);
   });
   return state.guard;
 }

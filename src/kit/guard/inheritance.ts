@@ -2,6 +2,7 @@
 import type { Address } from '../routing/hosts.js';
 import type { TlsShortcut } from '../routing/rule.js';
 import { type AddressBook, type AddressBookData, keyOf, nodeAt, reasonFor } from './address-book.js';
+import type { Variables } from './environment.js';
 import type { Nodes, NodesData } from './nodes.js';
 import type { Replacement } from './urls.js';
 import { warnOnce } from './warnings.js';
@@ -22,7 +23,23 @@ export interface Inheritance {
   readonly isBlocked: boolean;
   /** The NODE_OPTIONS that the child was given, without our preload; null if it had none. */
   readonly nodeOptions?: string | null;
+  /** Set under `redis-test-cluster run`. */
+  readonly launcher?: LauncherLink | undefined;
 }
+
+/** How a child finds the launcher of its process tree. */
+export interface LauncherLink {
+  readonly folder: string;
+  /** Names this start of a child, so that the launcher can tell when it has joined. */
+  readonly token: string;
+  /** False in the child of a test file that has nodes of its own. */
+  readonly usesItsNodes: boolean;
+  /** Variables that a program other than Node.js gets, because it has no redirects. Node.js descendants do not see them. */
+  readonly variables: Variables;
+}
+
+/** @param boundary that of the parent. @param environment that of the child. */
+export type LinkSource = (boundary: object, environment: Variables) => LauncherLink | undefined;
 
 export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: boolean): Nodes {
   const names = new Set(Object.keys(data.announced).map((key) => key.slice(0, key.lastIndexOf(':'))));

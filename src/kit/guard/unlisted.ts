@@ -8,17 +8,26 @@ import { type Address, textOf, UNIX } from '../routing/hosts.js';
 import { beginsCommand, isCalledByRedisClient } from './clients.js';
 import { warnOnce } from './warnings.js';
 
+/** @returns the error for a connection that begins to speak RESP, if it is to be refused. Otherwise there is a warning. */
+export type RefusalSource = (address: Address) => Error | undefined;
+
 export class UnlistedConnections {
   /** Until their first write. */
   readonly #silent = new WeakMap<Socket, Address>();
 
-  constructor(patches: Patches) {
+  readonly #refusalOf: RefusalSource;
+
+  constructor(patches: Patches, refusalOf: RefusalSource) {
+    this.#refusalOf = refusalOf;
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       const socket = self as Socket;
       const address = this.#silent.get(socket);
       // Node.js repeats the call when the socket has connected.
-      if (address !== undefined && !socket.connecting) this.#onFirstWrite(socket, address, args);
-      return real.apply(self, args);
+      const refusal =
+        address === undefined || socket.connecting ? undefined : this.#onFirstWrite(socket, address, args);
+      if (refusal === undefined) return real.apply(self, args);
+      socket.destroy(refusal);
+      return (args.at(-1) as (error: Error) => void)(refusal);
     });
   }
 
@@ -43,18 +52,21 @@ export class UnlistedConnections {
     if (address !== undefined) this.#silent.set(secure, address);
   }
 
-  #onFirstWrite(socket: Socket, address: Address, args: unknown[]): void {
+  #onFirstWrite(socket: Socket, address: Address, args: unknown[]): Error | undefined {
     const first = bytesOfWrite(args).find(({ length }) => length > 0);
-    if (first === undefined) return;
+    if (first === undefined) return undefined;
     this.#silent.delete(socket);
-    if (beginsCommand(first) && !nodeSockets.has(socket))
+    if (!beginsCommand(first) || nodeSockets.has(socket)) return undefined;
+    const refusal = this.#refusalOf(address);
+    if (refusal === undefined)
       warnOnce(
         `A Redis client has reached a real server at ${textOf(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough.`,
       );
+    return refusal;
   }
 }
 
-function howToList(address: Address): string {
+export function howToList(address: Address): string {
   if (address.host.startsWith(UNIX))
     return 'To redirect a Unix socket, put its path into a variable such as REDIS_SOCKET.';
   return `To redirect it, add "redisTestCluster": { "addresses": [${JSON.stringify(textOf(address))}] } to package.json.`;

@@ -2,10 +2,14 @@
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import type { Patches } from '../../runtime/patches.js';
 import type { Boundary } from './boundary.js';
-import { INHERITED } from './inheritance.js';
+import { INHERITED, type LinkSource } from './inheritance.js';
 import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
 
-export function patchWorkers(patches: Patches, boundaryOf: () => Boundary | undefined): void {
+export function patchWorkers(
+  patches: Patches,
+  boundaryOf: () => Boundary | undefined,
+  linkOf: LinkSource,
+): void {
   const construct = (target: typeof threads.Worker, args: unknown[], newTarget: object): object => {
     const boundary = boundaryOf();
     const options: WorkerOptions = Object(args[1]);
@@ -18,7 +22,12 @@ export function patchWorkers(patches: Patches, boundaryOf: () => Boundary | unde
       );
     if (boundary === undefined || hasPermissionModel(process.execArgv)) return start({});
     const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
-    const inheritance = { ...boundary.handOver(given, false), nodeOptions: given['NODE_OPTIONS'] ?? null };
+    const link = linkOf(boundary, given);
+    const inheritance = {
+      ...boundary.handOver(given, false),
+      nodeOptions: given['NODE_OPTIONS'] ?? null,
+      launcher: link && { ...link, variables: {} },
+    };
     threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
     try {
       if (PRELOAD === null) return start({});

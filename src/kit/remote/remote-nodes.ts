@@ -2,11 +2,11 @@
 
 import * as v from 'valibot';
 import { ADDRESS_VARIABLE } from '../../api/address.js';
-import { launchers } from '../../api/launcher.js';
 import { BY_RESET } from '../../api/calls/cancelled-error.js';
 import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { TopologyKind } from '../../api/capabilities.js';
 import { checkFields } from '../../api/check-value.js';
+import { launchers } from '../../api/launcher.js';
 import { shortName } from '../../api/method.js';
 import { NodeDirectory } from '../../api/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../../api/protocol.js';
@@ -43,7 +43,8 @@ export async function connectNodes(
 ): Promise<RemoteNodes> {
   assertSocketsCanWork(call);
   checkFields(call, connectOptions(), options);
-  const address = given === undefined ? variable(ADDRESS_VARIABLE) || launchers[0]?.addressOf(topology) : given;
+  const address =
+    given === undefined ? variable(ADDRESS_VARIABLE) || launchers[0]?.addressOf(topology) : given;
   if (address === undefined || address === '')
     throw new RedisTestClusterError(
       'NOT_STARTED',

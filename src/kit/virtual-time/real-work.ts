@@ -203,7 +203,10 @@ export class RealWork {
 /** Whether an async resource of this type can be work. Most are not, so a caller that sees all of them asks once for each type. */
 export function mayBeWork(type: string): boolean {
   return (
-    REQUESTS.some(([pattern]) => pattern.test(type)) || CRYPTO_JOB.test(type) || type in HANDLES || isOfAddon(type)
+    REQUESTS.some(([pattern]) => pattern.test(type)) ||
+    CRYPTO_JOB.test(type) ||
+    type in HANDLES ||
+    isOfAddon(type)
   );
 }
 
