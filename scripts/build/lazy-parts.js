@@ -64,7 +64,9 @@ export const LAZY_PARTS = {
  */
 export const PER_THREAD = [
   ...within('runtime', 'registry errors'),
-  ...within('kit', 'routing/router guard/guard'),
+  ...within('kit', 'routing/router guard/guard tree/member'),
+  // A program of its own, which has to start quickly.
+  'cli/run/watchdog',
   'server/io/free-port',
 ];
 

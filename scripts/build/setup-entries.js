@@ -35,7 +35,7 @@ module.exports = () => {
   'setup-jest.d.cts': `declare const setUp: () => Promise<void>;
 export = setUp;
 `,
-  // NODE_OPTIONS names it for the child processes of a test.
-  'setup-child.cjs': `require('./thread/guard.cjs').followParent();
+  // NODE_OPTIONS names it for the child processes of a test, and of `redis-test-cluster run`.
+  'setup-child.cjs': `require('./thread/guard.cjs').followParent((link) => require('./thread/member.cjs').joinLauncher(link));
 `,
 };

@@ -1,6 +1,6 @@
 /** Runs the command of `--exec` with the cluster in its environment. */
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
@@ -67,6 +67,11 @@ export async function exec(
   endings: Endings,
 ): Promise<number> {
   const child = spawn(command, { shell: true, stdio: 'inherit', env: { ...process.env, ...environment } });
+  return await exitCodeOf(child, endings);
+}
+
+/** Passes signals on to the child and its descendants until it exits. @returns the exit code, as a shell reports it. */
+export async function exitCodeOf(child: ChildProcess, endings: Endings): Promise<number> {
   endings.onEnding(({ reason }) => {
     // A terminal sends Ctrl-C to the command itself.
     if (reason === 'SIGINT' && [0, 1, 2].some(isatty)) return;

@@ -13,6 +13,10 @@ async function main([verb, ...args]: readonly string[]): Promise<number> {
     const { exploreCommand } = await import('./explore.js');
     return await exploreCommand(args);
   }
+  if (verb === 'run') {
+    const { runCommand } = await import('./run/run.js');
+    return await runCommand(args);
+  }
   if (verb === undefined) return await help(2);
   if (verb === '--version' && args.length === 0) {
     const { packageVersion } = await import('../loading/package-files.js');

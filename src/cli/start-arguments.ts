@@ -191,7 +191,7 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
   return value;
 }
 
-function acceptedOf(given: string): AcceptedHazard {
+export function acceptedOf(given: string): AcceptedHazard {
   const [kind, command] = given.split(':');
   return { kind, ...(command && { command }) } as AcceptedHazard;
 }

@@ -23,7 +23,7 @@ import { type Announced, variablesOf } from './variables.js';
 const IN_BACKGROUND = 'REDIS_TEST_CLUSTER_BACKGROUND';
 
 /** The exit code when the command of --exec succeeded but --hazards found something. */
-const HAZARDS_FOUND = 3;
+export const HAZARDS_FOUND = 3;
 
 interface Kind {
   start(options: ClusterOptions): Promise<Deployment>;
@@ -79,7 +79,7 @@ export async function start(args: readonly string[]): Promise<number> {
 }
 
 /** Real servers have nothing to load. */
-function warmUp(cluster: Deployment): void {
+export function warmUp(cluster: Deployment): void {
   const nodes = cluster.nodes
     .flatMap(({ instance }) => (instance instanceof NodeProcess && instance.isRunning ? instance.node : []))
     .filter(({ isReplica }) => !isReplica);
@@ -136,7 +136,10 @@ function announced({ cluster, given, control = '', caFile = '' }: Served): Annou
 }
 
 /** @returns whether there were any, other than advice. */
-function reportHazards(cluster: Deployment, given: StartArguments): boolean {
+export function reportHazards(
+  cluster: Deployment,
+  given: Pick<StartArguments, 'cluster' | 'isUnaccepted'>,
+): boolean {
   if (given.cluster.hazards !== true) return false;
   const hazards = cluster.parts.clients.hazards.sinceStart.filter(given.isUnaccepted);
   process.stderr.write(`${hazards.length > 0 ? hazardTable(hazards) : 'No cluster hazards to report.'}\n`);

@@ -78,7 +78,8 @@ function linuxEntry(pid: number): ProcessEntry | undefined {
   return { pid, parent, command: procFile(pid, 'cmdline').replaceAll('\0', ' ') };
 }
 
-function procFile(pid: number, name: string): string {
+/** '' if there is no such file, as on any system but Linux. */
+export function procFile(pid: number, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch {

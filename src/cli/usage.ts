@@ -31,6 +31,7 @@ export function usage(): string {
   redis-test-cluster <method> [arguments]        Control one that was started with --control: advance 15s,
                                                  kill 7001, failover 7000, command 7000 GET key, stop, ...
   redis-test-cluster methods                     List the methods. <method> --help describes one.
+  redis-test-cluster run -- <command>            Run any suite on built-in nodes, and skip its idle time. See run --help.
   redis-test-cluster explore --exec <command>    Run a test under every fault. See explore --help.
   redis-test-cluster server [redis.conf | -] [--directive value ...]
                                                  Run one node with the arguments of redis-server.

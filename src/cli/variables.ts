@@ -31,7 +31,8 @@ export interface Announced {
   /** REDIS_URL and the other variables that every server gets. */
   readonly standard: NodeJS.ProcessEnv;
   readonly own: readonly Variable[];
-  readonly placeholders: Placeholders;
+  /** Only `own` needs them. */
+  readonly placeholders?: Placeholders;
 }
 
 /** The first server has the standard names. Of several servers, each also has them with its number. `--env` overrides both. */
@@ -42,7 +43,10 @@ export function variablesOf(servers: readonly Announced[]): NodeJS.ProcessEnv {
   const own = servers.flatMap(({ own, placeholders }) =>
     own.map(({ name, template }) => [
       name,
-      template.replace(PLACEHOLDER, (_, placeholder: keyof Placeholders) => placeholders[placeholder]),
+      template.replace(
+        PLACEHOLDER,
+        (_, placeholder: keyof Placeholders) => placeholders?.[placeholder] ?? '',
+      ),
     ]),
   );
   return {

@@ -37,6 +37,7 @@ const kit = [
   'backends',
   'testkit',
   'virtual-time',
+  'tree',
   'topologies',
   'remote',
   'report',
@@ -66,7 +67,7 @@ const ALLOWED: Record<string, readonly string[]> = {
   session: [...library, 'index'],
   setup: [...library, 'index', 'session'],
   hooks: ['base', 'api', 'runners', 'index', 'session', 'setup'],
-  cli: [...library, 'redis-server'],
+  cli: [...library, 'redis-server', 'setup'],
   'web-ui': library,
 };
 

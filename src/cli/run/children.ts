@@ -1,0 +1,78 @@
+/** Decides whether every process and thread that has been started is accounted for. One that is no member runs in real time. */
+import type { Journal } from '../../kit/tree/journal.js';
+import type { Answer, Child } from '../../kit/tree/protocol.js';
+import { isRunning, procFile } from '../starters.js';
+import type { Hold } from './hold.js';
+import type { Member, MemberListener } from './members.js';
+
+/** While one of these sleeps and has children, it waits for them. */
+const WRAPPER = /^(sh|bash|dash|zsh|ash|ksh|make|env|time|nice|xargs|pnpm|dotenv|direnv)$/;
+/** While one of these sleeps, it waits for its input. */
+const FILTER = /^(cat|tee|grep|sed|awk|head)$/;
+
+export class Children implements MemberListener {
+  readonly #journal: Journal;
+  /** By token. `parent` is the id of a member. */
+  readonly #known = new Map<string, Child & { readonly parent: string }>();
+  /** The command itself, and the processes whose parent has ended. */
+  readonly #orphans = new Set<Child>();
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+    journal.onEntry((entry) => {
+      if (entry.kind === 'child')
+        this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent });
+    });
+  }
+
+  addCommand(child: Child): void {
+    this.#orphans.add(child);
+  }
+
+  onLeave({ id }: Member): void {
+    this.#journal.catchUp();
+    for (const [token, child] of this.#known) {
+      if (child.parent !== id) continue;
+      this.#known.delete(token);
+      if (child.pid !== null && isRunning(child.pid)) this.#orphans.add(child);
+    }
+  }
+
+  hold(members: readonly Member[]): Hold | null {
+    for (const { name, answer } of members)
+      for (const token of (answer as Answer).offspring) {
+        const hold = holdOf(
+          this.#known.get(token) ?? { token, pid: null, name: 'a child', waitsFor: 'none' },
+          members,
+        );
+        if (hold !== null) return { ...hold, who: name };
+      }
+    for (const child of this.#orphans) {
+      const hold = holdOf(child, members);
+      if (hold !== null && isRunning(child.pid as number)) return hold;
+      if (hold !== null) this.#orphans.delete(child);
+    }
+    return null;
+  }
+}
+
+function holdOf({ token, pid, name, waitsFor }: Child, members: readonly Member[]): Hold | null {
+  const isAwaited = (member: Member): boolean =>
+    member.token === token &&
+    (waitsFor === 'any' || member.pid === pid || (waitsFor === 'child' && member.parentPid === pid));
+  if (members.some(isAwaited)) return null;
+  if (waitsFor === 'any') return { kind: 'starting', what: name };
+  const working = pid === null ? name : workingIn(pid, members);
+  return working === null ? null : { kind: 'child', what: working || name };
+}
+
+/** Looks into a script or a pipeline. @returns the name of a process in it that may be working; '' if that is unknown, as without /proc. */
+function workingIn(pid: number, members: readonly Member[]): string | null {
+  if (members.some((member) => member.pid === pid)) return null;
+  const [, name = '', state] = /^\d+ \((.*)\) (\w)/s.exec(procFile(pid, 'stat')) ?? [];
+  if (state !== 'S') return name;
+  if (FILTER.test(name)) return null;
+  const children = WRAPPER.test(name) ? (procFile(pid, `task/${pid}/children`).match(/\d+/g) ?? []) : [];
+  if (children.length === 0) return name;
+  return children.map((child) => workingIn(Number(child), members)).find((found) => found !== null) ?? null;
+}

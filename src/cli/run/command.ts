@@ -1,0 +1,88 @@
+/** Starts the command with the redirects and the link to the launcher. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { dirname, join } from 'node:path';
+import { show } from '../../base/arguments.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import { patchChildren, type SpawnOptions } from '../../kit/guard/children.js';
+import { PRELOAD } from '../../kit/guard/preload.js';
+import { type Program, programOf } from '../../kit/tree/programs.js';
+import { missingVariables } from '../../kit/tree/protocol.js';
+import { Patches } from '../../runtime/patches.js';
+import type { RunArguments } from './arguments.js';
+import type { TreeNodes } from './tree-nodes.js';
+
+export const COMMAND_TOKEN = 'command';
+const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
+
+export interface StartedCommand {
+  readonly child: ChildProcess;
+  readonly program: Program;
+}
+
+/** @throws RedisTestClusterError START_FAILED */
+export async function startCommand(
+  [file, ...args]: RunArguments['command'],
+  { boundary, services }: TreeNodes,
+  folder: string,
+): Promise<StartedCommand> {
+  const patches = new Patches();
+  let program: Program | undefined;
+  patchChildren(
+    patches,
+    () => boundary,
+    (_, environment) => ({
+      folder,
+      token: COMMAND_TOKEN,
+      usesItsNodes: true,
+      variables: missingVariables(services, environment),
+    }),
+  );
+  patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, given) => {
+    program = programOf(given[0] as SpawnOptions);
+    return real.apply(self, given);
+  });
+  // `redis-test-cluster kill` and its like are Node.js programs, and need this one variable.
+  const options = {
+    stdio: 'inherit',
+    env: { ...process.env, [CONTROL]: services.variables[CONTROL] },
+  } as const;
+  try {
+    // npm and the tools of a package are batch files on Windows, which only cmd.exe can start.
+    const needsShell = process.platform === 'win32' && !/\.exe$|^node$/i.test(file);
+    const child = needsShell
+      ? spawn([file, ...args].map(quoted).join(' '), { ...options, shell: true })
+      : spawn(file, args, options);
+    patches.undo();
+    if (child.pid === undefined) await once(child, 'spawn');
+    return { child, program: program as Program };
+  } catch (cause) {
+    patches.undo();
+    const hint = /\s/.test(file)
+      ? 'Give the program and each argument as a word of its own, without quotes around all'
+      : 'Check its name and the PATH';
+    throw notStarted(`run: cannot start ${show(file)} (${Object(cause).code}). ${hint}.`, cause);
+  }
+}
+
+function notStarted(message: string, cause: unknown): RedisTestClusterError {
+  return new RedisTestClusterError('START_FAILED', message, { cause });
+}
+
+/** @param paths they are removed if the launcher is killed. @returns a function that dismisses it. */
+export function startWatchdog(pid: number, paths: readonly string[]): () => void {
+  const program = join(dirname(PRELOAD as string), 'thread', 'watchdog.cjs');
+  // In a process group of its own, it survives a signal to that of the launcher.
+  const watchdog = spawn(process.execPath, [program, String(pid), ...paths], {
+    detached: true,
+    windowsHide: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  // Without it, the members still end themselves.
+  watchdog.on('error', () => undefined);
+  return () => void watchdog.kill('SIGKILL');
+}
+
+function quoted(word: string): string {
+  return /^[\w./:\\=@,+-]+$/.test(word) ? word : `"${word.replaceAll('"', '""').replace(/\\+$/, '$&$&')}"`;
+}

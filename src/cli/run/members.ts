@@ -1,0 +1,106 @@
+/** The launcher's side of the lines to all processes and threads of the tree. */
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
+import { type Answer, type Hello, type Message, socketIn } from '../../kit/tree/protocol.js';
+
+const QUESTION = Buffer.from('?');
+
+export interface Member extends Hello {
+  /** Null until it has been asked once. */
+  answer: Answer | null;
+}
+
+interface Line {
+  readonly socket: Socket;
+  /** Null until its hello. */
+  member: Member | null;
+  isAsked: boolean;
+}
+
+export interface MemberListener {
+  onJoin?(member: Member): void;
+  /** `member.answer` is still the one before. */
+  onAnswer?(member: Member, answer: Answer): void;
+  onLeave?(member: Member): void;
+}
+
+export class Members {
+  /** Grows when one joins, leaves, blocks or goes on. */
+  changes = 0;
+  readonly listeners: MemberListener[] = [];
+  readonly #lines = new Set<Line>();
+  readonly #server = createServer((socket) => this.#accept(socket));
+  #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
+
+  get all(): Member[] {
+    return [...this.#lines].flatMap(({ member }) => member ?? []);
+  }
+
+  async listen(folder: string): Promise<void> {
+    await once(this.#server.listen(socketIn(folder)), 'listening');
+  }
+
+  /** Members that are still running end themselves when their line closes. */
+  close(): void {
+    this.#server.close();
+    for (const { socket } of this.#lines) socket.destroy();
+  }
+
+  /** Asks all that can answer, and waits for them. @returns the one that answered last. */
+  ask(): Promise<Member | null> {
+    for (const line of this.#lines)
+      if (!line.isAsked && line.member?.answer?.isBlocked !== true) {
+        line.isAsked = true;
+        line.socket.write(QUESTION);
+      }
+    return new Promise((end) => {
+      this.#round = { slowest: null, end };
+      this.#checkRound();
+    });
+  }
+
+  #checkRound(): void {
+    const round = this.#round;
+    if (round === null) return;
+    for (const { isAsked, member } of this.#lines) if (isAsked && member?.answer?.isBlocked !== true) return;
+    this.#round = null;
+    round.end(round.slowest);
+  }
+
+  #accept(socket: Socket): void {
+    const line: Line = { socket, member: null, isAsked: false };
+    let rest = '';
+    this.#lines.add(line);
+    this.changes++;
+    socket.setEncoding('utf8').on('error', () => undefined);
+    socket.on('data', (text: string) => {
+      const texts = (rest + text).split('\n');
+      rest = texts.pop() as string;
+      for (const one of texts) this.#onMessage(line, JSON.parse(one) as Message);
+    });
+    socket.once('close', () => {
+      const { member } = line;
+      this.#lines.delete(line);
+      this.changes++;
+      if (member !== null) for (const listener of this.listeners) listener.onLeave?.(member);
+      if (this.#round !== null && line.isAsked) this.#round.slowest = member;
+      this.#checkRound();
+    });
+  }
+
+  #onMessage(line: Line, message: Message): void {
+    if (message.kind === 'hello') line.member = { ...message, answer: null };
+    const member = line.member as Member;
+    if (message.kind !== 'answer' || message.isBlocked) this.changes++;
+    if (message.kind === 'hello') for (const listener of this.listeners) listener.onJoin?.(member);
+    else if (message.kind === 'unblocked')
+      member.answer &&= { ...member.answer, isBlocked: false, isActive: true };
+    else {
+      for (const listener of this.listeners) listener.onAnswer?.(member, message);
+      member.answer = message;
+      if (!message.isBlocked) line.isAsked = false;
+      if (this.#round !== null) this.#round.slowest = member;
+      this.#checkRound();
+    }
+  }
+}

@@ -1,0 +1,113 @@
+/** One run of a command as a process tree with common nodes and a common clock. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { Kit } from '../../kit/testkit/kit.js';
+import { Journal } from '../../kit/tree/journal.js';
+import { OffsetFile } from '../../kit/tree/offset-file.js';
+import { machineMs } from '../../kit/tree/protocol.js';
+import type { SetupOptions } from '../../setup/options.js';
+import type { Endings } from '../ends.js';
+import { exitCodeOf } from '../exec.js';
+import type { RunArguments } from './arguments.js';
+import { Children } from './children.js';
+import { COMMAND_TOKEN, startCommand, startWatchdog } from './command.js';
+import { Connections } from './connections.js';
+import { Driver } from './driver.js';
+import { Members } from './members.js';
+import { NodeTime } from './node-time.js';
+import type { Summary } from './summary.js';
+import { TreeNodes } from './tree-nodes.js';
+
+/** The path of a Unix socket has at most 103 bytes on macOS. */
+const LONGEST_TEMPORARY_FOLDER = 60;
+/** How often notices are looked for while no round does it. */
+const NOTICE_MS = 250;
+
+export class Tree {
+  readonly nodes: TreeNodes;
+  readonly #folder: string;
+  readonly #journal: Journal;
+  readonly #summary: Summary;
+  readonly #members = new Members();
+  readonly #cleanups: (() => void)[] = [];
+
+  constructor(options: SetupOptions, summary: Summary) {
+    const isTooLong = process.platform !== 'win32' && Buffer.byteLength(tmpdir()) > LONGEST_TEMPORARY_FOLDER;
+    this.#folder = mkdtempSync(join(isTooLong ? '/tmp' : tmpdir(), 'redis-test-cluster-run-'));
+    this.#journal = new Journal(this.#folder);
+    this.#summary = summary;
+    this.#journal.onEntry((entry) => summary.onEntry(entry));
+    this.#members.listeners.push(summary);
+    this.nodes = new TreeNodes(this.#journal, options);
+  }
+
+  /** @param maySkip false if the user has asked for real time. */
+  async start(maySkip: boolean): Promise<void> {
+    await this.nodes.start(maySkip, (cleanup) => this.#cleanups.push(cleanup));
+    await this.#members.listen(this.#folder);
+  }
+
+  /** Call it once, after start(). @returns the command's exit code, and the real time for which it ran. */
+  async run(command: RunArguments['command'], endings: Endings): Promise<{ code: number; realMs: number }> {
+    const { nodes } = this;
+    const journal = this.#journal;
+    const children = new Children(journal);
+    const driver = nodes.services.skips ? this.#createDriver(children) : null;
+    const startMs = machineMs();
+    const { child, program } = await startCommand(command, nodes, this.#folder);
+    const pid = child.pid as number;
+    const exited = exitCodeOf(child, endings);
+    const caFolders = Object.entries(nodes.services.variables).flatMap(([name, file]) =>
+      name.startsWith('REDIS_CA_FILE') && file !== undefined ? dirname(file) : [],
+    );
+    this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
+    children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
+    for (const name of program.uncovered) journal.append({ kind: 'uncovered', name });
+    const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
+    try {
+      // The driver ends first only by an error.
+      const code = await (driver === null ? exited : Promise.race([exited, driver.run().then(() => exited)]));
+      return { code, realMs: machineMs() - startMs };
+    } catch (error) {
+      child.kill();
+      throw error;
+    } finally {
+      driver?.stop();
+      clearInterval(timer);
+      journal.catchUp();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#members.close();
+    for (const cleanup of this.#cleanups.splice(0)) cleanup();
+    try {
+      await Promise.all(this.nodes.handles.map((handle) => handle.stop()));
+    } finally {
+      removeFolder(this.#folder);
+    }
+  }
+
+  #createDriver(children: Children): Driver {
+    const nodes = new NodeTime(this.nodes.handles.map(({ parts }) => parts) as [Kit, ...Kit[]]);
+    this.#cleanups.push(() => nodes.release());
+    return new Driver({
+      members: this.#members,
+      connections: new Connections(this.nodes.services.outsidePeers),
+      children,
+      nodes,
+      journal: this.#journal,
+      file: new OffsetFile(this.#folder, 'launcher'),
+      summary: this.#summary,
+    });
+  }
+}
+
+function removeFolder(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  } catch {
+    // On Windows, a process that is still ending keeps its files. That must not change the exit code.
+  }
+}

@@ -1,0 +1,115 @@
+/** Knows whether a thread has run any code, and whether other threads are working for it. */
+import { AsyncResource } from 'node:async_hooks';
+import type { WorkHolder } from '../../runtime/hidden-work.js';
+import { watchCallbacks } from '../../runtime/internals/callbacks.js';
+import type { Patches } from '../../runtime/patches.js';
+import { outsideVirtualTime } from '../../server/io/natives.js';
+import { isOfAddon, mayBeWork, RealWork } from '../virtual-time/real-work.js';
+import { machineMs } from './protocol.js';
+
+/** Resources that are no work here. The launcher follows children and their pipes itself, and an idle UDP socket awaits nothing. */
+const NO_WORK =
+  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
+/** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
+const ADDON_PATIENCE_MS = 5000;
+const COMPUTING_SHARE = 0.2;
+
+export class Activity implements WorkHolder {
+  /** The id of the callbacks that read the line to the launcher. */
+  lineId = -1;
+  readonly #work = new RealWork(null);
+  readonly #onWake: () => void;
+  readonly #kinds = new Map<string, 'none' | 'work' | 'addon'>();
+  /** The ids of our own timers and immediates. */
+  readonly #own = new Set<number>();
+  #isOwn = false;
+  #isLoadingAddon = false;
+  #isActive = true;
+  #addonWatch: { readonly sinceMs: number; readonly usage: NodeJS.CpuUsage } | null = null;
+
+  /** @param onWake is called before the first code that runs after take(). */
+  constructor(patches: Patches, onWake: () => void) {
+    this.#onWake = onWake;
+    watchCallbacks({
+      init: (id, type, _trigger, resource) => {
+        if (this.#isOwn) this.#own.add(id);
+        else if (type !== 'PROMISE') this.#onResource(id, type, resource);
+      },
+      before: (id) => {
+        if (id === this.lineId || (this.#own.size > 0 && this.#own.delete(id))) return;
+        this.note();
+        this.#work.onCallback(id);
+      },
+    });
+    // What an addon creates while it is loaded is a callback for later.
+    patches.intercept('process.dlopen', (real, self, args) => {
+      this.#isLoadingAddon = true;
+      try {
+        return real.apply(self, args);
+      } finally {
+        this.#isLoadingAddon = false;
+      }
+    });
+  }
+
+  /** Code is about to run. */
+  note(): void {
+    if (this.#isActive) return;
+    this.#isActive = true;
+    this.#onWake();
+  }
+
+  /** @returns whether code has run since the last call. */
+  take(): boolean {
+    const isActive = this.#isActive;
+    this.#isActive = false;
+    return isActive;
+  }
+
+  /** The callbacks that `run` schedules do not count. */
+  unnoticed(run: () => void): void {
+    outsideVirtualTime(() => {
+      const wasOwn = this.#isOwn;
+      this.#isOwn = true;
+      try {
+        run();
+      } finally {
+        this.#isOwn = wasOwn;
+      }
+    });
+  }
+
+  hold(promise: unknown, what: string): Promise<unknown> {
+    const wake = (): void => this.note();
+    // V8 continues without a callback that a hook could see.
+    void Promise.resolve(promise).then(wake, wake);
+    return this.#work.hold(promise, what);
+  }
+
+  /** Such as "a file operation"; null if no other thread works for this one. */
+  get pendingWork(): string | null {
+    const [work] = this.#work.pending;
+    if (work === undefined) return null;
+    const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
+    const elapsedMs = machineMs() - watch.sinceMs;
+    this.#addonWatch = elapsedMs < ADDON_PATIENCE_MS ? watch : null;
+    if (this.#addonWatch === null) {
+      const { user, system } = process.cpuUsage(watch.usage);
+      if ((user + system) / 1000 < COMPUTING_SHARE * elapsedMs) this.#work.forgetAddons();
+    }
+    return work.what;
+  }
+
+  #onResource(id: number, type: string, resource: object): void {
+    this.note();
+    let kind = this.#kinds.get(type);
+    if (kind === undefined) {
+      kind = NO_WORK.test(type) || !mayBeWork(type) ? 'none' : isOfAddon(type) ? 'addon' : 'work';
+      this.#kinds.set(type, kind);
+    }
+    if (kind === 'none' || resource instanceof AsyncResource || (kind === 'addon' && this.#isLoadingAddon))
+      return;
+    if (kind === 'addon') this.#addonWatch = null;
+    this.#work.add(id, type, resource);
+  }
+}

@@ -1,0 +1,63 @@
+/** Puts the waits of Atomics on the common clock. They have timers of their own, and end without a callback. */
+import type { Patches } from '../../runtime/patches.js';
+import { startClientTimer } from '../../server/io/natives.js';
+
+/** A slice is short after a question, because the next one follows at once, and grows while the launcher is silent. */
+const FIRST_SLICE_MS = 0.2;
+const LONGEST_SLICE_MS = 16;
+
+export interface Waiter {
+  /** On the common clock. */
+  readonly nowMs: number;
+  /** @returns whether the launcher awaits an answer. */
+  isAsked(): boolean;
+  answerWhileWaiting(untilMs: number): void;
+  /** The code of the thread goes on. */
+  onWake(): void;
+}
+
+/** A thread in Atomics.wait(), such as one of an idle pool, has no event loop. It waits in slices, and answers between them. */
+export function patchWait(patches: Patches, waiter: Waiter): void {
+  patches.intercept('Atomics.wait', (real, self, [array, index, value, timeout]) => {
+    const wait = (ms: number): unknown => real.call(self, array, index, value, ms);
+    const first = wait(0);
+    const timeoutMs = Number.isNaN(Number(timeout)) ? Number.POSITIVE_INFINITY : Number(timeout);
+    if (first !== 'timed-out' || timeoutMs <= 0) return first;
+    const endMs = waiter.nowMs + timeoutMs;
+    for (let sliceMs = FIRST_SLICE_MS; ; ) {
+      // The value is looked at after the question, so that the answer covers every change before it.
+      const isAsked = waiter.isAsked();
+      const result = wait(isAsked ? 0 : Math.min(sliceMs, endMs - waiter.nowMs));
+      if (result !== 'timed-out' || waiter.nowMs >= endMs) {
+        waiter.onWake();
+        // A value that has changed between two slices stands for the notification that was missed.
+        return result === 'timed-out' ? result : 'ok';
+      }
+      if (isAsked) waiter.answerWhileWaiting(endMs);
+      sliceMs = isAsked ? FIRST_SLICE_MS : Math.min(2 * sliceMs, LONGEST_SLICE_MS);
+    }
+  });
+}
+
+/** @param atomics those of the thread or of a sandbox. */
+export function patchWaitAsync(patches: Patches, onWake: () => void, atomics: object): void {
+  patches.intercept(
+    'Atomics.waitAsync',
+    (real, self, args) => {
+      const result = real.apply(self, args) as { readonly async: boolean; readonly value: Promise<string> };
+      if (!result.async) return result;
+      const timeoutMs = Number(args[3]);
+      const value = new Promise<string>((resolve) => {
+        const timer =
+          timeoutMs < 2 ** 31 ? startClientTimer(timeoutMs, () => resolve('timed-out')) : undefined;
+        void result.value.then((outcome) => {
+          onWake();
+          timer?.cancel();
+          resolve(outcome);
+        });
+      });
+      return { async: true, value };
+    },
+    atomics,
+  );
+}

@@ -1,0 +1,60 @@
+/** A member's connection to the launcher. It also works while the thread is blocked, except on Windows. */
+import { readSync, writeSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { identityOf } from '../../runtime/internals/callbacks.js';
+import { type Message, socketIn } from './protocol.js';
+
+// By value, since a test may replace the functions of node:fs.
+const [read, write] = [readSync, writeSync];
+const { stringify } = JSON;
+
+export class Line {
+  /** Of the callbacks that read it. */
+  readonly asyncId: number;
+  readonly #socket: Socket;
+  readonly #fd: number;
+  readonly #inbox = Buffer.alloc(16);
+
+  /** @param onClosed the launcher has ended. */
+  constructor(folder: string, onQuestion: () => void, onClosed: () => void) {
+    const callback = (): boolean => {
+      onQuestion();
+      return true;
+    };
+    this.#socket = connect({ path: socketIn(folder), onread: { buffer: this.#inbox, callback } });
+    this.#socket
+      .on('error', () => undefined)
+      .once('close', onClosed)
+      .unref();
+    ({ fd: this.#fd, asyncId: this.asyncId } = identityOf(this.#socket));
+  }
+
+  get worksWhileBlocked(): boolean {
+    return this.#fd >= 0;
+  }
+
+  send(message: Message): void {
+    const text = `${stringify(message)}\n`;
+    if (this.#socket.destroyed) return;
+    if (this.#fd < 0) {
+      this.#socket.write(text);
+      return;
+    }
+    for (let rest = Buffer.from(text); rest.length > 0; )
+      try {
+        rest = rest.subarray(write(this.#fd, rest));
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
+      }
+  }
+
+  /** Reads without the event loop. @returns whether the launcher has asked. */
+  takeQuestion(): boolean {
+    try {
+      return !this.#socket.destroyed && read(this.#fd, this.#inbox) > 0;
+    } catch {
+      // There is nothing to read.
+      return false;
+    }
+  }
+}

@@ -1,0 +1,131 @@
+/** Joins a process or thread to the tree of `redis-test-cluster run`, before its own code runs. The package loads it outside all sandboxes. */
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { isContext, Script } from 'node:vm';
+import { isMainThread, threadId } from 'node:worker_threads';
+import { launchers } from '../../api/launcher.js';
+import type { Patches } from '../../runtime/patches.js';
+import { startRealTimer } from '../../server/io/natives.js';
+import { type AddressBook, keyOf } from '../guard/address-book.js';
+import { guardThread } from '../guard/guard.js';
+import type { LauncherLink } from '../guard/inheritance.js';
+import { noteListeners } from '../guard/own-servers.js';
+import { addressIn } from '../routing/connect.js';
+import { type Address, textOf } from '../routing/hosts.js';
+import { joinRouter } from '../routing/router.js';
+import { Follower } from './follower.js';
+import { Journal } from './journal.js';
+import { Line } from './line.js';
+import { Offspring } from './offspring.js';
+import { missingVariables, type SocketEnd } from './protocol.js';
+import { Redirects } from './redirects.js';
+
+/** Real time for which a process that has outlived the run may handle SIGTERM. */
+const GRACE_MS = 2000;
+
+export function joinLauncher({ folder, token }: LauncherLink): void {
+  if (!existsSync(folder)) {
+    process.stderr.write(
+      'redis-test-cluster run has ended, so this process of its command is not started.\n',
+    );
+    process.exit(1);
+  }
+  const { pid, ppid: parentPid } = process;
+  const [id, name] = [`${pid}-${threadId}`, nameOfThread()];
+  const journal = new Journal(folder);
+  const redirects = new Redirects(journal, name);
+  const { services } = redirects;
+  const line = new Line(
+    folder,
+    () => follower?.onQuestion(),
+    () => leave(offspring),
+  );
+  const patches = guardThread({
+    get boundary() {
+      return redirects.boundary;
+    },
+    linkOf(boundary, environment) {
+      const usesItsNodes = boundary === redirects.boundary;
+      return {
+        folder,
+        token: offspring.token,
+        usesItsNodes,
+        variables: usesItsNodes ? missingVariables(redirects.services, environment) : {},
+      };
+    },
+    refusalOf: (address) => redirects.refusalOf(address),
+  });
+  noteListeners(patches, () => redirects.boundary.book);
+  const offspring: Offspring = new Offspring(patches, journal, id, {
+    onOtherProgram: (variables) => redirects.shareLogins(null, variables),
+    whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
+  });
+  const follower: Follower | null = services.skips
+    ? new Follower(patches, { id, folder, line, journal, offspring, services })
+    : null;
+  patches.apply(() => watchSandboxes(patches, redirects, follower));
+  if (follower !== null)
+    joinRouter({
+      isLast: true,
+      rulesFor: () => [],
+      onRealConnection(socket, options, isRouted) {
+        const address = addressIn(options);
+        follower.sockets.onConnect(
+          socket,
+          isRouted ? 'inside' : peerAt(address, redirects.boundary.book),
+          textOf(address),
+        );
+      },
+    });
+  launchers.push({
+    addressOf: (kind) => (services.shared.find(([other]) => other === kind) ?? services.shared[0])?.[1],
+    noteOwnNodes: () => journal.appendOnce({ kind: 'own-nodes', name }),
+  });
+  line.send({
+    kind: 'hello',
+    id,
+    token,
+    pid,
+    parentPid,
+    isThread: !isMainThread,
+    name,
+    doubt: follower?.doubt ?? null,
+  });
+}
+
+/** Such as "vitest" for a file of that package, or else the name of the script. */
+function nameOfThread(): string {
+  const script = process.argv[1] ?? 'node';
+  const name =
+    /.*node_modules[\\/](?:\.bin[\\/])?((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(script)?.[1] ?? basename(script);
+  return isMainThread ? name : `a thread of ${name}`;
+}
+
+function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
+  const ownership = book.data.own[keyOf(address)];
+  if (ownership === 'open') return 'inside';
+  // A port that the suite has only found to be free may now be that of anything.
+  return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
+}
+
+function watchSandboxes(patches: Patches, redirects: Redirects, follower: Follower | null): void {
+  const globals = new Script('this');
+  patches.intercept('vm.createContext', (real, self, args) => {
+    const [given] = args;
+    const isObject = typeof given === 'object' && given !== null;
+    // A context that is given a Date has that of its creator.
+    const isNew = !isObject || !(isContext(given) || 'Date' in given);
+    const context = real.apply(self, args) as object;
+    redirects.onSandbox(context);
+    if (isNew) follower?.onSandbox(globals.runInContext(context));
+    return context;
+  });
+}
+
+/** The nodes and the clock have gone with the launcher, so no process of the tree stays. */
+function leave(offspring: Offspring): void {
+  offspring.endAll();
+  if (!isMainThread) return;
+  startRealTimer(GRACE_MS, () => process.kill(process.pid, 'SIGKILL'));
+  process.kill(process.pid, 'SIGTERM');
+}

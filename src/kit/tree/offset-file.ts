@@ -1,0 +1,49 @@
+/**
+ * The time that the tree has skipped so far. It is in a file because a member can be woken by another before any message of the
+ * launcher reaches it. The launcher locks the file while it decides on a jump and runs the nodes, and a member that wakes waits.
+ */
+import { openSync, readSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { machineMs } from './protocol.js';
+
+// By value, since a test may replace them, and the member does replace Atomics.wait().
+const [read, write] = [readSync, writeSync];
+const { wait } = Atomics;
+
+/** A launcher that was killed during a jump never unlocks the file. */
+const PATIENCE_MS = 5000;
+const RETRY_MS = 0.05;
+
+export class OffsetFile {
+  readonly #file: number;
+  /** The offset twice. The copies differ while the file is locked, and in a read that overlaps a write. */
+  readonly #cells = new Float64Array(2);
+  #pause: Int32Array | undefined;
+
+  constructor(folder: string, side: 'launcher' | 'member') {
+    this.#file = openSync(join(folder, 'offset'), side === 'launcher' ? 'w' : 'r', 0o600);
+    if (side === 'launcher') this.publish(0);
+  }
+
+  read(): number {
+    const cells = this.#cells;
+    for (let endMs: number | undefined; ; ) {
+      read(this.#file, cells, 0, cells.byteLength, 0);
+      if (cells[0] === cells[1]) return cells[0] as number;
+      endMs ??= machineMs() + PATIENCE_MS;
+      if (machineMs() > endMs) return cells[0] as number;
+      this.#pause ??= new Int32Array(new SharedArrayBuffer(4));
+      wait(this.#pause, 0, 0, RETRY_MS);
+    }
+  }
+
+  /** Until the next publish(). */
+  lock(): void {
+    this.#cells[1] = -1;
+    write(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
+  }
+
+  publish(offsetMs: number): void {
+    write(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
+  }
+}

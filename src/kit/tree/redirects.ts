@@ -1,0 +1,100 @@
+/** Leads a member's connections to the launcher's nodes, and refuses those to any other Redis. */
+import { systemError } from '../../runtime/net/system-errors.js';
+import { Boundary } from '../guard/boundary.js';
+import type { Variables } from '../guard/environment.js';
+import { inheritedNodes } from '../guard/inheritance.js';
+import { NO_NODES, type Nodes } from '../guard/nodes.js';
+import { howToList } from '../guard/unlisted.js';
+import { meaningOf } from '../guard/variable-names.js';
+import { type Address, textOf } from '../routing/hosts.js';
+import type { Journal } from './journal.js';
+import type { Services } from './protocol.js';
+import { shareBook } from './shared-book.js';
+
+export class Redirects {
+  readonly #journal: Journal;
+  readonly #name: string;
+  readonly #boundary: Boundary;
+  #services: Services | undefined;
+  /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
+  #sandboxes: WeakRef<object>[] = [];
+
+  /** @param name of this member. */
+  constructor(journal: Journal, name: string) {
+    this.#journal = journal;
+    this.#name = name;
+    const book = { places: {}, own: {}, aliases: {}, hasSentinels: false };
+    this.#boundary = new Boundary(this, { book, nodes: NO_NODES, isBlocked: false });
+    shareBook(this.#boundary.book, journal);
+    journal.onEntry((entry) => {
+      if (entry.kind !== 'services') return;
+      this.#services = entry.services;
+      book.hasSentinels = entry.services.hasSentinels;
+      this.#boundary.serve(this.#nodesOf(entry.services));
+    });
+  }
+
+  /** It knows what any process of the tree has learnt so far. */
+  get boundary(): Boundary {
+    this.#journal.catchUp();
+    return this.#boundary;
+  }
+
+  /** The launcher writes them before it starts the command. */
+  get services(): Services {
+    this.#journal.catchUp();
+    return this.#services as Services;
+  }
+
+  /** The variables of the running test file. Jest gives each file a copy, and that is where dotenv writes. */
+  get env(): Variables {
+    for (const [index, sandbox] of this.#sandboxes.entries()) {
+      const { env } = Object(Reflect.get(sandbox.deref() ?? {}, 'process')) as { env?: Variables };
+      if (typeof env !== 'object' || env === null || env === process.env) continue;
+      this.#sandboxes.length = index + 1;
+      return env;
+    }
+    return process.env;
+  }
+
+  onSandbox(globals: object): void {
+    // A test may create contexts by the thousand, and they must not push out that of its file.
+    if (this.#sandboxes.length > 100)
+      this.#sandboxes = this.#sandboxes.filter((one) => 'process' in (one.deref() ?? {}));
+    this.#sandboxes.unshift(new WeakRef(globals));
+  }
+
+  /** Makes the nodes accept the logins in these variables. @param address null: for every address in them. */
+  shareLogins(address: Address | null, all: Variables): void {
+    const isOfRedis = ([name, value]: [string, unknown]): boolean =>
+      meaningOf(name) !== undefined || /(redis|valkey)[\w+-]*:\/\//i.test(String(value));
+    const entries = Object.entries(all).filter(isOfRedis);
+    if (entries.length > 0)
+      this.#journal.appendOnce({ kind: 'logins', address, variables: Object.fromEntries(entries) });
+  }
+
+  refusalOf(address: Address): Error | undefined {
+    // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
+    if (this.boundary.book.isMeantAsReal(address)) return undefined;
+    const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough.`;
+    this.#journal.appendOnce({ kind: 'notice', text });
+    return systemError('write', 'ECONNREFUSED', `: ${text}`);
+  }
+
+  #nodesOf({ nodes: data }: Services): Nodes {
+    const { book } = this.#boundary;
+    const nodes = inheritedNodes(book, data, false);
+    return {
+      ...nodes,
+      routeOf: (address) => {
+        // A new address gets its node only when the journal has it.
+        book.placeOf(address);
+        const found = nodes.routeOf(address);
+        if (found === undefined || found.route === 'refused') return found;
+        this.shareLogins(address, { ...process.env, ...this.env });
+        this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
+        return found;
+      },
+    };
+  }
+}

@@ -1,0 +1,120 @@
+/** Describes this thread's ends of its connections, so that the launcher can match them with the other ends. */
+import { subscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import type { Databases } from '../virtual-time/databases/databases.js';
+import type { SocketEnd } from './protocol.js';
+
+interface Tracked {
+  readonly socket: Socket;
+  readonly isClient: boolean;
+  end: SocketEnd;
+  isReported: boolean;
+}
+
+/** A thread that is not asked for a long time forgets closed connections beyond this many. */
+const MAX_TRACKED = 10_000;
+
+export class SocketEnds {
+  /** Why a database may send something, as of the last call of changes(). */
+  activeDatabase: string | null = null;
+  readonly #tracked = new Set<Tracked>();
+  readonly #databases: Databases | null;
+  readonly #id: string;
+  #count = 0;
+
+  /** Follows every socket that a server of this thread accepts. @param id is unique in the tree. */
+  constructor(id: string, databases: Databases | null) {
+    this.#id = id;
+    this.#databases = databases;
+    subscribe('net.server.socket', (message) => {
+      const { socket } = message as { socket: Socket };
+      // The bytes of a Unix socket can be read as soon as they are written.
+      if (socket.remotePort !== undefined)
+        this.#add(socket, false, 'unknown', `a client of port ${socket.localPort}`);
+    });
+  }
+
+  /** Call it before the socket connects. */
+  onConnect(socket: Socket, peer: SocketEnd['peer'], name: string): void {
+    if (peer === 'unknown') this.#databases?.follow(socket);
+    socket.prependOnceListener('connect', () => {
+      if (peer !== 'inside' || socket.remotePort !== undefined) this.#add(socket, true, peer, name);
+    });
+  }
+
+  /** The ends that have changed since the last call. */
+  changes(): SocketEnd[] {
+    const changes: SocketEnd[] = [];
+    this.activeDatabase = null;
+    for (const tracked of this.#tracked) {
+      const end = this.#look(tracked);
+      if (end.isClosed) this.#tracked.delete(tracked);
+      if (!tracked.isReported || !isSame(end, tracked.end)) changes.push(end);
+      tracked.end = end;
+      tracked.isReported = true;
+    }
+    return changes;
+  }
+
+  #add(socket: Socket, isClient: boolean, peer: SocketEnd['peer'], name: string): void {
+    const { localPort, remotePort } = socket;
+    const key = remotePort === undefined ? `${this.#id}.${this.#count++}` : `${localPort}>${remotePort}`;
+    const flags = {
+      isReading: false,
+      awaitsEnd: false,
+      hasEnded: false,
+      isClosed: false,
+      hasRef: false,
+      isOwed: false,
+    };
+    if (this.#tracked.size >= MAX_TRACKED)
+      for (const old of this.#tracked) if (old.socket.destroyed) this.#tracked.delete(old);
+    this.#tracked.add({
+      socket,
+      isClient,
+      isReported: false,
+      end: { key, written: 0, read: 0, peer, name, ...flags },
+    });
+  }
+
+  #look({ socket, isClient, end }: Tracked): SocketEnd {
+    // A client may use its socket again for another connection.
+    const isReused =
+      socket.connecting ||
+      (end.key.includes('>') && !socket.destroyed && !end.key.startsWith(`${socket.localPort}>`));
+    const state = isReused ? null : wireStateOf(socket);
+    const why = isReused ? undefined : this.#databases?.whyActive(socket);
+    const peer = why === undefined ? end.peer : 'database';
+    if (state === null)
+      return {
+        ...end,
+        peer,
+        isReading: false,
+        awaitsEnd: false,
+        hasEnded: true,
+        isClosed: true,
+        hasRef: false,
+        isOwed: false,
+      };
+    const { bytesRead: read, bytesWritten: written, isReading, hasRef } = state;
+    if (why !== undefined)
+      this.activeDatabase ??= why ?? (socket.writableEnded ? `a closing connection to ${end.name}` : null);
+    return {
+      ...end,
+      peer,
+      written,
+      read,
+      isReading,
+      hasRef,
+      awaitsEnd: isReading && !socket.readableEnded && socket.readableLength === 0,
+      hasEnded: socket.writableFinished,
+      isOwed: isClient && read === end.read && (written > end.written || end.isOwed),
+    };
+  }
+}
+
+function isSame(one: SocketEnd, other: SocketEnd): boolean {
+  for (const name in one) if (one[name as keyof SocketEnd] !== other[name as keyof SocketEnd]) return false;
+  return true;
+}
