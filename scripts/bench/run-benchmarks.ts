@@ -17,6 +17,7 @@ import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
 import { benchQueue } from './parts/queue.js';
 import { benchRelay } from './parts/relay.js';
+import { benchRun } from './parts/run.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
 import { benchSearch } from './parts/search.js';
@@ -56,6 +57,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   calls: benchCalls,
   suite: benchSuite,
   setup: benchSetup,
+  run: benchRun,
   curves: benchCurves,
   engines: benchEngines,
   relay: benchRelay,

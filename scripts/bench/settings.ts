@@ -24,6 +24,7 @@ export const PARTS = [
   'calls',
   'suite',
   'setup',
+  'run',
   'curves',
   'engines',
   'relay',

@@ -16,6 +16,10 @@ const CALLS = [
   ['start', '--nonsense'],
   ['start', '--config', 'maxmemory'],
   ['start', '1', '0', '--exec', 'exit 7'],
+  ['run'],
+  ['run', '--help'],
+  ['run', '--nonsense', '--', 'node'],
+  ['run', '--', 'node', '-e', 'process.exit(7)'],
   ['server', '--version'],
   ['server', '--port', 'nonsense'],
 ];

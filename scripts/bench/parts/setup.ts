@@ -40,13 +40,14 @@ export async function benchSetup({ quick, hasRedis }: Settings): Promise<Row[]> 
   }
 }
 
-function wallMsOf(folder: string, setupFiles: readonly string[], port: number): number {
+/** @param launcher the arguments for Node.js that come before the command. */
+export function wallMsOf(folder: string, setupFiles: readonly string[], port: number, launcher: readonly string[] = []): number {
   const test = { globals: true, include: ['*.suite.mjs'], setupFiles, testTimeout: 30_000 };
   writeFileSync(join(folder, 'vitest.config.mjs'), `export default ${JSON.stringify({ test })};`);
   const began = performance.now();
   const { status, stdout } = spawnSync(
     process.execPath,
-    [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run'],
+    [...launcher, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run'],
     {
       cwd: folder,
       encoding: 'utf8',

@@ -1,5 +1,6 @@
 /** The options of the setup entry, as the launcher applies them. */
 import { invalid, show } from '../../base/arguments.js';
+import { engineOf } from '../../kit/backends/process/engine.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import { REDIS_VERSIONS, RELEASES } from '../../server/releases/releases.js';
 import { readOptions, type SetupOptions } from '../../setup/options.js';
@@ -21,7 +22,7 @@ export function optionsOf({ hazards, report }: RunArguments): SetupOptions {
         `the nodes share one clock with all processes, which starts at the real date and never stands still. Remove the option ${startTime === undefined ? `clock: ${show(clock)}` : 'startTime'}`,
       );
     const newest = REDIS_VERSIONS.findLast((one) => RELEASES[one].family === 'redis');
-    const defaults = version === undefined && engine === undefined ? { version: newest, modules: true } : {};
+    const defaults = version === undefined && engineOf(engine) === null ? { version: newest, modules: true } : {};
     return { ...defaults, ...given, ...(hazards && { hazards }), ...(report !== undefined && { report }) };
   };
   const { servers = [], cluster, sentinel } = options;

@@ -17,7 +17,7 @@ const COMMANDS =
 
 export async function rehearseClients(version: RedisVersion): Promise<void> {
   const request = piecesToBytes(COMMANDS.split('; ').flatMap((line) => requestPieces(line.split(' '))));
-  const scratch = await startServer({ version });
+  const scratch = await startServer({ version, engine: 'built-in' });
   try {
     for (let round = 0; round < ROUNDS; round++) {
       const socket = connect(scratch.port, scratch.host).resume();

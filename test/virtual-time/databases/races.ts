@@ -1,9 +1,9 @@
 /** Work of real drivers whose replies pause, queue or wait, to be raced against a timeout in virtual time. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import postgres from 'postgres';
-import { sleep } from '../helpers.js';
 
 export interface Session {
   readonly races: Readonly<Record<string, () => Promise<unknown>>>;

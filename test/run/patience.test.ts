@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { Patience } from '../../src/cli/run/patience.js';
+
+/** Jumps from one timer to the next, as a worker that polls Redis makes them. @returns the number of jumps at full speed. */
+function fastJumps(goalAt: (nowMs: number) => number | null, between?: (patience: Patience) => void): number {
+  const patience = new Patience();
+  for (let jumps = 0; jumps < 50_000; jumps++) {
+    if (patience.judge({ gapMs: 1000, isAwaited: true, goalMs: goalAt(1000 * jumps) }) !== 'jump') return jumps;
+    patience.onJump(1000);
+    patience.onTraffic();
+    between?.(patience);
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+it('slows down a run that has only an interval, or a timer that starts itself again', () => {
+  expect([fastJumps(() => null), fastJumps((nowMs) => nowMs + 1000)]).toEqual([10_001, 10_001]);
+});
+
+it('keeps full speed while one long timer is awaited, or while the run makes progress', () => {
+  expect(fastJumps(() => 1e9)).toBe(Number.POSITIVE_INFINITY);
+  expect(fastJumps(() => null, (patience) => patience.onProgress())).toBe(Number.POSITIVE_INFINITY);
+});
+
+it('stops after a day without a Redis command, and goes on with the next one', () => {
+  const patience = new Patience();
+  const prospect = { gapMs: 3_600_000, isAwaited: true, goalMs: null };
+  for (let hours = 0; hours < 25; hours++) patience.onJump(3_600_000);
+  expect(patience.judge(prospect)).toBe('stop');
+  patience.onTraffic();
+  expect(patience.judge(prospect)).toBe('jump');
+});

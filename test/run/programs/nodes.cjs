@@ -1,0 +1,106 @@
+// Scenarios for the launcher's nodes, and for the addresses that lead to them.
+const { execSync, spawn } = require('node:child_process');
+const { once } = require('node:events');
+const { Worker, isMainThread } = require('node:worker_threads');
+const { Cluster } = require('ioredis');
+const { connect, HOUR_MS, inChild, main, sleep } = require('./support.cjs');
+
+const codeOf = (promise) => promise.then(() => 'no error', ({ code }) => code);
+
+const scenarios = {
+  async shared() {
+    const redis = connect();
+    await redis.incr('visits');
+    await inChild('visit', { env: {} });
+    execSync(`"${process.execPath}" "${__filename}" visit`);
+    await once(new Worker(__filename), 'exit');
+    await redis.call('JSON.SET', 'cart', '$', '[]');
+    return {
+      visits: await redis.get('visits'),
+      version: /redis_version:(\d+\.\d+)/.exec(await redis.info())[1],
+      variables: Object.keys(process.env).filter((name) => /^(REDIS|NODE_OPTIONS)/.test(name)),
+    };
+  },
+
+  visit: async () => [await connect().incr('visits')],
+
+  variables: () => [execSync('printenv REDIS_URL', { encoding: 'utf8' }).trim()],
+
+  /** The address is in no variable of Redis, so nothing redirects it. */
+  async unlisted() {
+    const redis = connect(`redis://127.0.0.1:${process.env.OTHER}`);
+    const errors = [];
+    redis.on('error', ({ code }) => errors.push(code));
+    return [await redis.set('written', 'yes').catch(() => errors[0])];
+  },
+
+  /** A child loads a .env file. The parent then uses that address without any variable. */
+  async dotenv() {
+    await inChild('loadsDotenv');
+    return [await connect('redis://app:secret@db.invalid:7123').get('from')];
+  },
+
+  async loadsDotenv() {
+    process.env.CACHE_URL = 'redis://app:secret@db.invalid:7123';
+    return [await connect(process.env.CACHE_URL).set('from', 'the child')];
+  },
+
+  /** A server that one process starts is no stranger to another. */
+  async ownServer() {
+    const child = spawn(process.execPath, [__filename, 'startsServer']);
+    const [url] = await once(child.stdout, 'data');
+    await connect().set('whose', "the launcher's");
+    return [await connect(String(url).trim()).get('whose')];
+  },
+
+  async startsServer() {
+    const server = await require('redis-test-cluster').startServer();
+    await server.primary.command('SET', 'whose', 'its own');
+    process.stdout.write(`${server.url}\n`);
+    await once(process.stdin.resume(), 'end');
+  },
+
+  async failover() {
+    const shared = await require('redis-test-cluster').connectCluster();
+    const redis = new Cluster([{ host: 'cache.invalid', port: 6379 }]).on('error', () => undefined);
+    await redis.set('key', 'kept');
+    await shared.waitFor('in-sync');
+    const master = shared.nodeForKey('key');
+    const startMs = Date.now();
+    await master.kill();
+    await shared.waitFor(() => shared.nodeForKey('key') !== master);
+    await shared.waitFor('ok');
+    const hasWaited = Date.now() - startMs >= 15_000;
+    redis.disconnect();
+    const fresh = new Cluster([shared.nodeForKey('key').address]);
+    return { hasWaited, value: await fresh.get('key'), address: process.env.REDIS_TEST_CLUSTER_ADDRESS ?? null };
+  },
+
+  async handle() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const redis = connect();
+    const hasFired = sleep(HOUR_MS, true);
+    await redis.set('session', 'open', 'PX', HOUR_MS);
+    await shared.advance('2h');
+    const early = await Promise.race([hasFired, false]);
+    const session = await redis.get('session');
+    await shared.reset({ rewind: true });
+    const lagHours = Math.round(Math.abs(Date.now() - (await shared.now())) / HOUR_MS);
+    return { early, session, lagHours, pause: await codeOf(shared.pause()) };
+  },
+
+  async hazard() {
+    return [await connect().mget('one', 'other')];
+  },
+
+  /** It has a child that ignores its parent's end, and prints both pids. */
+  async lingers() {
+    const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 2 ** 31 - 1); console.log()'], { detached: true });
+    await once(child.stdout, 'data');
+    process.stdout.write(`${JSON.stringify([process.pid, child.pid])}\n`);
+    if (process.env.EXITS) process.exit();
+    await once(child, 'exit');
+  },
+};
+
+void (isMainThread ? main(scenarios) : scenarios.visit().then(() => process.exit()));

@@ -1,0 +1,18 @@
+// What the programs of these tests share. Their Redis is at a name that never resolves, so only a redirect can reach anything.
+const { execFile } = require('node:child_process');
+const { promisify } = require('node:util');
+const { Redis } = require('ioredis');
+
+exports.HOUR_MS = 3_600_000;
+exports.sleep = require('node:timers/promises').setTimeout;
+exports.connect = (url = 'redis://cache.invalid:6379') => new Redis(url, { retryStrategy: null }).on('error', () => undefined);
+
+/** Runs another scenario of the same program in a child, and returns its result. */
+exports.inChild = async (scenario, options = {}) =>
+  JSON.parse((await promisify(execFile)(process.execPath, [require.main.filename, scenario], options)).stdout);
+
+/** Runs the scenario that the first argument names, prints its result, and exits. */
+exports.main = async (scenarios) => {
+  const result = await scenarios[process.argv[2]]();
+  process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit());
+};

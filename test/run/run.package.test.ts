@@ -1,0 +1,217 @@
+/** `redis-test-cluster run`, as a user starts it. The programs are in ./programs. */
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Readable } from 'node:stream';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { bundle, PACKAGES } from '../../scripts/build/bundle.js';
+import { isRunning } from '../../src/cli/starters.js';
+import { startServer } from '../../src/index.js';
+import { startPostgres } from '../support/databases.js';
+import { needs, postgres, program } from '../support/needs.js';
+import { Project, type Running } from './project.js';
+
+const project = new Project();
+const node = process.execPath;
+const LONG = { timeout: 120_000 };
+
+const foldersOf = ({ temporary }: Running): string[] =>
+  readdirSync(temporary).filter((name) => name.startsWith('redis-test-cluster-run-'));
+
+async function firstOutput({ launcher }: Running): Promise<string> {
+  return String((await once(launcher.stdout as Readable, 'data'))[0]);
+}
+
+describe('the nodes', LONG, () => {
+  it('are one server of the newest Redis with modules for all processes and threads, which see no added address', async () => {
+    const { result } = await project.run('nodes.cjs', 'shared');
+    expect(result).toEqual({ visits: '4', version: '8.8', variables: ['REDIS_TEST_CLUSTER_CONTROL'] });
+  });
+
+  it('are in REDIS_URL for a program in another language, which is named as not covered', needs(program('printenv')), async () => {
+    const { result, stderr } = await project.run('nodes.cjs', 'variables');
+    expect(result).toEqual([expect.stringMatching(/^redis:\/\/127\.0\.0\.1:\d+$/)]);
+    expect(stderr.match(/printenv is not covered/g)).toHaveLength(1);
+  });
+
+  it('take an address and a login that only one process has loaded', async () => {
+    expect((await project.run('nodes.cjs', 'dotenv')).result).toEqual(['the child']);
+  });
+
+  it('leave a server alone that another process of the suite has started, and the summary names both', async () => {
+    const { result, stderr } = await project.run('nodes.cjs', 'ownServer');
+    expect(result).toEqual(['its own']);
+    expect(stderr).toContain('Test files in nodes.cjs have started nodes of their own');
+  });
+
+  it('fail over while a test waits on the common clock', async () => {
+    const options = { cluster: { masters: 3, replicas: 1 } };
+    const { result } = await project.run('nodes.cjs', 'failover', { options });
+    expect(result).toEqual({ hasWaited: true, value: 'kept', address: null });
+  });
+
+  it('move all timers with advance(), stay on the common clock after a rewind, and refuse pause()', async () => {
+    const { result } = await project.run('nodes.cjs', 'handle');
+    expect(result).toEqual({ early: true, session: null, lagHours: 0, pause: 'UNSUPPORTED' });
+  });
+
+  it('make the run exit with 3 for a hazard', async () => {
+    const { code, stderr } = await project.run('nodes.cjs', 'hazard', { flags: ['--hazards'] });
+    expect([code, stderr]).toEqual([3, expect.stringContaining('MGET')]);
+  });
+});
+
+describe('a Redis server at an unlisted address', LONG, () => {
+  it('gets no command, unless passThrough lists it', async () => {
+    await using other = await startServer();
+    const env = { OTHER: String(other.port) };
+    const refused = await project.run('nodes.cjs', 'unlisted', { env });
+    expect(refused.result).toEqual(['ECONNREFUSED']);
+    expect(refused.stderr).toMatch(/was refused before its first command.*"addresses".*passThrough/);
+    expect(await other.primary.command('INFO', 'commandstats')).not.toMatch(/cmdstat_(set|hello|client)/);
+
+    const options = { passThrough: [`127.0.0.1:${other.port}`] };
+    expect((await project.run('nodes.cjs', 'unlisted', { env, options })).result).toEqual(['OK']);
+    expect(await other.primary.command('GET', 'written')).toBe('yes');
+  });
+});
+
+describe('the common clock', LONG, () => {
+  it('is shown by every clock of a process, its sandboxes, its children and the nodes', async () => {
+    const { result } = await project.run('clock.cjs', 'clocks');
+    const clocks = 'now date performance mark hrtime bigint uptime intl sandbox child redis header'.split(' ');
+    expect(result).toEqual(Object.fromEntries(clocks.map((name) => [name, 2])));
+  });
+
+  it('keeps the order of timers, expiry and blocking commands', async () => {
+    expect((await project.run('clock.cjs', 'order')).result).toEqual(['open', 'aborted', 'open', null]);
+  });
+
+  it('jumps while a thread is blocked in Atomics.wait() or by a synchronous child', async () => {
+    expect((await project.run('clock.cjs', 'blocked')).result).toEqual(['timed-out', 'timed-out', 3]);
+  });
+
+  it('skips a sleep of a week', async () => {
+    expect((await project.run('clock.cjs', 'week')).result).toEqual([168]);
+  });
+
+  it('loses no race between a message and a timeout', async () => {
+    const { result } = await project.run('races.cjs', process.env['RUN_RACES'] ?? '40');
+    expect(result).toEqual({ races: expect.toSatisfy((count: number) => count > 250), lost: [], disordered: [] });
+  });
+
+  it('does not jump while a program in another language runs', needs(program('sleep')), async () => {
+    expect((await project.run('clock.cjs', 'otherProgram')).result).toEqual([0]);
+  });
+
+  it('does not jump while the thread of module hooks loads a module', async () => {
+    expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0]);
+  });
+
+  it('does not jump while a service outside owes a reply, and the summary names it', async () => {
+    const service = createServer((_, response) => void setTimeout(() => response.end(), 1000));
+    await once(service.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void service.close());
+    const { port } = service.address() as AddressInfo;
+    const { result, stderr } = await project.run('clock.cjs', 'outside', { env: { SERVICE: `http://127.0.0.1:${port}` } });
+    expect(result).toEqual([0]);
+    expect(stderr).toContain(`clock.cjs: contact with localhost:${port}, outside the command`);
+  });
+
+  it('stops jumping when only unref()ed timers are left', async () => {
+    const running = project.start([node, project.path('clock.cjs'), 'idles'], { env: { NODE_DEBUG: 'redis-test-cluster' } });
+    let log = '';
+    running.launcher.stderr?.on('data', (text) => {
+      log += text;
+    });
+    await expect.poll(() => log, { timeout: 60_000 }).toContain('"kind":"hang"');
+    running.launcher.kill('SIGTERM');
+    expect((await running.outcome).stdout).toBe('idle\n[0]\n');
+  });
+
+  it('is real time with --real-time', async () => {
+    const { result, stderr } = await project.run('clock.cjs', 'realTime', { flags: ['--real-time'] });
+    expect([result, stderr]).toEqual([[true], expect.stringContaining('skipped no time')]);
+  });
+});
+
+describe('PostgreSQL', { ...needs(postgres()), timeout: 600_000 }, () => {
+  it('is never overtaken by a timeout, and the clock jumps after each reply', async () => {
+    const database = await startPostgres();
+    onTestFinished(() => database.stop());
+    const file = project.path('database-races.mjs');
+    await bundle('test/run/database-races.ts', { file, format: 'esm' }, PACKAGES, []);
+    const env = { DATABASE_URL: database.url };
+    const { result } = await project.run('database-races.mjs', process.env['DATABASE_RACES'] ?? '1', { env });
+    expect(result).toEqual({ races: expect.toSatisfy((count: number) => count >= 30), lost: [] });
+  });
+});
+
+describe('a test runner', LONG, () => {
+  const connect = "const redis = new (require('ioredis').Redis)(process.env.CACHE_URL ?? 'redis://cache.invalid:6379');";
+  const sleep = 'await new Promise((done) => setTimeout(done, 3_601_000));';
+  const expires = `${connect} await redis.set('session', 'open', 'EX', 3600); ${sleep}
+    const session = await redis.get('session'); redis.disconnect(); require('node:assert').equal(session, null);`;
+
+  it('fails a test by its own timeout, as in real time', async () => {
+    const files = { 'a.cjs': `it('expires', async () => { ${expires} }).timeout(7_200_000); it('hangs', async () => { ${sleep} }).timeout(600_000);` };
+    const { code, stdout } = await project.start([node, project.path('mocha/bin/mocha.js'), '--exit', 'a.cjs'], { files }).outcome;
+    expect([code, stdout]).toEqual([1, expect.stringMatching(/1 passing[^]*1 failing[^]*Timeout of 600000ms/)]);
+  });
+
+  it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {
+    const files = {
+      'a.test.js': `process.env.CACHE_URL = 'redis://:secret@jest.invalid:7124';
+        it('expires', async () => { const start = Date.now(); ${expires} expect(new Date() - start).toBeGreaterThan(3_600_000); }, 7_200_000);
+        it('starts fake timers at the present', () => { const now = Date.now(); jest.useFakeTimers(); expect(Date.now()).toBeGreaterThanOrEqual(now); }, 600_000);`,
+    };
+    const command = [node, project.path('jest/bin/jest.js'), '-i', '--no-watchman', '--transform={}'];
+    expect((await project.start(command, { files }).outcome).stderr).toMatch(/Tests: +2 passed/);
+  });
+
+  it('gives a file with the setup entry its own nodes and virtual time', async () => {
+    const files = {
+      'a.test.mjs': `import { test } from 'node:test'; import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+        test('has its own nodes', async () => { ${expires}
+          const { currentDeployment, connectServer } = require('redis-test-cluster');
+          require('node:assert').match(await currentDeployment().nodes[0].command('INFO', 'commandstats'), /cmdstat_set/);
+          const shared = await connectServer();
+          require('node:assert').doesNotMatch(await shared.primary.command('INFO', 'commandstats'), /cmdstat_set/);
+          await shared.close();
+        });`,
+    };
+    const command = [node, '--import', 'redis-test-cluster/setup', '--test', '--test-reporter=tap', 'a.test.mjs'];
+    const { stdout, stderr } = await project.start(command, { files }).outcome;
+    expect(stdout).toMatch(/^# pass 1$/m);
+    expect(stderr).not.toMatch(/skipped \d+ min/);
+  });
+});
+
+describe('the launcher', LONG, () => {
+  it('exits as the command did, and names --real-time after a failure', async () => {
+    const running = project.start([node, project.path('clock.cjs'), 'fails']);
+    const { code, stderr } = await running.outcome;
+    expect(code).toBe(7);
+    expect(stderr).toMatch(/skipped 60 min in \d+ jumps?,[^]*60 min behind Date\.now\(\)[^]*run --real-time/);
+    expect(foldersOf(running)).toEqual([]);
+  });
+
+  it.each(['exits', 'gets SIGTERM', 'is killed'])('leaves no process and no file when it %s', async (how) => {
+    const running = project.start([node, project.path('nodes.cjs'), 'lingers'], { env: how === 'exits' ? { EXITS: '1' } : {} });
+    const pids = JSON.parse(await firstOutput(running)) as number[];
+    if (how !== 'exits') running.launcher.kill(how === 'is killed' ? 'SIGKILL' : 'SIGTERM');
+    expect((await running.outcome).code).toBe({ exits: 0, 'gets SIGTERM': 143, 'is killed': null }[how]);
+    await expect.poll(() => [...pids.filter(isRunning), ...foldersOf(running)]).toEqual([]);
+  });
+
+  it.each([
+    ['a program that does not exist', ['no-such-program'], {}, /cannot start 'no-such-program' \(ENOENT\)/],
+    ['a clock that stands still', [node, '-v'], { server: { clock: 'manual' } }, /Remove the option clock/],
+    ['a run within a run', [node, project.cli, 'run', '--', node, '-v'], {}, /part of another redis-test-cluster run/],
+  ])('refuses %s', async (_, command, options, message) => {
+    const running = project.start(command, { options });
+    expect(await running.outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) });
+    expect(foldersOf(running)).toEqual([]);
+  });
+});
