@@ -5,7 +5,8 @@ import { Patience } from '../../src/cli/run/patience.js';
 function fastJumps(goalAt: (nowMs: number) => number | null, between?: (patience: Patience) => void): number {
   const patience = new Patience();
   for (let jumps = 0; jumps < 50_000; jumps++) {
-    if (patience.judge({ gapMs: 1000, isAwaited: true, goalMs: goalAt(1000 * jumps) }) !== 'jump') return jumps;
+    if (patience.judge({ gapMs: 1000, isAwaited: true, goalMs: goalAt(1000 * jumps) }) !== 'jump')
+      return jumps;
     patience.onJump(1000);
     patience.onTraffic();
     between?.(patience);
@@ -19,7 +20,12 @@ it('slows down a run that has only an interval, or a timer that starts itself ag
 
 it('keeps full speed while one long timer is awaited, or while the run makes progress', () => {
   expect(fastJumps(() => 1e9)).toBe(Number.POSITIVE_INFINITY);
-  expect(fastJumps(() => null, (patience) => patience.onProgress())).toBe(Number.POSITIVE_INFINITY);
+  expect(
+    fastJumps(
+      () => null,
+      (patience) => patience.onProgress(),
+    ),
+  ).toBe(Number.POSITIVE_INFINITY);
 });
 
 it('stops after a day without a Redis command, and goes on with the next one', () => {

@@ -47,7 +47,10 @@ export class Project {
     return join(this.#folder, name.includes('/') ? 'node_modules' : 'programs', name);
   }
 
-  start(command: readonly string[], { options = {}, flags = [], env = {}, files = {} }: Settings = {}): Running {
+  start(
+    command: readonly string[],
+    { options = {}, flags = [], env = {}, files = {} }: Settings = {},
+  ): Running {
     const cwd = mkdtempSync(join(this.#folder, 'c'));
     const temporary = mkdtempSync(join(this.#folder, 't'));
     const all = { 'package.json': JSON.stringify({ redisTestCluster: options }), ...files };
@@ -68,7 +71,11 @@ export class Project {
   }
 
   /** Runs one scenario of a program. The outcome has the JSON that it has printed last. */
-  async run(program: string, scenario: string, settings?: Settings): Promise<Outcome & { readonly result: unknown }> {
+  async run(
+    program: string,
+    scenario: string,
+    settings?: Settings,
+  ): Promise<Outcome & { readonly result: unknown }> {
     const outcome = await this.start([process.execPath, this.path(program), scenario], settings).outcome;
     const last = outcome.stdout.trim().split('\n').at(-1) ?? '';
     return { ...outcome, result: /^[[{]/.test(last) ? JSON.parse(last) : outcome };

@@ -29,11 +29,15 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual({ visits: '4', version: '8.8', variables: ['REDIS_TEST_CLUSTER_CONTROL'] });
   });
 
-  it('are in REDIS_URL for a program in another language, which is named as not covered', needs(program('printenv')), async () => {
-    const { result, stderr } = await project.run('nodes.cjs', 'variables');
-    expect(result).toEqual([expect.stringMatching(/^redis:\/\/127\.0\.0\.1:\d+$/)]);
-    expect(stderr.match(/printenv is not covered/g)).toHaveLength(1);
-  });
+  it(
+    'are in REDIS_URL for a program in another language, which is named as not covered',
+    needs(program('printenv')),
+    async () => {
+      const { result, stderr } = await project.run('nodes.cjs', 'variables');
+      expect(result).toEqual([expect.stringMatching(/^redis:\/\/127\.0\.0\.1:\d+$/)]);
+      expect(stderr.match(/printenv is not covered/g)).toHaveLength(1);
+    },
+  );
 
   it('take an address and a login that only one process has loaded', async () => {
     expect((await project.run('nodes.cjs', 'dotenv')).result).toEqual(['the child']);
@@ -80,7 +84,9 @@ describe('a Redis server at an unlisted address', LONG, () => {
 describe('the common clock', LONG, () => {
   it('is shown by every clock of a process, its sandboxes, its children and the nodes', async () => {
     const { result } = await project.run('clock.cjs', 'clocks');
-    const clocks = 'now date performance mark hrtime bigint uptime intl sandbox child redis header'.split(' ');
+    const clocks = 'now date performance mark hrtime bigint uptime intl sandbox child redis header'.split(
+      ' ',
+    );
     expect(result).toEqual(Object.fromEntries(clocks.map((name) => [name, 2])));
   });
 
@@ -98,7 +104,11 @@ describe('the common clock', LONG, () => {
 
   it('loses no race between a message and a timeout', async () => {
     const { result } = await project.run('races.cjs', process.env['RUN_RACES'] ?? '40');
-    expect(result).toEqual({ races: expect.toSatisfy((count: number) => count > 250), lost: [], disordered: [] });
+    expect(result).toEqual({
+      races: expect.toSatisfy((count: number) => count > 250),
+      lost: [],
+      disordered: [],
+    });
   });
 
   it('does not jump while a program in another language runs', needs(program('sleep')), async () => {
@@ -114,13 +124,17 @@ describe('the common clock', LONG, () => {
     await once(service.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void service.close());
     const { port } = service.address() as AddressInfo;
-    const { result, stderr } = await project.run('clock.cjs', 'outside', { env: { SERVICE: `http://127.0.0.1:${port}` } });
+    const { result, stderr } = await project.run('clock.cjs', 'outside', {
+      env: { SERVICE: `http://127.0.0.1:${port}` },
+    });
     expect(result).toEqual([0]);
     expect(stderr).toContain(`clock.cjs: contact with localhost:${port}, outside the command`);
   });
 
   it('stops jumping when only unref()ed timers are left', async () => {
-    const running = project.start([node, project.path('clock.cjs'), 'idles'], { env: { NODE_DEBUG: 'redis-test-cluster' } });
+    const running = project.start([node, project.path('clock.cjs'), 'idles'], {
+      env: { NODE_DEBUG: 'redis-test-cluster' },
+    });
     let log = '';
     running.launcher.stderr?.on('data', (text) => {
       log += text;
@@ -149,15 +163,24 @@ describe('PostgreSQL', { ...needs(postgres()), timeout: 600_000 }, () => {
 });
 
 describe('a test runner', LONG, () => {
-  const connect = "const redis = new (require('ioredis').Redis)(process.env.CACHE_URL ?? 'redis://cache.invalid:6379');";
+  const connect =
+    "const redis = new (require('ioredis').Redis)(process.env.CACHE_URL ?? 'redis://cache.invalid:6379');";
   const sleep = 'await new Promise((done) => setTimeout(done, 3_601_000));';
   const expires = `${connect} await redis.set('session', 'open', 'EX', 3600); ${sleep}
     const session = await redis.get('session'); redis.disconnect(); require('node:assert').equal(session, null);`;
 
   it('fails a test by its own timeout, as in real time', async () => {
-    const files = { 'a.cjs': `it('expires', async () => { ${expires} }).timeout(7_200_000); it('hangs', async () => { ${sleep} }).timeout(600_000);` };
-    const { code, stdout } = await project.start([node, project.path('mocha/bin/mocha.js'), '--exit', 'a.cjs'], { files }).outcome;
-    expect([code, stdout]).toEqual([1, expect.stringMatching(/1 passing[^]*1 failing[^]*Timeout of 600000ms/)]);
+    const files = {
+      'a.cjs': `it('expires', async () => { ${expires} }).timeout(7_200_000); it('hangs', async () => { ${sleep} }).timeout(600_000);`,
+    };
+    const { code, stdout } = await project.start(
+      [node, project.path('mocha/bin/mocha.js'), '--exit', 'a.cjs'],
+      { files },
+    ).outcome;
+    expect([code, stdout]).toEqual([
+      1,
+      expect.stringMatching(/1 passing[^]*1 failing[^]*Timeout of 600000ms/),
+    ]);
   });
 
   it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {
@@ -181,7 +204,14 @@ describe('a test runner', LONG, () => {
           await shared.close();
         });`,
     };
-    const command = [node, '--import', 'redis-test-cluster/setup', '--test', '--test-reporter=tap', 'a.test.mjs'];
+    const command = [
+      node,
+      '--import',
+      'redis-test-cluster/setup',
+      '--test',
+      '--test-reporter=tap',
+      'a.test.mjs',
+    ];
     const { stdout, stderr } = await project.start(command, { files }).outcome;
     expect(stdout).toMatch(/^# pass 1$/m);
     expect(stderr).not.toMatch(/skipped \d+ min/);
@@ -198,7 +228,9 @@ describe('the launcher', LONG, () => {
   });
 
   it.each(['exits', 'gets SIGTERM', 'is killed'])('leaves no process and no file when it %s', async (how) => {
-    const running = project.start([node, project.path('nodes.cjs'), 'lingers'], { env: how === 'exits' ? { EXITS: '1' } : {} });
+    const running = project.start([node, project.path('nodes.cjs'), 'lingers'], {
+      env: how === 'exits' ? { EXITS: '1' } : {},
+    });
     const pids = JSON.parse(await firstOutput(running)) as number[];
     if (how !== 'exits') running.launcher.kill(how === 'is killed' ? 'SIGKILL' : 'SIGTERM');
     expect((await running.outcome).code).toBe({ exits: 0, 'gets SIGTERM': 143, 'is killed': null }[how]);
@@ -208,7 +240,12 @@ describe('the launcher', LONG, () => {
   it.each([
     ['a program that does not exist', ['no-such-program'], {}, /cannot start 'no-such-program' \(ENOENT\)/],
     ['a clock that stands still', [node, '-v'], { server: { clock: 'manual' } }, /Remove the option clock/],
-    ['a run within a run', [node, project.cli, 'run', '--', node, '-v'], {}, /part of another redis-test-cluster run/],
+    [
+      'a run within a run',
+      [node, project.cli, 'run', '--', node, '-v'],
+      {},
+      /part of another redis-test-cluster run/,
+    ],
   ])('refuses %s', async (_, command, options, message) => {
     const running = project.start(command, { options });
     expect(await running.outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) });

@@ -48,7 +48,11 @@ export async function benchRun({ quick, hasRedis }: Settings): Promise<Row[]> {
     for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(folder, name), text);
     const cost = (launches: boolean, ...args: string[]): Cost => medianCost(folder, runs, launches, args);
     const launcher = per(1, cost(true, 'starts.cjs', '0'), cost(false, 'starts.cjs', '0'));
-    const starts = per(1, cost(true, 'starts.cjs', `${PROCESSES}`), cost(false, 'starts.cjs', `${PROCESSES}`));
+    const starts = per(
+      1,
+      cost(true, 'starts.cjs', `${PROCESSES}`),
+      cost(false, 'starts.cjs', `${PROCESSES}`),
+    );
     const jump = per(JUMPS, cost(true, 'jumps.cjs', `${JUMPS}`), cost(true, 'jumps.cjs', '0'));
     const row = (what: string, one: Cost): Row => ({ what, ours: msWithCpu(one), value: one.cpuMs });
     const value = median(Array.from({ length: runs }, () => wallMsOf(folder, [], 6379, LAUNCHER)));
@@ -56,7 +60,12 @@ export async function benchRun({ quick, hasRedis }: Settings): Promise<Row[]> {
       row('run: what the launcher adds to a command', launcher),
       row('run: what it adds to each further process', per(PROCESSES, starts, launcher)),
       row('run: a jump with four members', jump),
-      { what: "run: an application's suite, with the start of vitest", ours: ms(value), value, ...(hasRedis && (await onRealServer(folder, value))) },
+      {
+        what: "run: an application's suite, with the start of vitest",
+        ours: ms(value),
+        value,
+        ...(hasRedis && (await onRealServer(folder, value))),
+      },
     ];
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -88,5 +97,8 @@ function medianCost(folder: string, runs: number, launches: boolean, args: reado
     const cpuMs = [...stdout.matchAll(/^cpu (.*)$/gm)].reduce((sum, [, text]) => sum + Number(text), 0);
     return { wallMs: performance.now() - began, cpuMs };
   });
-  return { wallMs: median(costs.map(({ wallMs }) => wallMs)), cpuMs: median(costs.map(({ cpuMs }) => cpuMs)) };
+  return {
+    wallMs: median(costs.map(({ wallMs }) => wallMs)),
+    cpuMs: median(costs.map(({ cpuMs }) => cpuMs)),
+  };
 }

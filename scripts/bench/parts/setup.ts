@@ -41,7 +41,12 @@ export async function benchSetup({ quick, hasRedis }: Settings): Promise<Row[]> 
 }
 
 /** @param launcher the arguments for Node.js that come before the command. */
-export function wallMsOf(folder: string, setupFiles: readonly string[], port: number, launcher: readonly string[] = []): number {
+export function wallMsOf(
+  folder: string,
+  setupFiles: readonly string[],
+  port: number,
+  launcher: readonly string[] = [],
+): number {
   const test = { globals: true, include: ['*.suite.mjs'], setupFiles, testTimeout: 30_000 };
   writeFileSync(join(folder, 'vitest.config.mjs'), `export default ${JSON.stringify({ test })};`);
   const began = performance.now();

@@ -22,7 +22,8 @@ export function optionsOf({ hazards, report }: RunArguments): SetupOptions {
         `the nodes share one clock with all processes, which starts at the real date and never stands still. Remove the option ${startTime === undefined ? `clock: ${show(clock)}` : 'startTime'}`,
       );
     const newest = REDIS_VERSIONS.findLast((one) => RELEASES[one].family === 'redis');
-    const defaults = version === undefined && engineOf(engine) === null ? { version: newest, modules: true } : {};
+    const defaults =
+      version === undefined && engineOf(engine) === null ? { version: newest, modules: true } : {};
     return { ...defaults, ...given, ...(hazards && { hazards }), ...(report !== undefined && { report }) };
   };
   const { servers = [], cluster, sentinel } = options;

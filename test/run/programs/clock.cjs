@@ -31,17 +31,25 @@ void main({
       hrtime: () => process.hrtime()[0] * 1000,
       bigint: () => Number(process.hrtime.bigint()) / 1e6,
       uptime: () => process.uptime() * 1000,
-      intl: () => Date.parse(new Intl.DateTimeFormat('en-US', { dateStyle: 'short', timeStyle: 'long', timeZone: 'UTC' }).format().replace(/\s/g, ' ')),
+      intl: () =>
+        Date.parse(
+          new Intl.DateTimeFormat('en-US', { dateStyle: 'short', timeStyle: 'long', timeZone: 'UTC' })
+            .format()
+            .replace(/\s/g, ' '),
+        ),
       sandbox: () => vm.runInContext('new Date().getTime()', sandbox),
       child: () => inChild('now').then(([ms]) => ms),
       redis: () => redis.time().then(([seconds]) => seconds * 1000),
-      header: async () => Date.parse((await fetch(`http://127.0.0.1:${server.address().port}`)).headers.get('date')),
+      header: async () =>
+        Date.parse((await fetch(`http://127.0.0.1:${server.address().port}`)).headers.get('date')),
     };
     const read = () => Promise.all(Object.values(clocks).map((clock) => clock()));
     const before = await read();
     await sleep(2 * HOUR_MS);
     const after = await read();
-    return Object.fromEntries(Object.keys(clocks).map((name, index) => [name, hours(after[index] - before[index])]));
+    return Object.fromEntries(
+      Object.keys(clocks).map((name, index) => [name, hours(after[index] - before[index])]),
+    );
   },
 
   now: () => [Date.now()],

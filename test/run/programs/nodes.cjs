@@ -5,7 +5,11 @@ const { Worker, isMainThread } = require('node:worker_threads');
 const { Cluster } = require('ioredis');
 const { connect, HOUR_MS, inChild, main, sleep } = require('./support.cjs');
 
-const codeOf = (promise) => promise.then(() => 'no error', ({ code }) => code);
+const codeOf = (promise) =>
+  promise.then(
+    () => 'no error',
+    ({ code }) => code,
+  );
 
 const scenarios = {
   async shared() {
@@ -73,7 +77,11 @@ const scenarios = {
     const hasWaited = Date.now() - startMs >= 15_000;
     redis.disconnect();
     const fresh = new Cluster([shared.nodeForKey('key').address]);
-    return { hasWaited, value: await fresh.get('key'), address: process.env.REDIS_TEST_CLUSTER_ADDRESS ?? null };
+    return {
+      hasWaited,
+      value: await fresh.get('key'),
+      address: process.env.REDIS_TEST_CLUSTER_ADDRESS ?? null,
+    };
   },
 
   async handle() {
@@ -95,7 +103,9 @@ const scenarios = {
 
   /** It has a child that ignores its parent's end, and prints both pids. */
   async lingers() {
-    const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 2 ** 31 - 1); console.log()'], { detached: true });
+    const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 2 ** 31 - 1); console.log()'], {
+      detached: true,
+    });
     await once(child.stdout, 'data');
     process.stdout.write(`${JSON.stringify([process.pid, child.pid])}\n`);
     if (process.env.EXITS) process.exit();

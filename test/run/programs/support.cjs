@@ -5,11 +5,14 @@ const { Redis } = require('ioredis');
 
 exports.HOUR_MS = 3_600_000;
 exports.sleep = require('node:timers/promises').setTimeout;
-exports.connect = (url = 'redis://cache.invalid:6379') => new Redis(url, { retryStrategy: null }).on('error', () => undefined);
+exports.connect = (url = 'redis://cache.invalid:6379') =>
+  new Redis(url, { retryStrategy: null }).on('error', () => undefined);
 
 /** Runs another scenario of the same program in a child, and returns its result. */
 exports.inChild = async (scenario, options = {}) =>
-  JSON.parse((await promisify(execFile)(process.execPath, [require.main.filename, scenario], options)).stdout);
+  JSON.parse(
+    (await promisify(execFile)(process.execPath, [require.main.filename, scenario], options)).stdout,
+  );
 
 /** Runs the scenario that the first argument names, prints its result, and exits. */
 exports.main = async (scenarios) => {
