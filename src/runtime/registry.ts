@@ -56,7 +56,8 @@ export function addHandler(owner: object, name: string, handler: Handler): () =>
     const isLast = wrapping.uses.length === 0;
     if (isLast) entries.delete(name);
     // A spy or a fake timer that has replaced the wrapper in turn still calls it, and it then only passes the call on.
-    if (isLast && Reflect.get(owner, name) === wrapping.wrapped) restore(owner, name, wrapping.original);
+    if (isLast && Object.getOwnPropertyDescriptor(owner, name)?.value === wrapping.wrapped)
+      restore(owner, name, wrapping.original);
     else link(wrapping);
   };
 }

@@ -19,8 +19,11 @@ import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
+import { leakSearches } from '../guard/leaks.js';
+import { guardedProjects } from '../guard/runners.js';
+import { catalogueComparisons } from '../runtime/runners.js';
 import { setupEntry } from '../setup/runners.js';
-import { needs, registry } from '../support/needs.js';
+import { needs, networkNamespaces, redisServer, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import {
   anchorsIn,
@@ -545,14 +548,29 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 });
 
-describe.each([...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle, ...setupEntry])(
-  'a project tested by $name',
-  withRegistry,
-  (runner) => {
-    it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
-      const { status, stdout, stderr } = runProject(runner, project, root);
+describe.each([
+  ...runners,
+  ...leastIsolated,
+  ...runnerSpecific,
+  ...lifeCycle,
+  ...setupEntry,
+  ...guardedProjects,
+  ...catalogueComparisons,
+])('a project tested by $name', withRegistry, (runner) => {
+  it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
+    const { status, stdout, stderr } = runProject(runner, project, root);
+    expect(stdout + stderr).toMatch(runner.success);
+    expect(status).toBe(runner.status ?? 0);
+  });
+});
+
+describe(
+  'clients that write at random moments',
+  needs(registry(), redisServer(), networkNamespaces()),
+  () => {
+    it.each(leakSearches(redisServer().path))('reach $name', { timeout: 90_000 }, (runner) => {
+      const { stdout, stderr } = runProject(runner, project, root);
       expect(stdout + stderr).toMatch(runner.success);
-      expect(status).toBe(runner.status ?? 0);
     });
   },
 );

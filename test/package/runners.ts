@@ -390,7 +390,10 @@ export function runProject(runner: Runner, project: string, root: string): Spawn
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'tests', private: true }));
-  for (const [name, code] of Object.entries(runner.files)) writeFileSync(join(folder, name), code);
+  for (const [name, code] of Object.entries(runner.files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), code);
+  }
   const placed = (word: string): string => (word.startsWith('node_modules/') ? join(root, word) : word);
   // Not as a part of the run that this is a test of.
   const { VITEST: _, NODE_OPTIONS: _options, NODE_TEST_CONTEXT: _context, ...env } = process.env;
@@ -398,6 +401,7 @@ export function runProject(runner: Runner, project: string, root: string): Spawn
     cwd: folder,
     encoding: 'utf8',
     timeout: 60_000,
+    killSignal: 'SIGKILL',
     env: { ...env, NO_COLOR: '1', ...runner.env },
   });
 }

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { currentDeployment } from '../../src/index.js';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { currentDeployment, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
 import type { SetupOptions } from '../../src/setup/options.js';
@@ -19,6 +19,9 @@ function closed<Client extends { disconnect(): void }>(redis: Client): Client {
 const ioredis = (url: string) => closed(new Redis(url).on('error', () => undefined));
 const portAt = async (url: string) => Number(/tcp_port:(\d+)/.exec(await ioredis(url).info('server'))?.[1]);
 const errorAt = async (port: number, host: string) => (await once(net.connect(port, host), 'error'))[0].code;
+
+const outside = await startServer();
+afterAll(() => outside.stop());
 
 for (const virtualTime of [true, false])
   describe(`the setup entry with virtualTime: ${virtualTime}`, () => {
@@ -51,6 +54,42 @@ for (const virtualTime of [true, false])
       onTestFinished(() => redis.destroy());
       expect(await redis.clientInfo()).toMatchObject({ db: 2, user: user || 'default' });
       await expect(redis.sendCommand(['AUTH', user || 'default', 'wrong'])).rejects.toThrow('WRONGPASS');
+    });
+
+    it('accepts two users at one address, and a password of its own that it does not require', async () => {
+      await install();
+      vi.stubEnv('READER', 'redis://reader:one@cache.test');
+      vi.stubEnv('WRITER', 'redis://writer:two@cache.test');
+      vi.stubEnv('REDIS_PASSWORD', 'three');
+      const redis = ioredis('redis://cache.test');
+      expect(await redis.acl('WHOAMI')).toBe('default');
+      for (const login of [['reader', 'one'], ['writer', 'two'], ['three']])
+        expect(await redis.call('AUTH', ...login)).toBe('OK');
+      await expect(redis.auth('wrong')).rejects.toThrow('without any password configured');
+    });
+
+    it.each([false, true])(
+      'lets a connection wait for the nodes, and refuses one after their stop (tls: %s)',
+      async (tls) => {
+        const installation = new Installation({ server: { tls }, virtualTime });
+        const early = ioredis('rediss://cache.test');
+        const raw = tls ? undefined : net.connect(6379, 'cache.test').end('PING\r\n');
+        await installation.start();
+        expect(await early.ping()).toBe('PONG');
+        if (raw !== undefined) expect(String(await once(raw, 'data'))).toBe('+PONG\r\n');
+        early.disconnect();
+        await installation.close();
+        const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+        expect(await errorAt(6379, 'cache.test')).toBe('ECONNREFUSED');
+        warning.mockRestore();
+      },
+    );
+
+    it('reaches a real server at an address of passThrough', async () => {
+      // A server from before the first entry is not known as the test's own.
+      await install({ addresses: [`*:${outside.port}`], passThrough: [`localhost:${outside.port}`] });
+      expect(await portAt(outside.url)).toBe(outside.port);
+      expect(await portAt(`redis://cache.test:${outside.port}`)).toBe(currentDeployment('server').port);
     });
 
     it("leaves the URL of the test's own server alone", async () => {

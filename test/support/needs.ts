@@ -12,6 +12,7 @@ import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { namespaceProblem } from '../../scripts/stories/faults/namespace.js';
 
 export interface Need {
   readonly name: string;
@@ -107,6 +108,12 @@ export function python(...modules: string[]): Program {
   const script = `import ${['sys', ...modules].join(', ')}`;
   const path = onPath('python3').find((each) => spawnSync(each, ['-c', script]).status === 0);
   return found(['python3', ...modules].join('+'), path);
+}
+
+/** For tests that use fixed ports, or drop packets. */
+export function networkNamespaces(): Need {
+  const remedy = 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net';
+  return { name: 'network-namespaces', isMet: namespaceProblem() === null, remedy };
 }
 
 /** The registry that npm is configured to install from. */

@@ -2,18 +2,11 @@
 import { execFile } from 'node:child_process';
 import { beforeAll, it } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
-import { namespaceProblem } from '../../scripts/stories/faults/namespace.js';
-import { type Need, needs } from '../support/needs.js';
+import { needs, networkNamespaces } from '../support/needs.js';
 import { serverOfRelease } from '../support/newer-servers.js';
 
 const PROGRAM = '.build/test/fault-stories.js';
 const VERSION = '7.0';
-
-const namespaces: Need = {
-  name: 'network-namespaces',
-  isMet: namespaceProblem() === null,
-  remedy: 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net',
-};
 
 beforeAll(() => bundle('scripts/stories/main.ts', { file: PROGRAM, codeSplitting: false }), 120_000);
 
@@ -23,7 +16,7 @@ for (const [topology, reference, seed] of [
   ['sentinel', 'engine', '15'],
 ] as const) {
   it.concurrent(`loses the same writes as real servers: ${topology} against ${reference}`, {
-    ...needs(serverOfRelease(VERSION), ...(reference === 'packet-loss' ? [namespaces] : [])),
+    ...needs(serverOfRelease(VERSION), ...(reference === 'packet-loss' ? [networkNamespaces()] : [])),
     timeout: 600_000,
   }, async ({ expect }) => {
     const story = ['--topologies', topology, '--against', reference, '--from', seed, '--seeds', '1'];

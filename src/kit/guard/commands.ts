@@ -37,13 +37,15 @@ export function nameOfProgram(path: string): string {
 }
 
 /** Whether the command runs nothing but Node.js, or a script for it. In doubt it does not. */
-export function runsOnlyNode({ steps, folder }: Command, variables: Variables): boolean {
+export function runsOnlyNode({ steps, folder, scriptAt }: Command, variables: Variables): boolean {
   const isNode = ([program = '']: readonly string[]): boolean => {
     const path = pathOf(program, folder, variables);
     if (path === null) return false;
     return /^node(js)?[\d.]*$/.test(nameOfProgram(path)) || /^#!.*\bnode\b/.test(firstLineOf(path));
   };
-  return steps.length > 0 && steps.every((words) => words[0] === 'cd' || isNode(words));
+  // Inside double quotes, a shell runs further programs.
+  const hasMore = scriptAt >= 0 && steps.flat().some((word) => /\$\(|`/.test(word));
+  return !hasMore && steps.length > 0 && steps.every((words) => words[0] === 'cd' || isNode(words));
 }
 
 /** The real path, since Bun and Deno can be linked under the name `node`. */

@@ -40,7 +40,7 @@ export function addressesIn(variables: Variables): NamedAddress[] {
       ...address,
       isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
       variable,
-      isCertain: address.isOfSentinel !== true,
+      isCertain: address.isOfSentinel !== true && address.isLoginInQuery !== true,
     })),
   );
   const named = variablesOfRedis(variables);

@@ -13,6 +13,8 @@ export interface WrittenAddress extends Address {
   readonly login: Login | null;
   /** Its scheme is one such as `redis+sentinel://`. */
   readonly isOfSentinel?: boolean;
+  /** Its login is in the query, which only ioredis reads. */
+  readonly isLoginInQuery?: boolean;
 }
 
 /** Where a program that knows nothing of redirects has to connect instead; undefined to leave the address. */
@@ -28,7 +30,7 @@ const URL_START = new RegExp(
 const WHOLE_URL = new RegExp(String.raw`^\s*${SCHEME}(?![^]*:\/\/)`, 'i');
 /** `host:port` on its own, or behind credentials or a scheme of plain sockets. */
 const HOST_AND_PORT = new RegExp(
-  String.raw`(?<=^|[\s,;|"'=(\[])((?:(?:tcp|tls|ssl):)?\/\/)?([^\s,;/"'@]{0,1000}@)?(${HOST}|):(\d{1,5})(?![\w:.@])`,
+  String.raw`(?<=^|[\s,;|"'=(\[])((?:(?:tcp|tls|ssl):)?\/\/)?([^\s,;/"'@]{0,1000}@)?(${HOST}|(?<=^|,)):(\d{1,5})(?![\w:.@])`,
   'giu',
 );
 
@@ -66,7 +68,10 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
   if (!URL.canParse(full)) return undefined;
   const { protocol, username, password, hostname, port, searchParams: query } = new URL(full);
   const isOfSentinel = isSentinelScheme(protocol);
-  const login = loginOf(`${username}:${password}`) ?? loginWith(query.get('username'), query.get('password'));
+  const login =
+    username || password
+      ? loginOf(`${username}:${password}`)
+      : loginWith(query.get('username'), query.get('password'));
   const socket = query.get('path');
   if (socket) return { host: UNIX + socket, port: 0, login };
   return {
@@ -74,6 +79,7 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
     port: Number.parseInt(port || (query.get('port') ?? ''), 10) || defaultPort(isOfSentinel),
     login,
     isOfSentinel,
+    isLoginInQuery: login !== null && password === '',
   };
 }
 

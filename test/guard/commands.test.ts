@@ -1,0 +1,54 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { commandOf, runsOnlyNode } from '../../src/kit/guard/commands.js';
+import { serversStartedBy } from '../../src/kit/guard/own-servers.js';
+import { listening } from '../virtual-time/helpers.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'commands-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+writeFileSync(join(folder, 'tool'), '#!/usr/bin/env node\n');
+writeFileSync(join(folder, 'script'), '#!/bin/sh\nnode tool\n');
+writeFileSync(join(folder, 'redis.conf'), '# port 1\nport 14\nsave ""\n');
+
+const inShell = (script: string) => commandOf('/bin/sh', ['/bin/sh', '-c', script], folder);
+
+describe('the command of a child', () => {
+  it.each([
+    [true, 'node app.js "redis://a;b" 2>&1'],
+    [true, 'DEBUG=1 ./tool | node other.js'],
+    [true, 'cd . && node app.js > out.txt'],
+    [false, './script'],
+    [false, 'node app.js && redis-cli -u redis://cache flushall'],
+    [false, 'node app.js $(redis-cli -u redis://cache get key)'],
+    [false, 'node app.js "$(redis-cli -u redis://cache get key)"'],
+    [false, 'missing-program'],
+  ])('runs only Node.js: %s for %s', (expected, script) => {
+    expect(runsOnlyNode(inShell(script), { PATH: dirname(process.execPath) })).toBe(expected);
+  });
+
+  // Nothing listens at these ports, and nothing connects to them.
+  it.each([
+    ['redis-server --port 16 --save ""', 16],
+    ['nohup /opt/bin/valkey-server redis.conf &', 14],
+    ['redis-server redis.conf --port 0 --tls-port 24', 24],
+    ['npx redis-test-cluster server --port 26', 26],
+    ['docker run --rm -p 127.0.0.1:27:6379 redis:7', 27],
+    ['docker run -p 28:5432 postgres'],
+    ['redis-server --version'],
+    ['which redis-server'],
+    ['node worker.js --port 29'],
+    ['redis-cli -p 30 ping'],
+  ] as [string, ...number[]][])('starts servers in %s at %j', (script, ...ports) => {
+    expect(serversStartedBy(inShell(script)).map(({ port }) => port)).toEqual(ports);
+  });
+
+  it('starts no server at a port that another server has', async () => {
+    let connections = 0;
+    const port = await listening(createServer(() => connections++));
+    expect(serversStartedBy(inShell(`redis-server --port ${port}`))).toEqual([]);
+    expect(connections).toBe(0);
+  });
+});

@@ -1,0 +1,222 @@
+/** Projects that show how the guard of the setup entry treats children, other servers, and what it comes too late for. */
+import { JEST, type Runner, VITEST } from '../package/runners.js';
+import { failing } from '../setup/runners.js';
+
+const ENTRY = 'redis-test-cluster/setup';
+const HEAD = `
+  const assert = require('node:assert/strict');
+  const children = require('node:child_process');
+  const { once } = require('node:events');
+  const net = require('node:net');
+  const { promisify } = require('node:util');
+  const { Redis } = require('ioredis');
+  const { it } = 'it' in globalThis ? globalThis : require('node:test');
+  const node = async (args, options) => (await promisify(children.execFile)(process.execPath, args, options)).stdout.trim();
+  const ask = (address, ...command) => {
+    const redis = new Redis(address, { retryStrategy: null }).on('error', () => {});
+    return redis.call(...command).catch(() => 'down').finally(() => redis.disconnect());
+  };`;
+
+/** Starts a server that stands for the developer's own, with the key `owner`, and runs its arguments with that port in PORT. */
+const OUTSIDE = `
+  const { spawn } = require('node:child_process');
+  require('redis-test-cluster').startServer().then(async (server) => {
+    await server.primary.command('SET', 'owner', 'outside');
+    const named = process.env.NAMED ? { REDIS_URL: server.url } : {};
+    const env = { ...process.env, ...named, PORT: server.port };
+    spawn(process.execPath, process.argv.slice(2), { env, stdio: 'inherit' }).on('exit', process.exit);
+  });`;
+
+function project(name: string, files: Runner['files'], command: string[], success: RegExp, env = {}): Runner {
+  const all = { ...files, 'outside.cjs': OUTSIDE };
+  return {
+    name,
+    needs: ['ioredis', 'redis', 'vitest', 'jest'],
+    files: all,
+    command: ['outside.cjs', ...command],
+    env,
+    success,
+  };
+}
+
+function nodeTest(name: string, code: string, success: RegExp, files = {}, env = {}): Runner {
+  const command = ['--import', ENTRY, '--test-reporter=tap', 'a.cjs'];
+  return project(name, { 'a.cjs': `${HEAD}\n${code}`, ...files }, command, success, env);
+}
+
+function jest(
+  name: string,
+  config: object,
+  files: Runner['files'],
+  success: RegExp,
+  flags: string[] = [],
+): Runner {
+  const all = {
+    ...files,
+    'jest.config.json': JSON.stringify({ transform: {}, testTimeout: 30_000, ...config }),
+  };
+  return project(name, all, [...flags, ...JEST, '--runInBand', '--no-cache', '--forceExit'], success, {
+    NAMED: '1',
+  });
+}
+
+const WITH_ENTRY = { transform: {}, setupFilesAfterEnv: [`${ENTRY}/jest`] };
+const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
+  ? '--permission'
+  : '--experimental-permission';
+
+export const guardedProjects: readonly Runner[] = [
+  nodeTest(
+    'the children of a test',
+    `it('gives a Node.js child its own arguments and variables', async () => {
+      const env = { CACHE: 'redis://cache.test', NODE_OPTIONS: '--no-deprecation' };
+      const shown = await node(['-p', 'JSON.stringify([process.argv[1], process.env])', 'redis://cache.test'], { env });
+      assert.deepEqual(JSON.parse(shown), ['redis://cache.test', env]);
+    });
+    it('loads the guard after what the test has been loaded with, and before the rest', async () => {
+      const NODE_OPTIONS = process.env.NODE_OPTIONS + ' --require ./later.cjs';
+      assert.equal(await node(['-p', 'seen.join()'], { env: { ...process.env, NODE_OPTIONS } }), 'false,true');
+    });
+    it('starts a child under the permission model', async () => {
+      assert.equal(await node(['${PERMISSION}', '-p', '1 + 1'], { env: {} }), '2');
+    });`,
+    /^(?=.*runs under the permission model).*# pass 3/s,
+    Object.fromEntries(
+      ['first.cjs', 'later.cjs'].map((name) => [
+        name,
+        "(globalThis.seen ??= []).push(Object.keys(require.cache).some((file) => file.endsWith('guard.cjs')));",
+      ]),
+    ),
+    { NODE_OPTIONS: '--require ./first.cjs' },
+  ),
+  nodeTest(
+    'other servers under the setup entry',
+    `it('keeps the address of a server that it starts, also after the stop', async () => {
+      const probe = net.createServer().listen(0);
+      const { port } = probe.address();
+      probe.close();
+      const program = require.resolve('redis-test-cluster/package.json').replace('package.json', 'dist/src/cli.js');
+      const server = children.spawn(process.execPath, [program, 'server', '--port', port, '--save', '', '--maxmemory', '1mb']);
+      await new Promise((done) => server.stdout.on('data', (log) => /Ready to accept/.test(log) && done()));
+      const url = (process.env.OWN_REDIS_URL = 'redis://127.0.0.1:' + port);
+      assert.match(await ask(url, 'INFO', 'memory'), /maxmemory:1048576/);
+      server.kill('SIGKILL');
+      await once(server, 'exit');
+      assert.equal(await ask(url, 'PING'), 'down');
+    });
+    it('reaches an unlisted server, and the nodes once its address is in the environment', async () => {
+      const url = 'redis://127.0.0.1:' + process.env.PORT;
+      for (const _ of [1, 2]) assert.equal(await ask(url, 'GET', 'owner'), 'outside');
+      process.env.REDIS_URL = url;
+      assert.equal(await ask(url, 'GET', 'owner'), null);
+    });
+    it('is refused at an unlisted port', async () => {
+      for (const port of [1, 2]) assert.equal(await ask(port, 'PING'), 'down');
+    });`,
+    /^(?!(.*reached a real server){2})(?!(.*could not connect){2})(?=.*reached a real server at localhost:\d+.*passThrough)(?=.*another server listens)(?=.*could not connect to localhost:1 .*"addresses").*# pass 3/s,
+  ),
+  failing(
+    nodeTest(
+      'a failed test that used a redirected hostname',
+      `it('expects a wrong host to fail', async () => assert.equal(await ask('wrong.test:6379', 'PING'), 'down'));
+      it('sleeps', () => require('node:timers/promises').setTimeout(60_000));`,
+      /^/,
+      { 'package.json': '{ "redis-test-cluster": {} }' },
+      { NODE_DEBUG: 'redis-test-cluster' },
+    ),
+    /^(?=.*"unreachable": \["wrong.test:6379"\])(?=.*'redis-test-cluster' in \S+package.json is ignored)(?=.*"wrong.test:6379" goes to the node at \S+, because port 6379)(?=.*the clock jumped \d+ ms)(?=.*the clock runs at real speed, because)/s,
+  ),
+  project(
+    'a client that connects before the setup entry',
+    {
+      'early.cjs': "globalThis.socket = require('node:net').connect(process.env.PORT);",
+      'a.cjs':
+        "require('node:test')('runs', (_, done) => socket.on('close', () => done()).resume().end('PING\\r\\n'));",
+    },
+    ['--require', './early.cjs', '--import', ENTRY, 'a.cjs'],
+    /connected to the real server at localhost:\d+ before the setup entry.*redis-test-cluster run/,
+    { NAMED: '1' },
+  ),
+  project(
+    'a global setup beside the setup entry',
+    {
+      'vitest.config.mjs': `export default { test: { globalSetup: ['./global.mjs'], setupFiles: ['${ENTRY}'] } };`,
+      'global.mjs': "import './app.mjs'; export default () => {};",
+      'app.mjs': "import 'ioredis';",
+      'a.test.mjs': "import { it } from 'vitest'; it('runs', () => {});",
+    },
+    VITEST,
+    /does not cover the global setup global\.mjs.*redis-test-cluster run/,
+  ),
+  project(
+    'a runner with worker threads',
+    {
+      'package.json': '{ "redisTestCluster": { "virtualTime": false } }',
+      'runner.cjs': "new (require('node:worker_threads').Worker)('./a.cjs');",
+      'a.cjs': `${HEAD} import('${ENTRY}').then(() => ask(process.env.REDIS_URL, 'EXISTS', 'owner')).then((n) => console.log('keys', n));`,
+    },
+    ['runner.cjs'],
+    /keys 0/,
+    { NAMED: '1' },
+  ),
+  jest(
+    'Jest projects with and without the setup entry',
+    {
+      projects: ['guarded', 'plain'].map((name) => ({
+        ...(name === 'guarded' ? WITH_ENTRY : { transform: {} }),
+        rootDir: `.`,
+        displayName: name,
+        testMatch: [`**/${name}/*.test.js`],
+      })),
+    },
+    {
+      'guarded/package.json': '{ "redisTestCluster": { "server": { "version": "7.4" } } }',
+      // Jest starts with the larger file.
+      'guarded/a.test.js': `${HEAD}
+        it('has the options of its project, and leaves a client behind that keeps connecting', async () => {
+          assert.match(await ask(process.env.REDIS_URL, 'INFO'), /redis_version:7\\.4/);
+          const url = process.env.REDIS_URL;
+          require('node:timers').setInterval(() => ask(url, 'DEL', 'owner'), 20).unref();
+        }, 30_000);`,
+      'plain/b.test.js': `${HEAD}
+        it('has real connections', async () => assert.equal(await ask(process.env.REDIS_URL, 'GET', 'owner'), 'outside'), 30_000);`,
+    },
+    /PASS guarded.*PASS plain/s,
+  ),
+  failing(
+    jest(
+      'a bare require of the Jest entry',
+      { setupFilesAfterEnv: ['./setup.js'] },
+      {
+        'setup.js': `require('${ENTRY}/jest');`,
+        'a.test.js': `${HEAD} const early = ask(process.env.REDIS_URL, 'GET', 'owner');
+          afterAll(async () => console.log('saw', await early)); it('runs', () => {});`,
+      },
+      /^/,
+    ),
+    /^(?=.*saw down).*was loaded but not run/s,
+  ),
+  jest(
+    'finished Jest files',
+    { ...WITH_ENTRY, globalTeardown: './end.js' },
+    {
+      ...Object.fromEntries(
+        ['a', 'b', 'c'].map((name) => [
+          `${name}.test.js`,
+          `${HEAD} (net.files ??= require('node:vm').runInThisContext('[]')).push(new (require('node:vm').runInThisContext('WeakRef'))(globalThis));
+          it('leaves a call pending', async () => {
+            assert.equal(await ask('cache.test:6379', 'PING'), 'PONG');
+            require('redis-test-cluster').currentDeployment().whenCommand('GET');
+          });`,
+        ]),
+      ),
+      'end.js': `module.exports = async () => {
+        for (const _ of [1, 2, 3, 4]) await new Promise(setImmediate).then(() => gc());
+        console.log('kept', require('node:net').files.map((file) => file.deref() !== undefined).join());
+      };`,
+    },
+    // Jest itself may still hold the last one.
+    /kept false,false/,
+    ['--expose-gc'],
+  ),
+];

@@ -1,0 +1,117 @@
+/** Programs that compare the runtime with the catalogue, during and after each way to start. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CATALOGUE } from '../../src/runtime/catalogue.js';
+import { type Runner, VITEST } from '../package/runners.js';
+
+const SHARED = {
+  'comparison.cjs': readFileSync(join(import.meta.dirname, 'comparison.cjs'), 'utf8'),
+  'catalogue.json': JSON.stringify(CATALOGUE),
+};
+const HEAD = `
+  import { assertReplaced } from './comparison.cjs';
+  const during = (...others) => assertReplaced('connections', 'virtual time', ...others);`;
+
+function program(name: string, code: string, comparisons: number, flags: string[] = [], env = {}): Runner {
+  return {
+    name: `a comparison of the runtime with the catalogue ${name}`,
+    needs: [],
+    files: { ...SHARED, 'a.mjs': `${HEAD}\n${code}` },
+    command: ['--require', './comparison.cjs', ...flags, 'a.mjs'],
+    env,
+    success: new RegExp(`(compared: [^]*){${comparisons}}`),
+  };
+}
+
+const ENTRY = ['--import', 'redis-test-cluster/setup'];
+
+export const catalogueComparisons: readonly Runner[] = [
+  program(
+    'around calls',
+    `const { explore, startCluster, startSentinel, startServer } = await import('redis-test-cluster');
+    assertReplaced();
+    for (const start of [startServer, startCluster, startSentinel]) {
+      const handle = await start();
+      await handle.nodes[0].command('EVAL', 'return 1', 0);
+      await handle.advance('1m');
+      assertReplaced();
+      await handle.inVirtualTime(() => during());
+      assertReplaced('connections');
+      await handle.stop();
+      assertReplaced();
+    }
+    const server = await startServer();
+    server.whenCommand('GET');
+    await server.reset({ cancel: true });
+    assertReplaced('cancellation');
+    await server.stop();
+    const { connect } = await import('node:net');
+    await explore({ standalone: true, virtualTime: true, faults: ['lost-reply'] }, async ({ server, withFaults }) => {
+      during('cancellation');
+      const socket = connect(server.port).on('error', () => {}).resume();
+      await withFaults(() => new Promise((done) => socket.on('close', done).write('GET key\\r\\nQUIT\\r\\n')));
+    });
+    assertReplaced('cancellation');`,
+    16,
+  ),
+  program(
+    'around the hooks',
+    `import test from 'node:test';
+    import { useServer } from 'redis-test-cluster/hooks';
+    useServer({ virtualTime: true }, test);
+    test('during', () => during());
+    process.on('exit', () => assertReplaced());`,
+    2,
+  ),
+  program(
+    'under the setup entry',
+    `import { test } from 'node:test';
+    during('guard');
+    test('during', () => during('guard'));`,
+    2,
+    ENTRY,
+  ),
+  program(
+    'under the setup entry in real time',
+    `assertReplaced('guard');
+    process.on('exit', () => assertReplaced('guard'));`,
+    2,
+    ENTRY,
+    { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' },
+  ),
+  {
+    name: 'a comparison of the runtime with the catalogue around a fixture',
+    needs: ['vitest'],
+    files: {
+      ...SHARED,
+      'a.test.mjs': `${HEAD}
+        import { describe, it } from 'vitest';
+        const { serverTest } = await import('redis-test-cluster/vitest');
+        describe('with the fixture', () => serverTest({ virtualTime: true })('during', () => during()));
+        it('afterwards', () => assertReplaced());`,
+    },
+    command: VITEST,
+    success: /Tests +2 passed/,
+  },
+  {
+    name: 'a comparison of the runtime with the catalogue after a file of the setup entry',
+    needs: ['jest'],
+    files: {
+      ...SHARED,
+      'a.test.js':
+        "it('runs', () => require('redis-test-cluster').currentDeployment().inVirtualTime(() => 1));",
+      'b.test.js': "it('runs', () => {});",
+      // Jest changes the process before its global setup.
+      'begin.cjs': "module.exports = async () => void require('./comparison.cjs');",
+      'end.cjs': "module.exports = async () => require('./comparison.cjs').assertReplaced('guard');",
+      'jest.config.json': JSON.stringify({
+        transform: {},
+        globalSetup: './begin.cjs',
+        globalTeardown: './end.cjs',
+        setupFilesAfterEnv: ['redis-test-cluster/setup/jest'],
+      }),
+    },
+    command: ['node_modules/jest/bin/jest.js', '--runInBand'],
+    success: /compared: guard/,
+  },
+];
