@@ -30,12 +30,61 @@ it('adds the reciprocal ranks of both sides', async () => {
   ]);
 });
 
-it.each(['FILTER @g:{x}', 'FILTER @g:{x} POLICY BATCHES BATCH_SIZE 5', 'FILTER 3 @g:{x} POLICY ADHOC'])(
-  'restricts the vector side with %s',
-  async (filter) => {
-    expect(await rowsOf(`${filter} LOAD 1 @__key`)).toEqual([['__key', 'a']]);
-  },
-);
+it('restricts the vector side with FILTER', async () => {
+  expect(await rowsOf('FILTER @g:{x} LOAD 1 @__key')).toEqual([['__key', 'a']]);
+});
+
+it('takes the count of subqueries', async () => {
+  const counted = (count: number): Promise<unknown> =>
+    run(server.primary, `${QUERY.replace('SEARCH', `${count} SEARCH`)} ${PARAMS}`);
+  expect(await counted(2)).toEqual(await run(server.primary, `${QUERY} ${PARAMS}`));
+  await expect(counted(3)).rejects.toThrow('A count of 3 subqueries in FT.HYBRID is not supported');
+});
+
+it('reports a positive execution time', async () => {
+  const reply = (await run(server.primary, `${QUERY} ${PARAMS}`)) as unknown[];
+  expect(Number(reply[reply.indexOf('execution_time') + 1])).toBeGreaterThan(0);
+});
+
+it('needs no prefix for the names that LOAD gives', async () => {
+  expect(await rowsOf('LOAD 4 @t AS text @g LIMIT 0 1')).toEqual([['text', 'red', 'g', 'x']]);
+});
+
+it.each([
+  ['COMBINE RRF 4 WINDOW 20 CONSTANT 60 YIELD_SCORE_AS s', 'YIELD_SCORE_AS: Unknown argument'],
+  ['COMBINE LINEAR 4 ALPHA 1 BETA 1 YIELD_SCORE_AS s', 'YIELD_SCORE_AS: Unknown argument'],
+  ['KNN 4 K 2 YIELD_SCORE_AS s', 'Unknown argument `YIELD_SCORE_AS` in KNN'],
+  ['RANGE 4 RADIUS 2 YIELD_SCORE_AS s', 'Unknown argument `YIELD_SCORE_AS` in RANGE'],
+  ['LOAD 1 t', 'Missing @ prefix for field name `t`'],
+  ['LOAD 4 @t AS text g', 'Missing @ prefix for field name `g`'],
+])('rejects %s', async (options, message) => {
+  await expect(rowsOf(options)).rejects.toThrow(message);
+});
+
+it.each([
+  ['FILTER red=>{$weight:2}', '$weight in the FILTER of VSIM'],
+  ["FILTER '@g:{x} -(blue | (red=>{$weight:1}))'", '$weight in the FILTER of VSIM'],
+  ['FILTER @g:{x} POLICY BATCHES', 'POLICY'],
+  ['FILTER @g:{x} BATCH_SIZE 5', 'BATCH_SIZE'],
+  ['FILTER 1 @g:{x}', 'FILTER with a count'],
+  ['FILTER @g:{x} FILTER red', 'FILTER repeated or out of order'],
+  ['YIELD_SCORE_AS s FILTER @g:{x}', 'FILTER repeated or out of order'],
+  ['KNN 2 K 1 RANGE 2 RADIUS 1', 'RANGE repeated or out of order'],
+  ['KNN 2 K 1 SHARD_K_RATIO 0.5', 'SHARD_K_RATIO'],
+  ['EXPLAINSCORE', 'EXPLAINSCORE'],
+  ['COMBINE RRF 2 CONSTANT -1', 'A negative or infinite CONSTANT'],
+  ['COMBINE LINEAR 4 ALPHA inf BETA 1', 'A negative or infinite ALPHA'],
+  ['LIMIT 0 1 COMBINE RRF 2 WINDOW 1', 'directly after the VSIM clause'],
+  ['LIMIT 0 1 LIMIT 0 2', 'A second LIMIT'],
+  ['GROUPBY 1 @g GROUPBY 1 @g', 'A second GROUPBY'],
+  ['SORTBY 1 @g NOSORT', 'NOSORT with SORTBY'],
+  ['SORTBY 1 @g MAX 1', 'SORTBY with MAX'],
+  ['LOAD 0', 'LOAD without fields'],
+  ['LOAD * LOAD 1 @t', 'LOAD * with another LOAD'],
+  ['APPLY 1 AS one LOAD 1 @t', 'LOAD after GROUPBY, APPLY or FILTER'],
+])('refuses %s by name', async (options, name) => {
+  await expect(rowsOf(options)).rejects.toThrow(`${name} in FT.HYBRID is not supported`);
+});
 
 it('gives whole documents for LOAD *', async () => {
   expect(await rowsOf('LOAD * LIMIT 0 1')).toEqual([['t', 'red', 'g', 'x', 'v', 'aaaa']]);

@@ -18,6 +18,12 @@ afterAll(() => server.stop());
 
 it.each([
   ['FT.HYBRID shop SEARCH red SCORER TFIDF VSIM @v $q', 'SCORER TFIDF'],
+  ['FT.HYBRID shop SEARCH red YIELD_SCORE_AS a YIELD_SCORE_AS b VSIM @v $q', 'out of order in FT.HYBRID'],
+  ['FT.SEARCH shop red RETURN 2 t extra HIGHLIGHT', '`extra`, which is not in schema,'],
+  [
+    "FT.SEARCH shop 'red=>[KNN 1 @v $q AS d]' RETURN 2 t d HIGHLIGHT FIELDS 1 t PARAMS 2 q aaaa DIALECT 2",
+    '`d`, which is not in schema,',
+  ],
   ['FT.PROFILE shop SEARCH QUERY *', 'FT.PROFILE'],
   ['FT.SUGADD s a 1', 'FT.SUGADD'],
   ['FT.AGGREGATE shop * WITHCOUNT WITHCURSOR', 'WITHCURSOR'],
@@ -147,6 +153,31 @@ it('does not start with a directive of the module that it lacks, and names it', 
   await expect(startServer({ ...OPTIONS, config: { 'search-workers': 4 } })).rejects.toThrow(
     'search-workers is not supported',
   );
+});
+
+it.each(['FT.ALIASADD', 'FT.ALIASUPDATE'])('does not let %s take the name of an index', async (command) => {
+  await using own = await startServer(OPTIONS);
+  for (const name of ['one', 'two']) await run(own.primary, `FT.CREATE ${name} SCHEMA t TEXT`);
+  await expect(run(own.primary, `${command} one two`)).rejects.toThrow(
+    'Alias is the name of an existing index',
+  );
+  await expect(run(own.primary, 'FT.ALIASDEL one')).rejects.toThrow('Alias does not exist');
+});
+
+it('gives a SORTABLE field bare in dialect 3, and refuses one that can have several matches', async () => {
+  await using own = await startServer(OPTIONS);
+  const fields = '$.k AS k TAG SORTABLE $.a[*] AS plain TAG $.a[*] AS sorted TAG SORTABLE';
+  await run(own.primary, `FT.CREATE j ON JSON SCHEMA ${fields}`);
+  await run(own.primary, 'JSON.SET d $ {"k":"z","a":["x","y"]}');
+  expect(await run(own.primary, 'FT.SEARCH j * RETURN 2 k plain DIALECT 3')).toEqual([
+    1,
+    'd',
+    ['k', 'z', 'plain', '["x","y"]'],
+  ]);
+  for (const line of ['FT.SEARCH j * RETURN 1 sorted', 'FT.AGGREGATE j * LOAD 1 @sorted']) {
+    await expect(run(own.primary, `${line} DIALECT 3`)).rejects.toThrow('in DIALECT 3 is not supported');
+    expect(await run(own.primary, `${line} DIALECT 2`)).toContainEqual(['sorted', 'x']);
+  }
 });
 
 it('limits the tags that HIGHLIGHT adds to one field', async () => {

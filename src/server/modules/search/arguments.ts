@@ -40,6 +40,11 @@ export class Arguments {
     return this.remaining > 0 ? this.#argv[this.position++] : undefined;
   }
 
+  /** The arguments that were taken from an earlier position on. */
+  takenSince(position: number): ByteString[] {
+    return this.#argv.slice(position, this.position);
+  }
+
   /** Takes the next argument if it is this word. */
   accept(word: string): boolean {
     const isNext = this.word === word;

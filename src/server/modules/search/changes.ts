@@ -62,6 +62,7 @@ function hasFields(indexes: Indexes, argv: Argv): boolean {
 function aliasTarget(indexes: Indexes, name: string, argv: Argv): SearchIndex {
   const index = indexes.byName.get(argv[2]!) ?? noSuchIndex(argv[2]!);
   checkCount(name, argv.length === 3);
+  if (indexes.byName.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Alias is the name of an existing index');
   return index;
 }
 

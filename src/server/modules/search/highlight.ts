@@ -26,6 +26,13 @@ export class Highlight {
       if (!schema.fields.has(name)) fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` is not in schema`);
   }
 
+  /** Older releases reject a field of RETURN that is not in the schema, and no recording shows what this one does. */
+  checkReturned(paths: Iterable<ByteString>): void {
+    for (const path of paths)
+      if (!this.#schema.fields.has(path))
+        unsupported(`HIGHLIGHT with RETURN of \`${path}\`, which is not in schema,`);
+  }
+
   /**
    * @param name a field of the schema or of the hash.
    * @param positions those of the words that the query has matched in the document.

@@ -7,7 +7,7 @@ import { DoubleReply, type Reply } from '../../resp/reply.js';
 import { Arguments } from './arguments.js';
 import { badArguments, fail, unsupported } from './errors.js';
 import { checkNotJson, Highlight } from './highlight.js';
-import { loadAll, sourceOf } from './indexing/source.js';
+import { checkListed, loadAll, sourceOf } from './indexing/source.js';
 import { circleOf } from './query/clauses.js';
 import { compareDistances, type Found, find, type Match } from './query/find.js';
 import { type Page, Request, takePage } from './query/request.js';
@@ -49,6 +49,9 @@ export class Search implements ShardedRead<Part> {
       !query.targets.some((target) => target.distanceName === name)
     )
       fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
+    const paths = this.#hasContent ? [...(this.#returned?.values() ?? [])] : [];
+    this.#highlight?.checkReturned(paths);
+    if (this.#request.listsMatches) for (const path of paths) checkListed(index.schema, path);
   }
 
   get #hasContent(): boolean {

@@ -3,6 +3,7 @@ import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
 import { fail, unsupported } from '../errors.js';
 import type { Schema } from '../indexing/schema.js';
+import { checkListed } from '../indexing/source.js';
 import type { IndexView } from '../query/request.js';
 import { shownOf, type Value } from '../values.js';
 import { type Expression, parseExpression } from './expression.js';
@@ -75,6 +76,7 @@ export class Pipeline {
   #loadStep(step: StepOf<'load' | 'load-all'>): void {
     if (this.#isGrouped) fail('SEARCH_QUERY_BAD LOAD cannot be applied after projectors or reducers');
     const fields = step.kind === 'load' ? step.fields.filter(({ name }) => !this.#names.has(name)) : [];
+    if (this.#listsMatches) for (const { path } of fields) checkListed(this.#schema, path);
     for (const { name, path } of fields) this.#load(name, path);
     this.loadsAll ||= step.kind === 'load-all';
     const readsKeys = step.kind === 'load-all' || fields.some(({ path }) => !this.#isInIndex(path));

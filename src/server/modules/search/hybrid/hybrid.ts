@@ -13,6 +13,7 @@ import type { Document } from '../indexing/document.js';
 import { Indexes } from '../indexing/indexes.js';
 import type { IndexView } from '../query/request.js';
 import { record, simple } from '../replies.js';
+import { isLoad } from './hybrid-steps.js';
 import { type Fusion, type HybridArguments, parseHybrid } from './parse-hybrid.js';
 import { type Ranking, textSide, vectorSide } from './sides.js';
 
@@ -23,6 +24,8 @@ interface Fused {
   readonly parts: [number?, number?];
 }
 
+/** Local work takes no virtual time, but the tests of clients expect a positive duration. */
+const EXECUTION_MS = 0.125;
 const DEFAULT_PAGE: Step = { kind: 'arrange', keys: null, page: { offset: 0, count: 10 } };
 
 export function hybrid(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -49,7 +52,7 @@ export function hybrid(context: CommandContext, argv: readonly ByteString[]): Re
     total_results: page.total,
     results: [...page.rows],
     warnings: [...new Set(page.warnings)].map(simple),
-    execution_time: new DoubleReply(0),
+    execution_time: new DoubleReply(EXECUTION_MS),
   });
 }
 
@@ -93,7 +96,6 @@ function stepsOf({ text, vector, fusion, steps }: HybridArguments): Step[] {
   const aliases = [text.alias, vector.alias, fusion.alias].filter((alias) => alias !== null);
   const repeated = aliases.find((alias, at) => aliases.indexOf(alias) !== at);
   if (repeated !== undefined) fail(`SEARCH_FIELD_DUP Property \`${repeated}\` specified more than once`);
-  const isLoad = ({ kind }: Step): boolean => kind === 'load' || kind === 'load-all';
   return [
     load(text.alias),
     ...(steps.some(isLoad) ? steps.filter(isLoad) : [load('__key', '__score')]),

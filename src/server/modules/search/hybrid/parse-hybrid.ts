@@ -1,13 +1,17 @@
-/** Reads the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/ */
+/**
+ * Reads the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/
+ * That page has forms that Redis rejects, so a form needs a recording or a client's test. The others are refused by name.
+ */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
-import { type Step, takeStep } from '../aggregate/steps.js';
+import type { Step } from '../aggregate/steps.js';
 import { Arguments, badValue } from '../arguments.js';
 import { badArguments, fail, unsupported } from '../errors.js';
 import { type Params, takeParams, takeTimeout } from '../query/request.js';
+import { refuse, takeHybridStep } from './hybrid-steps.js';
 
 export interface TextSide {
   readonly query: ByteString;
-  alias: ByteString | null;
+  readonly alias: ByteString | null;
 }
 
 export interface VectorSide {
@@ -51,45 +55,70 @@ const DEFAULT_FUSION: Fusion = {
   beta: 0.7,
   alias: null,
 };
-const REFUSED = ['WITHCURSOR', 'EXPLAINSCORE', 'FORMAT', 'WITHSCORES'];
+const REFUSED = [
+  'WITHCURSOR',
+  'EXPLAINSCORE',
+  'FORMAT',
+  'WITHSCORES',
+  'SHARD_K_RATIO',
+  'POLICY',
+  'BATCH_SIZE',
+];
+const ONLY_ONCE = ['TIMEOUT', 'NOSORT', 'LIMIT', 'SORTBY', 'GROUPBY'];
 
 export function parseHybrid(argv: readonly ByteString[]): HybridArguments {
   const args = new Arguments(argv, 2);
+  // The optional count of subqueries.
+  if (!args.accept('2') && isCount(args.word)) refuse(`A count of ${args.word} subqueries`);
   const text = takeTextSide(args);
   const vector = takeVectorSide(args);
   const fusion = { ...DEFAULT_FUSION };
   if (args.accept('COMBINE')) takeFusion(args, fusion);
   const steps: Step[] = [];
+  const seen = new Set<string>();
   let params: Params | null = null;
   while (args.remaining > 0) {
-    if (args.accept('PARAMS')) params = takeParams(args, params);
+    const { word } = args;
+    if (seen.has(word) && ONLY_ONCE.includes(word)) refuse(`A second ${word}`);
+    seen.add(word);
+    if (word === 'COMBINE') refuse('COMBINE anywhere but directly after the VSIM clause');
+    else if (args.accept('PARAMS')) params = takeParams(args, params);
     else if (args.accept('TIMEOUT')) takeTimeout(args);
     // NOSORT allows any order, so also that of the scores.
-    else if (!args.accept('NOSORT') && !takeStep(args, steps, true)) unknownArgument(args, 'FT.HYBRID');
+    else if (!args.accept('NOSORT') && !takeHybridStep(args, steps)) unknownArgument(args, null);
   }
+  if (seen.has('NOSORT') && seen.has('SORTBY')) refuse('NOSORT with SORTBY');
   return { text, vector, fusion, steps, params: params ?? new Map() };
 }
 
-function unknownArgument(args: Arguments, place: string): never {
+function isCount(word: string): boolean {
+  return /^\d+$/.test(word);
+}
+
+/** @param clause null after the subqueries. */
+function unknownArgument(args: Arguments, clause: string | null): never {
   if (args.word === 'DIALECT')
     badArguments(
       'DIALECT is not supported in FT.HYBRID or any of its subqueries. Please check the documentation on search-default-dialect configuration.',
     );
-  if (REFUSED.includes(args.word)) unsupported(`${args.word} in FT.HYBRID`);
-  return badArguments(`Unknown argument \`${args.next()}\` in ${place}`);
+  if (REFUSED.includes(args.word)) refuse(args.word);
+  const written = args.next();
+  return badArguments(
+    clause === null ? `${written}: Unknown argument` : `Unknown argument \`${written}\` in ${clause}`,
+  );
 }
 
 function takeTextSide(args: Arguments): TextSide {
   if (!args.accept('SEARCH')) fail('SEARCH_SYNTAX SEARCH argument is required');
-  const side: TextSide = { query: args.text('SEARCH'), alias: null };
-  while (args.remaining > 0 && args.word !== 'VSIM') {
-    if (args.accept(ALIAS)) side.alias = args.text(ALIAS);
-    else if (args.accept('SCORER')) {
-      const scorer = args.text('SCORER');
-      if (toUpperAscii(scorer) !== 'BM25STD') unsupported(`SCORER ${scorer}`);
-    } else unknownArgument(args, 'SEARCH');
+  const query = args.text('SEARCH');
+  if (args.accept('SCORER')) {
+    const scorer = args.text('SCORER');
+    if (toUpperAscii(scorer) !== 'BM25STD') unsupported(`SCORER ${scorer}`);
   }
-  return side;
+  const alias = args.accept(ALIAS) ? args.text(ALIAS) : null;
+  if (args.word === 'SCORER' || args.word === ALIAS) refuse(`${args.word} repeated or out of order`);
+  if (args.remaining > 0 && args.word !== 'VSIM') unknownArgument(args, 'SEARCH');
+  return { query, alias };
 }
 
 function takeVectorSide(args: Arguments): VectorSide {
@@ -108,8 +137,13 @@ function takeVectorSide(args: Arguments): VectorSide {
     alias: null,
   };
   if (args.word === 'KNN' || args.word === 'RANGE') takeMethod(args, side);
-  if (args.accept('FILTER')) takeFilter(args, side);
+  if (args.accept('FILTER')) {
+    if (isCount(args.word)) refuse('FILTER with a count');
+    side.filter = args.text('FILTER');
+  }
   if (args.accept(ALIAS)) side.alias = args.text(ALIAS);
+  // Such a FILTER could be meant for the vectors or for the fused rows.
+  if (['KNN', 'RANGE', 'FILTER', ALIAS].includes(args.word)) refuse(`${args.word} repeated or out of order`);
   return side;
 }
 
@@ -144,8 +178,7 @@ function takeMethod(args: Arguments, side: VectorSide): void {
   const [required, ...tuning] =
     method === 'KNN' ? ['K', 'EF_RUNTIME', 'SHARD_K_RATIO'] : ['RADIUS', 'EPSILON'];
   const names = takePairs(args, method, (name, pairs) => {
-    if (name === ALIAS) side.alias = pairs.text(name);
-    else if (tuning.includes(name)) side.tuning.push([toLowerAscii(name), pairs.text(name)]);
+    if (tuning.includes(name)) side.tuning.push([toLowerAscii(name), pairs.text(name)]);
     else if (name !== required) return false;
     else if (name === 'K') side.count = pairs.integer(name, 1);
     else side.radius = pairs.number(name);
@@ -154,18 +187,9 @@ function takeMethod(args: Arguments, side: VectorSide): void {
   if (!names.has(required!)) badArguments(`Missing required argument ${required}`);
 }
 
-/** The query and its policy, with or without a count in front. */
-function takeFilter(outer: Arguments, side: VectorSide): void {
-  const isCounted = /^\d+$/.test(outer.word);
-  const args = isCounted ? new Arguments(outer.list('FILTER')) : outer;
-  side.filter = args.text('FILTER');
-  for (;;) {
-    if (args.accept('POLICY'))
-      side.tuning.push(['hybrid_policy', args.text('POLICY').replace(/^adhoc$/i, 'adhoc_bf')]);
-    else if (args.accept('BATCH_SIZE')) side.tuning.push(['batch_size', args.text('BATCH_SIZE')]);
-    else break;
-  }
-  if (isCounted && args.remaining > 0) unknownArgument(args, 'FILTER');
+function takeFactor(pairs: Arguments, name: string): number {
+  const value = pairs.number(name);
+  return value >= 0 && Number.isFinite(value) ? value : refuse(`A negative or infinite ${name}`);
 }
 
 function takeFusion(args: Arguments, fusion: Fusion): void {
@@ -176,13 +200,12 @@ function takeFusion(args: Arguments, fusion: Fusion): void {
   const names = takePairs(args, method, (name, pairs) => {
     if (name === ALIAS) fusion.alias = pairs.text(name);
     else if (name === 'WINDOW') fusion.window = pairs.integer(name, 1);
-    else if (name === 'CONSTANT' && method === 'RRF') fusion.constant = pairs.number(name);
-    else if (name === 'ALPHA' && method === 'LINEAR') fusion.alpha = pairs.number(name);
-    else if (name === 'BETA' && method === 'LINEAR') fusion.beta = pairs.number(name);
+    else if (name === 'CONSTANT' && method === 'RRF') fusion.constant = takeFactor(pairs, name);
+    else if (name === 'ALPHA' && method === 'LINEAR') fusion.alpha = takeFactor(pairs, name);
+    else if (name === 'BETA' && method === 'LINEAR') fusion.beta = takeFactor(pairs, name);
     else return false;
     return true;
   });
   if (names.has('ALPHA') !== names.has('BETA'))
     fail(`SEARCH_SYNTAX Missing value for ${names.has('ALPHA') ? 'BETA' : 'ALPHA'}`);
-  if (args.accept(ALIAS)) fusion.alias = args.text(ALIAS);
 }

@@ -10,6 +10,7 @@ import { type IndexView, PLAIN_SELECTION } from '../query/request.js';
 import type { Query, QueryNode } from '../query/syntax.js';
 import { applyVectorOption, checkRadius, targetOf } from '../query/vector-target.js';
 import { firstSorted } from '../values.js';
+import { refuse } from './hybrid-steps.js';
 import type { HybridArguments } from './parse-hybrid.js';
 
 export interface Ranking {
@@ -40,6 +41,11 @@ function parsePart(
   return query;
 }
 
+function hasWeight(node: QueryNode): boolean {
+  if (node.weight !== undefined) return true;
+  return 'child' in node ? hasWeight(node.child) : 'children' in node && node.children.some(hasWeight);
+}
+
 function run(context: CommandContext, { index, config }: IndexView, query: Query): Found {
   return find(context, { ...PLAIN_SELECTION, index, config, query, scoresTags: false });
 }
@@ -62,6 +68,7 @@ export function vectorSide(view: IndexView, args: HybridArguments): Side {
   const field = view.index.schema.fields.get(name) ?? fail(`SEARCH_SYNTAX Unknown field \`${name}\``);
   const { metric } = field.vector ?? fail(`SEARCH_SYNTAX Expected a VECTOR field \`${name}\``);
   const parsed = filter === null ? null : parsePart(view, args, filter, 'VSIM FILTER').root;
+  if (parsed !== null && hasWeight(parsed)) refuse('$weight in the FILTER of VSIM');
   const restriction = parsed?.kind === 'all' ? null : parsed;
   const target = targetOf(field, args.params.get(param) ?? missingParam(param));
   for (const [option, value] of tuning) applyVectorOption(target, option, value, radius !== null);

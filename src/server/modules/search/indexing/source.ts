@@ -9,8 +9,9 @@ import { parsePath, type Step } from '../../json/parse-path.js';
 import { printJson } from '../../json/print-json.js';
 import { select } from '../../json/select.js';
 import { isArray, isNumber, isString, type Json } from '../../json/tree.js';
-import { fail } from '../errors.js';
+import { fail, unsupported } from '../errors.js';
 import type { Cell, Value } from '../values.js';
+import type { Schema } from './schema.js';
 
 export type Source = HashValue | JsonValue;
 
@@ -74,6 +75,13 @@ export function loadMatches(source: JsonValue, path: ByteString): Cell | undefin
   const [first] = matches;
   const value = isArray(first) ? first.items[0] : first;
   return value === undefined ? undefined : [jsonValueOf(value), printJson(matches)];
+}
+
+/** In dialect 3, a SORTABLE field gives its bare value from the index. That was recorded only for paths with one match. */
+export function checkListed({ isJson, fields }: Schema, name: ByteString): void {
+  const field = fields.get(name);
+  if (isJson && field?.flags.has('SORTABLE') && !hasOneMatch(field.path))
+    unsupported(`Loading the SORTABLE field \`${name}\`, whose path can have several matches, in DIALECT 3`);
 }
 
 function jsonValueOf(json: Json): Value {

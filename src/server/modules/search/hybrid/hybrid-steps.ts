@@ -1,0 +1,34 @@
+/** Reads the steps of FT.HYBRID, which has fewer forms of them than FT.AGGREGATE. */
+import type { ByteString } from '../../../resp/byte-string.js';
+import { type Step, takeStep } from '../aggregate/steps.js';
+import type { Arguments } from '../arguments.js';
+import { badArguments, unsupported } from '../errors.js';
+
+export function refuse(form: string): never {
+  return unsupported(`${form} in FT.HYBRID`);
+}
+
+export const isLoad = ({ kind }: Step): boolean => kind === 'load' || kind === 'load-all';
+
+/** @returns false if the next argument begins no step. */
+export function takeHybridStep(args: Arguments, steps: Step[]): boolean {
+  const { word, position } = args;
+  if (word === 'LOAD' && steps.some((step) => !isLoad(step) && step.kind !== 'arrange'))
+    refuse('LOAD after GROUPBY, APPLY or FILTER');
+  if (!takeStep(args, steps, true)) return false;
+  const [, count, ...rest] = args.takenSince(position);
+  if (['LOAD', 'SORTBY', 'GROUPBY'].includes(word) && Number(count) === 0) refuse(`${word} without fields`);
+  if (word === 'SORTBY' && rest.length > Number(count)) refuse('SORTBY with MAX');
+  if (word === 'LOAD') {
+    checkPrefixes(rest);
+    const loads = steps.filter(isLoad);
+    if (loads.length > 1 && loads.some(({ kind }) => kind === 'load-all')) refuse('LOAD * with another LOAD');
+  }
+  return true;
+}
+
+/** @param list the paths of LOAD, each with an optional `AS name`. */
+function checkPrefixes(list: readonly ByteString[]): void {
+  for (let at = 0; at < list.length; at += /^AS$/i.test(list[at + 1] ?? '') ? 3 : 1)
+    if (!/^[@$]/.test(list[at]!)) badArguments(`Missing @ prefix for field name \`${list[at]}\` in LOAD`);
+}
