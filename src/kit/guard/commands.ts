@@ -66,7 +66,9 @@ function firstLineOf(path: string): string {
   try {
     const file = openSync(path, 'r');
     try {
-      return start.toString('latin1', 0, readSync(file, start)).split('\n')[0] as string;
+      // With fewer arguments, the readSync() of graceful-fs reads nothing, and npm installs that one.
+      const size = readSync(file, start, 0, start.length, 0);
+      return start.toString('latin1', 0, size).split('\n')[0] as string;
     } finally {
       closeSync(file);
     }
