@@ -179,7 +179,7 @@ describe('a test runner', LONG, () => {
     ).outcome;
     expect([code, stdout]).toEqual([
       1,
-      expect.stringMatching(/1 passing[^]*1 failing[^]*Timeout of 600000ms/),
+      expect.stringMatching(/1 passing.*1 failing.*Timeout of 600000ms/s),
     ]);
   });
 
@@ -223,7 +223,7 @@ describe('the launcher', LONG, () => {
     const running = project.start([node, project.path('clock.cjs'), 'fails']);
     const { code, stderr } = await running.outcome;
     expect(code).toBe(7);
-    expect(stderr).toMatch(/skipped 60 min in \d+ jumps?,[^]*60 min behind Date\.now\(\)[^]*run --real-time/);
+    expect(stderr).toMatch(/skipped 60 min in \d+ jumps?,.*60 min behind Date\.now\(\).*run --real-time/s);
     expect(foldersOf(running)).toEqual([]);
   });
 

@@ -63,7 +63,10 @@ function holdOf({ token, pid, name, waitsFor }: Child, members: readonly Member[
   if (members.some(isAwaited)) return null;
   if (waitsFor === 'any') return { kind: 'starting', what: name };
   const working = pid === null ? name : workingIn(pid, members);
-  return working === null ? null : { kind: 'child', what: working || name };
+  if (working === null) return null;
+  // A wrapper that computes, or a Node.js that is no member yet, is on its way to the next member.
+  const isStarting = working === 'node' || WRAPPER.test(working);
+  return { kind: isStarting ? 'starting' : 'child', what: working || name };
 }
 
 /** Looks into a script or a pipeline. @returns the name of a process in it that may be working; '' if that is unknown, as without /proc. */

@@ -58,12 +58,12 @@ export class Summary implements MemberListener {
   }
 
   onJoin({ doubt, name }: Member): void {
-    this.#hasHadMember = true;
     if (doubt !== null) this.notice(`${name} ${DOUBTS[doubt]}`, doubt);
   }
 
   onEntry(entry: Entry): void {
     if (entry.kind === 'notice') this.notice(entry.text);
+    else if (entry.kind === 'joined') this.#hasHadMember = true;
     else if (entry.kind === 'uncovered')
       this.notice(
         `${entry.name} is not covered, because it is not Node.js or drops NODE_OPTIONS. It gets the nodes in REDIS_URL and in its URLs, but a fixed address such as localhost:6379 leads to whatever really listens there.`,

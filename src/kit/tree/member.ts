@@ -33,6 +33,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   const { pid, ppid: parentPid } = process;
   const [id, name] = [`${pid}-${threadId}`, nameOfThread()];
   const journal = new Journal(folder);
+  journal.append({ kind: 'joined' });
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
   const line = new Line(

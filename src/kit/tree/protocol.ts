@@ -134,6 +134,8 @@ export type Entry =
   /** A client is about to connect to this address, or with null, a program without redirects to any in its variables. */
   | { readonly kind: 'logins'; readonly address: Address | null; readonly variables: Variables }
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
+  /** A member that ends at once may never be heard on its line. */
+  | { readonly kind: 'joined' }
   | { readonly kind: 'notice'; readonly text: string }
   /** For the summary: a member has `own-nodes`, uses the `shared-nodes`, uses a `database`, or has started an `uncovered` program. */
   | { readonly kind: 'own-nodes' | 'shared-nodes' | 'database' | 'uncovered'; readonly name: string };

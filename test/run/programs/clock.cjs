@@ -25,7 +25,7 @@ void main({
     const sandbox = vm.createContext();
     const clocks = {
       now: () => Date.now(),
-      date: () => new Date().getTime(),
+      date: () => Date.parse(new Date().toISOString()),
       performance: () => performance.now(),
       mark: () => performance.mark('mark').startTime,
       hrtime: () => process.hrtime()[0] * 1000,
