@@ -22,6 +22,7 @@ const MAX_GAP_MS = 3_600_000;
 /** The pause between two tries grows by a millisecond for this many that have failed. */
 const TRIES_PER_MS = 4;
 const BUSY_PAUSE_MS = 8;
+const SILENCE_MS = 2;
 /** The longest pause while no member runs any code. */
 const IDLE_PAUSE_MS = 100;
 /** The pause before each jump of a run that seems to hang. */
@@ -46,6 +47,7 @@ export class Driver {
   readonly #patience = new Patience();
   #offsetMs = 0;
   #traffic = 0;
+  #trafficAtPause = 0;
   #hasRested = false;
   #isStopped = false;
 
@@ -68,11 +70,15 @@ export class Driver {
     const { summary } = this.#parts;
     let lastMs = machineMs();
     for (let failures = 0, idleFailures = 0; !this.#isStopped; ) {
+      await this.#awaitSilence();
       // The first round usually finds that code has run since the last try.
-      const busy = await this.#round().then((first) => first && this.#round());
+      const first = await this.#round();
+      const askedMs = machineMs();
+      const busy = first && (await this.#round());
       const hold = busy ?? (await this.#confirm()) ?? this.#obstacle() ?? this.#jump();
       failures = hold === null || hold.kind === 'short' ? 0 : failures + 1;
       idleFailures = busy === null && failures > 0 ? idleFailures + 1 : 0;
+      this.#trafficAtPause = this.#parts.nodes.traffic;
       if (hold === null) await nextLoopTurn();
       else {
         if (debug.enabled && failures <= 1) debug('the common clock runs at real speed: %j', hold);
@@ -80,8 +86,19 @@ export class Driver {
         await sleep(hold === HANG ? REST_MS : Math.min(1 + failures / TRIES_PER_MS, limitMs));
       }
       const nowMs = machineMs();
-      summary.addRealTime(hold ?? { kind: 'short', what: '' }, nowMs - lastMs);
+      // Up to the first answer, the time belongs to whoever was computing.
+      if (first !== null) summary.addRealTime(first, askedMs - lastMs);
+      summary.addRealTime(hold ?? { kind: 'short', what: '' }, nowMs - (first === null ? lastMs : askedMs));
       lastMs = nowMs;
+    }
+  }
+
+  /** While the nodes get commands, no round can succeed, and its questions would only slow the members down. */
+  async #awaitSilence(): Promise<void> {
+    const { nodes } = this.#parts;
+    while (nodes.traffic !== this.#trafficAtPause && !this.#isStopped) {
+      this.#trafficAtPause = nodes.traffic;
+      await sleep(SILENCE_MS);
     }
   }
 

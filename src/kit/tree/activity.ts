@@ -1,13 +1,14 @@
 /** Knows whether a thread has run any code, and whether other threads are working for it. */
 import { AsyncResource } from 'node:async_hooks';
 import type { WorkHolder } from '../../runtime/hidden-work.js';
-import { watchCallbacks } from '../../runtime/internals/callbacks.js';
+import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/internals/callbacks.js';
+import { isPipeOpen } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import { outsideVirtualTime } from '../../server/io/natives.js';
 import { isOfAddon, mayBeWork, RealWork } from '../virtual-time/real-work.js';
 import { machineMs } from './protocol.js';
 
-/** Resources that are no work here. The launcher follows children and their pipes itself, and an idle UDP socket awaits nothing. */
+/** Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing. */
 const NO_WORK =
   /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
 /** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
@@ -22,6 +23,7 @@ export class Activity implements WorkHolder {
   readonly #kinds = new Map<string, 'none' | 'work' | 'addon'>();
   /** The ids of our own timers and immediates. */
   readonly #own = new Set<number>();
+  readonly #pipes = new Set<WeakRef<object>>();
   #isOwn = false;
   #isLoadingAddon = false;
   #isActive = true;
@@ -30,6 +32,8 @@ export class Activity implements WorkHolder {
   /** @param onWake is called before the first code that runs after take(). */
   constructor(patches: Patches, onWake: () => void) {
     this.#onWake = onWake;
+    const channel = channelHandle();
+    if (channel !== undefined) this.#pipes.add(new WeakRef(channel));
     watchCallbacks({
       init: (id, type, _trigger, resource) => {
         if (this.#isOwn) this.#own.add(id);
@@ -89,7 +93,8 @@ export class Activity implements WorkHolder {
   /** Such as "a file operation"; null if no other thread works for this one. */
   get pendingWork(): string | null {
     const [work] = this.#work.pending;
-    if (work === undefined) return null;
+    const isWriting = this.#isWriting();
+    if (work === undefined) return isWriting ? 'the reader of a pipe' : null;
     const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
     const elapsedMs = machineMs() - watch.sinceMs;
     this.#addonWatch = elapsedMs < ADDON_PATIENCE_MS ? watch : null;
@@ -100,8 +105,20 @@ export class Activity implements WorkHolder {
     return work.what;
   }
 
+  /** A large message passes a pipe in pieces, between which both sides can look idle. */
+  #isWriting(): boolean {
+    let isWriting = false;
+    for (const reference of this.#pipes) {
+      const pipe = reference.deref();
+      if (pipe === undefined || !isPipeOpen(pipe)) this.#pipes.delete(reference);
+      else isWriting ||= hasQueuedBytes(pipe);
+    }
+    return isWriting;
+  }
+
   #onResource(id: number, type: string, resource: object): void {
     this.note();
+    if (type === 'PIPEWRAP') this.#pipes.add(new WeakRef(resource));
     let kind = this.#kinds.get(type);
     if (kind === undefined) {
       kind = NO_WORK.test(type) || !mayBeWork(type) ? 'none' : isOfAddon(type) ? 'addon' : 'work';

@@ -14,7 +14,7 @@ import type { Journal } from './journal.js';
 import type { Line } from './line.js';
 import { OffsetFile } from './offset-file.js';
 import type { Offspring } from './offspring.js';
-import { type Cause, machineMs, type Services } from './protocol.js';
+import { type Answer, type Cause, machineMs, type Services } from './protocol.js';
 import { SocketEnds } from './socket-ends.js';
 
 /** A timer that is due this soon after a jump may have become due through it. */
@@ -158,7 +158,7 @@ export class Follower implements Waiter {
     const hold = this.#hold();
     const { nextMs, goalMs, isAwaited } = this.#timers.outlook;
     const finite = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
-    line.send({
+    const answer: Answer = {
       kind: 'answer',
       // Work can end without a callback that the hook sees.
       isActive: this.#activity.take() || (this.#wasHeld && hold === null),
@@ -170,7 +170,8 @@ export class Follower implements Waiter {
       sockets,
       offspring: offspring.tokens,
       isBlocked,
-    });
+    };
+    this.#activity.unnoticed(() => line.send(answer));
     this.#wasHeld = hold !== null;
     this.#hasPrinted = false;
   }

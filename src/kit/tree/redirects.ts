@@ -91,7 +91,7 @@ export class Redirects {
         book.placeOf(address);
         const found = nodes.routeOf(address);
         if (found === undefined || found.route === 'refused') return found;
-        this.shareLogins(address, { ...process.env, ...this.env });
+        for (const variables of new Set([this.env, process.env])) this.shareLogins(address, variables);
         this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
         return found;
       },

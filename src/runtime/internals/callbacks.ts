@@ -2,6 +2,7 @@
 import { createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { promiseHooks } from 'node:v8';
+import { hidden } from './handles.js';
 
 /**
  * Enables an async hook without the promise hooks of V8, which make `await` several times slower. Where Node.js lacks the option
@@ -22,6 +23,16 @@ export function watchCallbacks(callbacks: HookCallbacks): void {
 export function identityOf(socket: Socket): { readonly fd: number; readonly asyncId: number } {
   const handle = Object(Reflect.get(socket, '_handle')) as { fd?: number; getAsyncId?(): number };
   return { fd: handle.fd ?? -1, asyncId: handle.getAsyncId?.() ?? -1 };
+}
+
+/** Whether libuv has bytes for a pipe that did not fit. It writes them without a callback: src/stream_wrap.cc, 20 to 24. */
+export function hasQueuedBytes(pipeHandle: object): boolean {
+  return Number(Reflect.get(pipeHandle, 'writeQueueSize')) > 0;
+}
+
+/** The pipe behind process.send(), which is older than any hook: `kChannelHandle` in lib/internal/child_process.js, 20 to 24. */
+export function channelHandle(): object | undefined {
+  return hidden(process, 'kChannelHandle');
 }
 
 /** Whether a socket is the standard output or error: lib/internal/bootstrap/switches/is_main_thread.js, 20 to 24. */
