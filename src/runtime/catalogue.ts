@@ -200,9 +200,15 @@ export const CATALOGUE = [
     only: 'from Node.js 26 on, and after the first server has begun to listen',
   },
   {
-    purpose: 'A jump makes the timers older, and a new sandbox gets the clock.',
+    purpose: 'A jump makes the timers older.',
     periods: ['run'],
-    targets: ['TimersList.msecs', 'vm.createContext'],
+    targets: ['TimersList.msecs'],
+    only: 'where the timers of Node.js are recognised',
+  },
+  {
+    purpose: "A new sandbox gets the clock, and its variables are searched for addresses.",
+    periods: ['run'],
+    targets: ['vm.createContext'],
   },
   {
     purpose:

@@ -115,6 +115,10 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'otherProgram')).result).toEqual([0]);
   });
 
+  it('does not jump while a script works beside its idle Node.js child', needs(program('mkfifo')), async () => {
+    expect((await project.run('clock.cjs', 'script')).result).toEqual([0]);
+  });
+
   it('does not jump while the thread of module hooks loads a module', async () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0]);
   });

@@ -80,6 +80,12 @@ export const catalogueComparisons: readonly Runner[] = [
     { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' },
   ),
   {
+    ...program('under run', "assertReplaced('guard', 'run');", 1),
+    // The launcher's flag comes behind those that its own process has had in NODE_OPTIONS.
+    command: ['node_modules/redis-test-cluster/dist/src/cli.js', 'run', '--', process.execPath, 'a.mjs'],
+    env: { NODE_OPTIONS: '--require ./comparison.cjs' },
+  },
+  {
     name: 'a comparison of the runtime with the catalogue around a fixture',
     needs: ['vitest'],
     files: {

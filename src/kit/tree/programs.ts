@@ -11,6 +11,7 @@ const HARMLESS =
   /^(\[|:|\d?[<>].*|awk|cat|cd|chmod|cp|cut|date|do|done|echo|else|esbuild|exit|export|false|fi|find|getconf|git|grep|head|kill|ldd|ln|ls|mkdir|mv|npm|npx|pgrep|pnpm|printf|ps|pwd|rm|sed|set|sleep|sort|tail|tar|taskkill|tee|test|then|touch|tr|true|uname|wait|watchman|wc|which|yarn|(redis|valkey)-(server|sentinel).*)$/;
 /** In a script, these start programs that run at the same time. */
 const CONCURRENT = /(?<![&>])&(?![&>])|(?<!\|)\|(?!\|)/;
+const INCLUDES = /^(\.|source|eval)$/;
 
 export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
   /** The names of those among its programs that have no redirects, and may connect to Redis. */
@@ -34,9 +35,14 @@ export function programOf(options: SpawnOptions): Program {
     .split(delimiter)
     .filter((one) => one.endsWith('.bin'));
   const isTool = (name: string): boolean => folders.some((folder) => existsSync(join(folder, name)));
+  // A shell may become its last program, or read a script into itself. Node.js can then be its child while it does something else.
+  const staysShell =
+    script !== undefined &&
+    (process.platform === 'win32' ||
+      others.every((words) => (words === command.steps.at(-1) ? isTool(nameOf(words)) : !INCLUDES.test(words[0] ?? ''))));
   return {
     name: nameOf(others[0] ?? command.steps[0] ?? [options.file]),
-    waitsFor: isSequential && isNode ? 'any' : isSequential && script !== undefined ? 'child' : 'none',
+    waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
     uncovered: others.map(nameOf).filter((name) => !HARMLESS.test(name) && !isTool(name)),
     isNode,
   };

@@ -72,7 +72,7 @@ export function shiftDate(realm: typeof globalThis, offset: Offset): () => numbe
   Object.setPrototypeOf(ShiftedDate, Object.getPrototypeOf(RealDate));
   // These stay for the life of the realm, so nothing has to remember how to undo them.
   const patches = new Patches();
-  patches.replace('Date.now', { value: now, writable: true }, ShiftedDate);
+  for (const owner of [RealDate, ShiftedDate]) patches.replace('Date.now', { value: now, writable: true }, owner);
   patches.replace('Date.prototype.constructor', { value: ShiftedDate, writable: true }, RealDate);
   patches.replace('Date', { value: ShiftedDate, writable: true }, realm);
   return now;

@@ -1,6 +1,7 @@
 // Scenarios for the common clock. Their sleeps take hours, so a test ends in time only if they are skipped.
 const { execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
+const { writeFileSync } = require('node:fs');
 const http = require('node:http');
 const { uptime } = require('node:os');
 const vm = require('node:vm');
@@ -84,6 +85,13 @@ void main({
   },
 
   otherProgram: async () => [await hoursDuring(() => once(spawn('sleep', ['0.5']), 'exit'))],
+
+  /** The script's Node.js is idle, but the script goes on to something else. */
+  async script() {
+    writeFileSync('job.sh', `#!/bin/sh\n"${process.execPath}" -e "setInterval(() => {}, 1e6); console.log()" > ready &\nread line < ready\nsleep 0.5\nkill $!\n`, { mode: 0o755 });
+    execFileSync('mkfifo', ['ready']);
+    return [await hoursDuring(() => once(spawn('exec ./job.sh', { shell: true }), 'exit'))];
+  },
 
   async moduleHooks() {
     const hooks = `export async function load(url, context, next) {
