@@ -15,7 +15,7 @@ export interface Runner {
   readonly file?: string | undefined;
   /** The application's modules, and so its clients and timers, do not survive the file. */
   readonly endsWithFile: boolean;
-  /** Set if a global setup runs in another process or sandbox: the names of the files that may configure one. */
+  /** Set if a global setup runs in another process or sandbox: the usual names of its configuration files. */
   readonly configFiles?: RegExp;
   /** False in all but a few of the processes of a run. */
   readonly isFirstWorker?: boolean;

@@ -34,7 +34,7 @@ export const jest: RunnerAdapter = {
         return [...(path === undefined ? [] : [dirname(path)]), process.cwd()];
       },
       endsWithFile: true,
-      configFiles: /^(jest[\w.-]*\.(json|[cm]?[jt]s)|package\.json)$/,
+      configFiles: /^(jest\.config\.(json|[cm]?[jt]s)|package\.json)$/,
       isFirstWorker: process.env['JEST_WORKER_ID'] === '1',
       whenReady: (register) => whenJestHasHooks(hooks, register),
       // Jest runs no hook in a file whose tests are all skipped.

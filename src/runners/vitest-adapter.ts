@@ -51,7 +51,7 @@ export const vitest: RunnerAdapter = {
       folders: [config.root],
       file,
       endsWithFile: config.isolate !== false || ctx.pool.startsWith('vm'),
-      configFiles: /^vite(st)?[\w.-]*\.(json|[cm]?[jt]s)$/,
+      configFiles: /^vite(st)?\.(config|workspace)\.(json|[cm]?[jt]s)$/,
       isFirstWorker: (ctx.workerId ?? 0) <= 1,
       warning: warningAboutVitest(),
     };

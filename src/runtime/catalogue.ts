@@ -36,6 +36,18 @@ export const CATALOGUE = [
     targets: ['net.Socket.prototype._writeGeneric'],
   },
   {
+    purpose:
+      'The redirects are put back when a library has removed them, and a connection that has missed them is refused.',
+    periods: ['guard'],
+    targets: ['net.Socket.prototype.on', 'tcp_wrap.TCP.prototype.connect', 'tcp_wrap.TCP.prototype.connect6'],
+  },
+  {
+    purpose: 'A program that replaces the process gets the redirects.',
+    periods: ['guard'],
+    targets: ['process.execve'],
+    only: 'where Node.js has it',
+  },
+  {
     purpose: 'A server that the suite starts keeps its address.',
     periods: ['guard'],
     targets: ['net.Server.prototype.listen'],
@@ -182,6 +194,8 @@ const ROOTS: Readonly<Record<string, () => unknown>> = {
   cares_wrap: () => binding('cares_wrap'),
   // spawnSync(), execSync() and execFileSync() end in its `spawn(options)`: lib/internal/child_process.js, 20 to 26.
   spawn_sync: () => binding('spawn_sync'),
+  // lib/net.js calls `connect(request, address, port)` on a handle, 20 to 26.
+  tcp_wrap: () => binding('tcp_wrap'),
   SubtleCrypto: () => Object.getPrototypeOf(builtin('node:crypto').subtle),
 };
 
@@ -203,6 +217,30 @@ export function locate(target: Target, root?: object): { readonly owner: object;
   const names =
     name === '*' ? Object.getOwnPropertyNames(owner).filter((one) => one !== 'constructor') : [name];
   return { owner, names };
+}
+
+const verdicts = new WeakMap<object, boolean>();
+
+/** Whether a function is written in the JavaScript of Node.js itself. */
+export function isOfNode(callable: object): boolean {
+  if (!verdicts.has(callable)) {
+    const text = Function.prototype.toString.call(callable);
+    const sources = binding('natives') ?? {};
+    const modules = [
+      'net',
+      'dns',
+      '_tls_wrap',
+      'internal/tls/wrap',
+      'internal/dns/promises',
+      'internal/child_process',
+    ];
+    // A short arrow function could be anybody's.
+    verdicts.set(
+      callable,
+      text.length > 100 && modules.some((name) => String(Reflect.get(sources, name)).includes(text)),
+    );
+  }
+  return verdicts.get(callable) === true;
 }
 
 function rootOf(name: string): unknown {

@@ -1,10 +1,11 @@
 /** Changes to targets of the catalogue that end together. */
 import { syncBuiltinESMExports } from 'node:module';
-import { locate, type Target } from './catalogue.js';
-import { addHandler, addReplacement, type Handler } from './registry.js';
+import { isOfNode, locate, type Target } from './catalogue.js';
+import { addHandler, addReplacement, type Handler, renewWrapper } from './registry.js';
 
 export class Patches {
   readonly #undo: (() => void)[] = [];
+  readonly #wrapped: { readonly target: Target; readonly owner: object; readonly name: string }[] = [];
 
   /** Runs `patch`, and updates the named exports that ES modules have imported from Node.js. So does undo(). */
   apply(patch: (patches: Patches) => void): this {
@@ -17,7 +18,16 @@ export class Patches {
   /** @param root stands for the first name of the target. */
   intercept(target: Target, handler: Handler, root?: object): void {
     const { owner, names } = locate(target, root);
-    for (const name of names) this.onUndo(addHandler(owner, name, handler));
+    for (const name of names) {
+      this.onUndo(addHandler(owner, name, handler));
+      this.#wrapped.push({ target, owner, name });
+    }
+  }
+
+  /** Wraps again where other code has put Node.js's own function back. @param bypassed a target whose wrapper is known to be missed. */
+  renew(bypassed?: Target): void {
+    for (const { target, owner, name } of this.#wrapped)
+      renewWrapper(owner, name, (present) => target === bypassed || isOfNode(present));
   }
 
   /** Like intercept(), but a spy that the test has put there stays in place. */
@@ -36,6 +46,7 @@ export class Patches {
   }
 
   undo(): void {
+    this.#wrapped.length = 0;
     for (const undo of this.#undo.splice(0).reverse()) undo();
   }
 }

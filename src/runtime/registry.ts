@@ -53,13 +53,37 @@ export function addHandler(owner: object, name: string, handler: Handler): () =>
   link(wrapping);
   return () => {
     if (!remove(wrapping.uses, use)) return;
-    const isLast = wrapping.uses.length === 0;
+    // It may have been renewed.
+    const latest = entries.get(name) as Wrapping;
+    const isLast = latest.uses.length === 0;
     if (isLast) entries.delete(name);
     // A spy or a fake timer that has replaced the wrapper in turn still calls it, and it then only passes the call on.
-    if (isLast && Object.getOwnPropertyDescriptor(owner, name)?.value === wrapping.wrapped)
-      restore(owner, name, wrapping.original);
-    else link(wrapping);
+    if (isLast && Object.getOwnPropertyDescriptor(owner, name)?.value === latest.wrapped)
+      restore(owner, name, latest.original);
+    else link(latest);
   };
+}
+
+/**
+ * Wraps a method again after other code has taken the wrapper away. A library that was loaded earlier does so when it puts back the
+ * function that it had found.
+ * @param bypassesWrapper whether the function that is there now does not call the wrapper, as a spy would.
+ */
+export function renewWrapper(
+  owner: object,
+  name: string,
+  bypassesWrapper: (present: Callable) => boolean,
+): void {
+  const wrapping = wrappings.get(owner)?.get(name);
+  const present: unknown = Object.getOwnPropertyDescriptor(owner, name)?.value;
+  if (wrapping === undefined || present === wrapping.wrapped || typeof present !== 'function') return;
+  if (present !== wrapping.real && !bypassesWrapper(present as Callable)) return;
+  // The former wrapper only passes calls on from now on, in case that function reaches it after all.
+  const fresh = Object.assign(wrappingOf(owner, name, present as Callable), { uses: wrapping.uses });
+  Object.assign(wrapping, { first: undefined, next: wrapping.real });
+  wrappings.get(owner)?.set(name, fresh);
+  link(fresh);
+  define(owner, name, { value: fresh.wrapped, writable: true });
 }
 
 /** Gives a property another value or getter. @returns a function that ends this. */
@@ -91,7 +115,7 @@ function wrappingOf(owner: object, name: string, present: Callable): Wrapping {
   const real = own === undefined ? present : originalOf(present);
   function wrapped(this: unknown, ...args: unknown[]): unknown {
     const { first, next } = wrapping;
-    return first === undefined ? real.apply(this, args) : first(next, this, args);
+    return first === undefined ? next.apply(this, args) : first(next, this, args);
   }
   const original = real === present ? own : { ...own, value: real };
   const wrapping: Wrapping = { real, wrapped, original, uses: [], first: undefined, next: real };

@@ -1,14 +1,15 @@
 /** Warns of a global setup that may use Redis. It runs before the entry and elsewhere, and no runner tells a test file about it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { isMainThread } from 'node:worker_threads';
 import { isLocalPortInUse } from '../kit/guard/own-servers.js';
 import { REDIS_PORT } from '../kit/guard/urls.js';
 import { USE_RUN, warnOnce } from '../kit/guard/warnings.js';
 import type { Runner } from '../runners/adapter.js';
 import type { Installation } from './installation.js';
 
-const SETTING = /\bglobal(?:Setup|Teardown)["']?\s*:\s*(\[[^\]]*\]|[^\n]*?["'`][^"'`\n]+["'`])/g;
-const RELATIVE_IMPORT = /(?:from|import|require)\s*\(?\s*["'](\.[^"']*)["']/g;
+const SETTING = /\bglobal(?:Setup|Teardown)["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)/g;
+const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
 const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', '/index.js'];
 /** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
 const MAX_FILES = 50;
@@ -26,21 +27,55 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
     (files.length > 0 && runner.isFirstWorker && hasRealServer() ? files[0] : undefined);
   if (suspect !== undefined)
     warnOnce(
-      `The setup entry does not cover the global setup ${relative(process.cwd(), suspect)}. If that uses Redis, or starts an application that does, it reaches the real server, while each test file has nodes of its own. ${USE_RUN}`,
+      `The setup entry does not cover the global setup in ${relative(process.cwd(), suspect)}. If that uses Redis, or starts an application that does, it reaches the real server, while each test file has nodes of its own. ${USE_RUN}`,
     );
 }
 
+/** A configuration that computes the path stands for the file itself. */
 function globalSetupsOf({ folders, configFiles }: Runner): string[] {
-  const flag = process.execArgv.join(' ').match(/--test-global-setup[= ](\S+)/)?.[1];
-  const found = flag === undefined ? [] : [resolve(flag)];
+  const words = commandLineOfRunner(configFiles !== undefined);
+  const flagged = (names: RegExp): string[] =>
+    words.flatMap((word, index) => {
+      const [name = '', value = words[index + 1]] = word.split(/=(.*)/s);
+      return names.test(name) && value !== undefined ? resolve(value) : [];
+    });
+  const found = flagged(/^--(test-)?global-?(setup|teardown)$/i);
   if (configFiles === undefined) return found;
-  for (const folder of new Set(folders.flatMap(upToPackage)))
-    for (const name of namesIn(folder).filter((one) => configFiles.test(one)))
-      for (const [, value = ''] of codeOf(join(folder, name)).matchAll(SETTING))
-        for (const [, path = ''] of value.matchAll(/["'`]([^"'`]+)["'`]/g))
-          if (!path.startsWith('redis-test-cluster/'))
-            found.push(resolve(folder, path.replace('<rootDir>', '.')));
+  const chosen = flagged(/^(-c|--config)$/);
+  const usual = (folder: string): string[] =>
+    namesIn(folder)
+      .filter((name) => configFiles.test(name))
+      .map((name) => join(folder, name));
+  // The projects of a workspace have files of their own.
+  const folderList = [...new Set(folders.flatMap(upToPackage))].filter(
+    (folder) => chosen.length === 0 || folder !== process.cwd(),
+  );
+  for (const config of [...chosen, ...folderList.flatMap(usual)])
+    for (const [, value = ''] of codeOf(config).matchAll(SETTING)) {
+      const texts = [...value.matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, text = '']) => text);
+      const paths = texts
+        .map((text) => resolve(dirname(config), text.replace(/^(<rootDir>|\$\{.*\})/, '.')))
+        .filter((path) => fileAt(path) !== undefined);
+      const isOurs = texts.some((text) => text.startsWith('redis-test-cluster/'));
+      if (paths.length > 0 || isOurs || /^(undefined|null|\[\s*\])/.test(value)) found.push(...paths);
+      else found.push(config);
+    }
   return found;
+}
+
+/** @param hasWorkers this may be a worker, whose parent has the flags. Only Linux shows those of another process. */
+function commandLineOfRunner(hasWorkers: boolean): string[] {
+  const own = [...process.execArgv, ...process.argv];
+  if (!hasWorkers || (isMainThread && process.send === undefined)) return own;
+  const words = codeOf(`/proc/${isMainThread ? process.ppid : process.pid}/cmdline`).split('\0');
+  return [...own, ...words];
+}
+
+/** TypeScript imports a .ts file by the name of its .js file. */
+function fileAt(path: string): string | undefined {
+  return [path, path.replace(/\.[cm]?js$/, '')]
+    .flatMap((stem) => ENDINGS.map((ending) => stem + ending))
+    .find((one) => codeOf(one) !== '');
 }
 
 /** The folder, and those above it up to the first that has a package.json. */
@@ -49,19 +84,15 @@ function upToPackage(folder: string): string[] {
   return [folder, ...(isLast ? [] : upToPackage(dirname(folder)))];
 }
 
-/** Also in the files of the project that it imports. */
+/** Also in the files of the project that it names. */
 function mentionsRedis(start: string): boolean {
   const files = new Set([start]);
   for (const file of files) {
-    // TypeScript imports a .ts file by the name of its .js file.
-    const candidates = [file, file.replace(/\.[cm]?js$/, '')].flatMap((stem) =>
-      ENDINGS.map((ending) => stem + ending),
-    );
-    const path = candidates.find((one) => codeOf(one) !== '');
+    const path = fileAt(file);
     if (path === undefined) continue;
     const code = codeOf(path);
     if (/redis(?!.?test.?cluster)|valkey|\bbull(mq)?\b/i.test(code)) return true;
-    for (const [, imported = ''] of code.matchAll(RELATIVE_IMPORT))
+    for (const [, imported = ''] of code.matchAll(RELATIVE_PATH))
       if (files.size < MAX_FILES) files.add(resolve(dirname(path), imported));
   }
   return false;

@@ -26,7 +26,7 @@ export async function setUpTests(
   return { mochaHooks: await setUp(options, hooks) };
 }
 
-/** For the Jest entry. @internal */
+/** For the Jest entry, which is text in scripts/build/setup-entries.js. @internal @public */
 export function expectSetUp(hooks: TestHooks | undefined, isCalled: () => boolean): void {
   guardUntilCalled(hooks, isCalled);
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -13,6 +13,9 @@ writeFileSync(join(folder, 'tool'), '#!/usr/bin/env node\n');
 writeFileSync(join(folder, 'script'), '#!/bin/sh\nnode tool\n');
 writeFileSync(join(folder, 'redis.conf'), '# port 1\nport 14\nsave ""\n');
 
+mkdirSync(join(folder, 'nested'));
+writeFileSync(join(folder, 'nested/outer.conf'), 'include ../redis.conf\n');
+
 const inShell = (script: string) => commandOf('/bin/sh', ['/bin/sh', '-c', script], folder);
 
 describe('the command of a child', () => {
@@ -21,6 +24,7 @@ describe('the command of a child', () => {
     [true, 'DEBUG=1 ./tool | node other.js'],
     [true, 'cd . && node app.js > out.txt'],
     [false, './script'],
+    [false, 'node --run test'],
     [false, 'node app.js && redis-cli -u redis://cache flushall'],
     [false, 'node app.js $(redis-cli -u redis://cache get key)'],
     [false, 'node app.js "$(redis-cli -u redis://cache get key)"'],
@@ -36,19 +40,21 @@ describe('the command of a child', () => {
     ['redis-server redis.conf --port 0 --tls-port 24', 24],
     ['npx redis-test-cluster server --port 26', 26],
     ['docker run --rm -p 127.0.0.1:27:6379 redis:7', 27],
+    ['timeout 30 redis-server --port $PORT', 32],
+    ['cd nested && redis-server outer.conf', 14],
     ['docker run -p 28:5432 postgres'],
     ['redis-server --version'],
     ['which redis-server'],
     ['node worker.js --port 29'],
     ['redis-cli -p 30 ping'],
   ] as [string, ...number[]][])('starts servers in %s at %j', (script, ...ports) => {
-    expect(serversStartedBy(inShell(script)).map(({ port }) => port)).toEqual(ports);
+    expect(serversStartedBy(inShell(script), { PORT: '32' }).map(({ port }) => port)).toEqual(ports);
   });
 
   it('starts no server at a port that another server has', async () => {
     let connections = 0;
     const port = await listening(createServer(() => connections++));
-    expect(serversStartedBy(inShell(`redis-server --port ${port}`))).toEqual([]);
+    expect(serversStartedBy(inShell(`redis-server --port ${port}`), {})).toEqual([]);
     expect(connections).toBe(0);
   });
 });

@@ -46,13 +46,16 @@ describe('addresses in the environment', () => {
     [{ REDIS_HOST: 'cache', REDIS_TLS_PORT: '6380' }, 'cache:6379', 'cache:6380', 'localhost:6380'],
     [{ REDIS_READ_HOST: 'replica', REDIS_PORT: '6380' }, 'localhost:6380', 'replica:6379', 'replica:6380'],
     [{ DATABASE: 'postgres://a:5432', CACHE: 'cache:6380', DOCKER_HOST: 'unix:///run/docker.sock' }],
+    [{ REDIS_URL: 'http://localhost:8080', REDISTRIBUTION_PORT: '8081' }],
+    [{ REDIS_METRICS_HOST: 'cache', REDIS_METRICS_PORT: '6380' }, 'cache:6380'],
+    [{ REDIS_DOMAIN_NAME: 'cache', REDIS_PORT_NUMBER: '6380' }, 'cache:6380', 'localhost:6380'],
     [
-      {
-        UPSTASH_REDIS_REST_URL: 'localhost:8079',
-        REDIS_URL: 'http://localhost:8080',
-        REDIS_EXPORTER_PORT: '9121',
-      },
+      { REDIS_PORT_6379_TCP_ADDR: '10.0.0.1', REDIS_PORT_6379_TCP_PORT: '6380' },
+      '10.0.0.1:6380',
+      'localhost:6380',
     ],
+    [{ REDIS_HOSTS: 'local:cache:6380:0' }, 'cache:6380'],
+    [{ SERVICES: '{"url":"redis:\\/\\/cache:6380"}' }, 'cache:6380'],
     [{ REDIS_PROXY_PORT: '8079', API: 'http://127.0.0.1:8079/v1' }],
     [
       {
@@ -162,6 +165,15 @@ describe('the environment of a child that is not Node.js', () => {
     [{ REDIS_URL: 'redis://cache' }, { REDIS_URL: 'redis://[::1]:16379' }],
     [{ CACHE_REDIS_PORT: '6380' }, { CACHE_REDIS_HOST: '::1', CACHE_REDIS_PORT: '16380' }],
     [{ redis_host: 'cache' }, { redis_host: '::1', redis_port: '16379' }],
+    [
+      { REDIS_CONFIG: '{"host":"cache","port":6380,"db":1}' },
+      { REDIS_CONFIG: '{"host":"::1","port":16380,"db":1}' },
+    ],
+    [
+      { REDIS_URL: 'unix://:secret@/run/r?db=2', REDIS_SOCKET: '/run/redis.sock' },
+      { REDIS_URL: 'redis://:secret@[::1]:10000/2', REDIS_SOCKET: '/redis-test-cluster-has-no-unix-socket' },
+    ],
+    [{ REDIS_EXPORTER_PORT: '9121', UPSTASH_REDIS_REST_URL: 'localhost:8079' }, {}],
     [{ REDIS_NODES: 'a:7000,b:7001' }, { REDIS_NODES: '[::1]:17000,[::1]:17001' }],
     [{ REDIS_PORT: 'tcp://10.0.0.1:6379' }, { REDIS_PORT: 'tcp://[::1]:16379' }],
     [

@@ -77,10 +77,18 @@ export const guardedProjects: readonly Runner[] = [
       const NODE_OPTIONS = process.env.NODE_OPTIONS + ' --require ./later.cjs';
       assert.equal(await node(['-p', 'seen.join()'], { env: { ...process.env, NODE_OPTIONS } }), 'false,true');
     });
+    it('keeps the guard in commands that clear or replace NODE_OPTIONS', async () => {
+      const probe = "node -p 'Object.keys(require.cache).length>0'";
+      const commands = ['env -i PATH=$PATH', 'env -u NODE_OPTIONS', 'unset NODE_OPTIONS;', 'true && NODE_OPTIONS=--no-warnings']
+        .map((start) => start + ' ' + probe);
+      const env = { PATH: require('node:path').dirname(process.execPath) + ':' + process.env.PATH };
+      const script = [...commands, 'sh -c "NODE_OPTIONS= ' + probe + '"'].join(';');
+      assert.equal((await promisify(children.exec)(script, { env })).stdout, 'true\\n'.repeat(5));
+    });
     it('starts a child under the permission model', async () => {
       assert.equal(await node(['${PERMISSION}', '-p', '1 + 1'], { env: {} }), '2');
     });`,
-    /^(?=.*runs under the permission model).*# pass 3/s,
+    /^(?=.*runs under the permission model).*# pass 4/s,
     Object.fromEntries(
       ['first.cjs', 'later.cjs'].map((name) => [
         name,
@@ -126,6 +134,30 @@ export const guardedProjects: readonly Runner[] = [
     ),
     /^(?=.*"unreachable": \["wrong.test:6379"\])(?=.*'redis-test-cluster' in \S+package.json is ignored)(?=.*"wrong.test:6379" goes to the node at \S+, because port 6379)(?=.*the clock jumped \d+ ms)(?=.*the clock runs at real speed, because)/s,
   ),
+  ...[
+    ['the function of Node.js', ''],
+    [
+      "another library's wrapper",
+      'net.Socket.prototype.connect = ((real) => function (...args) { return real.apply(this, args); })(net.Socket.prototype.connect);',
+    ],
+  ].map(([name, earlier]) =>
+    project(
+      `a mock that puts back ${name}`,
+      {
+        'mock.cjs': `const net = require('node:net'); ${earlier}
+          const found = net.Socket.prototype.connect;
+          net.Socket.prototype.connect = function (...args) { return found.apply(this, args); };
+          globalThis.restore = () => Object.defineProperty(net.Socket.prototype, 'connect', { value: found });`,
+        'a.cjs': `${HEAD} it('stays with the nodes', async () => {
+          restore();
+          for (const _ of [1, 2]) console.log('saw', await ask(process.env.REDIS_URL, 'EXISTS', 'owner'));
+        });`,
+      },
+      ['--require', './mock.cjs', '--import', ENTRY, 'a.cjs'],
+      earlier === '' ? /saw 0.*saw 0/s : /saw down.*saw 0/s,
+      { NAMED: '1' },
+    ),
+  ),
   project(
     'a client that connects before the setup entry',
     {
@@ -146,7 +178,7 @@ export const guardedProjects: readonly Runner[] = [
       'a.test.mjs': "import { it } from 'vitest'; it('runs', () => {});",
     },
     VITEST,
-    /does not cover the global setup global\.mjs.*redis-test-cluster run/,
+    /does not cover the global setup in global\.mjs.*redis-test-cluster run/,
   ),
   project(
     'a runner with worker threads',

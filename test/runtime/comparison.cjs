@@ -17,6 +17,7 @@ const roots = {
     builtinModules.filter((name) => !SKIPPED.test(name)).map((name) => [name, require(name)]),
   ),
   cares_wrap: process.binding('cares_wrap'),
+  tcp_wrap: process.binding('tcp_wrap'),
   spawn_sync: process.binding('spawn_sync'),
   SubtleCrypto: Object.getPrototypeOf(require('node:crypto').subtle),
 };

@@ -1,5 +1,6 @@
 import dns from 'node:dns';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import net from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -21,6 +22,10 @@ const portAt = async (url: string) => Number(/tcp_port:(\d+)/.exec(await ioredis
 const errorAt = async (port: number, host: string) => (await once(net.connect(port, host), 'error'))[0].code;
 
 const outside = await startServer();
+const site = createServer((_, response) => response.end('web'))
+  .listen(0)
+  .unref();
+const web = site.address() as net.AddressInfo;
 afterAll(() => outside.stop());
 
 for (const virtualTime of [true, false])
@@ -84,6 +89,21 @@ for (const virtualTime of [true, false])
         warning.mockRestore();
       },
     );
+
+    it('leaves an HTTP request alone whose port is in a variable of Redis', async () => {
+      await install();
+      vi.stubEnv('REDIS_ADMIN_PORT', String(web.port));
+      expect(
+        await (await fetch(`http://127.0.0.1:${web.port}`, { headers: { connection: 'close' } })).text(),
+      ).toBe('web');
+    });
+
+    it('remembers an address whose variable a test has removed', async () => {
+      vi.stubEnv('REDIS_URL', 'redis://cache.test:6380');
+      await install();
+      vi.unstubAllEnvs();
+      expect(await portAt('redis://cache.test:6380')).toBe(currentDeployment('server').port);
+    });
 
     it('reaches a real server at an address of passThrough', async () => {
       // A server from before the first entry is not known as the test's own.

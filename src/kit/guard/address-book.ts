@@ -35,6 +35,7 @@ export function keyOf({ host, port }: Address): string {
 
 export class AddressBook {
   readonly data: AddressBookData;
+  readonly #seen = new Map<string, NamedAddress>();
   readonly #environments: () => readonly Variables[];
 
   /** @param environments they are read at each connection, because a .env file is loaded after the setup. */
@@ -43,9 +44,11 @@ export class AddressBook {
     this.data = data ?? { places: {}, own: {}, aliases: {}, hasSentinels: false };
   }
 
-  /** The addresses in the environment at this moment. */
+  /** The addresses in the environment, and those that it had when this was last read. A client may connect after a test has restored it. */
   get named(): NamedAddress[] {
-    return this.#environments().flatMap(addressesIn);
+    for (const address of this.#environments().flatMap(addressesIn))
+      if (!this.#seen.has(keyOf(address))) this.#seen.set(keyOf(address), address);
+    return [...this.#seen.values()];
   }
 
   /** Gives each address the next node of a list. */
@@ -76,6 +79,12 @@ export class AddressBook {
   /** Keeps the addresses of an environment that is about to end, or that a child does not get. */
   remember(named: readonly NamedAddress[]): void {
     for (const address of named) this.placeOf(address, [address]);
+  }
+
+  /** Whether an address is not redirected, or only because a variable names it. */
+  isOnlyNamed(address: Address): boolean {
+    const [, , source] = this.#known(address) ?? [];
+    return source?.startsWith('$') ?? (address.port !== REDIS_PORT && address.port !== SENTINEL_PORT);
   }
 
   /** Whether the user means this address to be real. */

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { AddressBook, type AddressBookData, NOWHERE } from './address-book.js';
-import { isCalledByRedisClient } from './clients.js';
+import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
 import { addressesIn, type Variables } from './environment.js';
 import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
 import { awaitNodes, NodesFile, readNodes } from './late-nodes.js';
@@ -113,6 +113,9 @@ export class Boundary implements Rule {
     if (isPlaceholder(given)) return { error: 'ENOTFOUND' };
     const { book } = this;
     const host = book.nameOf(given);
+    // REDIS_ADMIN_PORT may be the port of a web server.
+    if (book.isOnlyNamed({ host, port }) && isCalledByHttpClient())
+      return this.lookUp(host, false) && { realHost: host };
     this.#lookForNodes();
     const found =
       this.#nodes === null ? this.#withoutNodes({ host, port }, isTls) : this.#nodes.routeOf({ host, port });

@@ -6,11 +6,12 @@ import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { keyOf } from './address-book.js';
 import type { Boundary } from './boundary.js';
-import { commandOf, runsOnlyNode } from './commands.js';
+import { commandOf, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
 import { type Variables, withAddressesReplaced } from './environment.js';
 import { INHERITED, replacementOf } from './inheritance.js';
 import { serversStartedBy } from './own-servers.js';
-import { hasPermissionModel, PRELOAD, withPreload, withPreloadInScript } from './preload.js';
+import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
+import { withGuardInArguments, withGuardInScript } from './scripts.js';
 import { withUrlsReplaced } from './urls.js';
 import { warnOnce } from './warnings.js';
 
@@ -31,7 +32,10 @@ export function patchChildren(patches: Patches, boundaryOf: () => Boundary | und
       return;
     }
     const { own } = boundary.book.data;
-    const servers = serversStartedBy(commandOf(options.file, options.args, options.cwd ?? '')).map(keyOf);
+    const servers = serversStartedBy(
+      commandOf(options.file, options.args, options.cwd ?? ''),
+      variablesOf(options),
+    ).map(keyOf);
     const before = servers.map((key) => own[key]);
     // Already now, so that the server's own environment keeps its address.
     for (const key of servers) own[key] = 'server';
@@ -51,6 +55,17 @@ export function patchChildren(patches: Patches, boundaryOf: () => Boundary | und
     return result;
   });
 
+  patches.intercept('process.execve', (real, self, args) => {
+    const [file, given = [], env = process.env] = args as [string, string[]?, Variables?];
+    const boundary = boundaryOf();
+    if (boundary === undefined || typeof file !== 'string' || !Array.isArray(given))
+      return real.apply(self, args);
+    const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    // Nodes that run in this process end with it, as they would wait for a synchronous child.
+    const options = guarded({ file, args: given, envPairs }, boundary, true);
+    return real.call(self, file, options.args, variablesOf(options));
+  });
+
   patches.intercept('spawn_sync.spawn', (real, self, [given]) => {
     let result: unknown;
     start(given, true, (options) => {
@@ -62,7 +77,7 @@ export function patchChildren(patches: Patches, boundaryOf: () => Boundary | und
 }
 
 function guarded(options: SpawnOptions, boundary: Boundary, isSynchronous: boolean): SpawnOptions {
-  const given: Variables = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
+  const given: Variables = variablesOf(options);
   const command = commandOf(options.file, options.args, options.cwd ?? '');
   const inheritance = boundary.handOver(given, isSynchronous);
   const { NODE_OPTIONS: nodeOptions } = given;
@@ -75,14 +90,25 @@ function guarded(options: SpawnOptions, boundary: Boundary, isSynchronous: boole
   const replace = replacementOf(boundary.book, inheritance);
   const isKept = isGuarded && runsOnlyNode(command, given);
   const variables = isKept ? given : withAddressesReplaced(given, replace);
-  const args = options.args.map((arg, index) => {
-    const text = isKept || typeof arg !== 'string' ? arg : withUrlsReplaced(arg, replace);
-    return isGuarded && index === command.scriptAt ? withPreloadInScript(text) : text;
-  });
+  const text = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null });
+  let args = options.args.map((arg) =>
+    isKept || typeof arg !== 'string' ? arg : withUrlsReplaced(arg, replace),
+  );
   // Another program may start Node.js in turn.
   if (isGuarded) {
-    variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null });
+    variables[INHERITED] = text;
     variables['NODE_OPTIONS'] = withPreload(nodeOptions);
+    const { scriptAt } = command;
+    if (scriptAt >= 0) args[scriptAt] = withGuardInScript(args[scriptAt] as string, text);
+    else args = withGuardInArguments(args, text);
   }
+  if (scriptsOfNodeRun(command).some((script) => script.includes('NODE_OPTIONS')))
+    warnOnce(
+      'A script that "node --run" starts changes NODE_OPTIONS, which removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Use "npm run", or let the script keep $NODE_OPTIONS.',
+    );
   return { ...options, args, envPairs: Object.entries(variables).map(([name, value]) => `${name}=${value}`) };
+}
+
+function variablesOf({ envPairs }: SpawnOptions): Variables {
+  return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
 }

@@ -1,8 +1,11 @@
-/** Recognises a Redis client by its code, or by the first bytes that it sends. */
+/** Recognises a client by its code, or by the first bytes that it sends. */
 import { captureCallSites } from '../../runtime/call-sites.js';
 
 const CLIENT =
   /[\\/]node_modules[\\/](ioredis|iovalkey|redis|@(node-)?redis[\\/]client|@valkey[\\/]client)[\\/]/;
+const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]node_modules[\\/]undici[\\/]/;
+/** The frames between a client and this function: those of this package, of its built files, and of Node.js's sockets. */
+const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
 /** Enough to get from the router through tls.connect() and the wrappers of other tools. */
 const FRAMES = 24;
 
@@ -10,6 +13,13 @@ export function isCalledByRedisClient(): boolean {
   return captureCallSites(isCalledByRedisClient, FRAMES).some((site) =>
     CLIENT.test(site.getFileName() ?? ''),
   );
+}
+
+/** Only the direct caller counts, since the handler of a request may connect to Redis. */
+export function isCalledByHttpClient(): boolean {
+  const files = captureCallSites(isCalledByHttpClient, FRAMES).map((site) => site.getFileName() ?? '');
+  const caller = files.find((file) => !PLUMBING.test(file));
+  return HTTP_CLIENT.test(caller ?? '');
 }
 
 /** Whether the bytes begin a command in RESP. */

@@ -1,5 +1,5 @@
 /** What a child process is going to run, as far as its command line shows. */
-import { closeSync, openSync, readSync, realpathSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import type { Variables } from './environment.js';
 
@@ -13,14 +13,14 @@ export interface Command {
 
 const SHELL = /^(sh|bash|dash|zsh|ash|ksh|cmd)$/;
 const TOKEN = /\d?>&\d|\$\(|[;&|()`\n]+|(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s;&|()`"'\\])+/gs;
-/** They run the words that follow. */
-const PREFIX = /^(\w+=.*|exec|env|nohup|nice|sudo|time)$/s;
+/** They run the words that follow, after their own flags and numbers. */
+const PREFIX = /^(\w+=.*|exec|env|nohup|nice|setsid|time|timeout|if|then|else|do|fi|done|-.*|[\d.]+[smh]?)$/s;
 
 /** @param args with the program's name first. */
 export function commandOf(file: string, args: readonly string[], folder: string): Command {
   const flag = SHELL.test(nameOfProgram(file)) ? args.findIndex((arg) => /^(-[a-z]*c|\/c)$/i.test(arg)) : -1;
   const script = flag < 0 ? undefined : args[flag + 1];
-  if (script === undefined) return { steps: [[file, ...args.slice(1)]], folder, scriptAt: -1 };
+  if (script === undefined) return { steps: [withoutPrefix([file, ...args.slice(1)])], folder, scriptAt: -1 };
   const steps: string[][] = [[]];
   // Node.js puts the command of cmd.exe in quotes.
   for (const [token] of (args[flag] === '/c' ? script.replace(/^"(.*)"$/s, '$1') : script).matchAll(TOKEN)) {
@@ -30,6 +30,33 @@ export function commandOf(file: string, args: readonly string[], folder: string)
       step.push(token.replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/gs, '$1$2'));
   }
   return { steps: steps.filter(({ length }) => length > 0), folder, scriptAt: flag + 1 };
+}
+
+function withoutPrefix(words: readonly string[]): readonly string[] {
+  return words.slice(
+    Math.max(
+      0,
+      words.findIndex((word) => !PREFIX.test(String(word))),
+    ),
+  );
+}
+
+/** The scripts of package.json that `node --run` is asked for. It starts them in native code, where the guard does not see them. */
+export function scriptsOfNodeRun({ steps, folder }: Command): string[] {
+  return steps.flatMap((words) => {
+    const name = nameOfRunScript(words);
+    try {
+      return name === undefined
+        ? []
+        : String(JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8')).scripts[name]);
+    } catch {
+      return [];
+    }
+  });
+}
+
+function nameOfRunScript([program = '', ...args]: readonly string[]): string | undefined {
+  return nameOfProgram(program) === 'node' ? /^--run[= ](\S+)/.exec(args.join(' '))?.[1] : undefined;
 }
 
 export function nameOfProgram(path: string): string {
@@ -45,7 +72,11 @@ export function runsOnlyNode({ steps, folder, scriptAt }: Command, variables: Va
   };
   // Inside double quotes, a shell runs further programs.
   const hasMore = scriptAt >= 0 && steps.flat().some((word) => /\$\(|`/.test(word));
-  return !hasMore && steps.length > 0 && steps.every((words) => words[0] === 'cd' || isNode(words));
+  return (
+    !hasMore &&
+    steps.length > 0 &&
+    steps.every((words) => words[0] === 'cd' || (isNode(words) && nameOfRunScript(words) === undefined))
+  );
 }
 
 /** The real path, since Bun and Deno can be linked under the name `node`. */

@@ -1,5 +1,6 @@
 /** Finds the addresses and logins of Redis in environment variables, and rewrites the addresses for a child process. */
 import { canonicalHost, isSame } from '../routing/hosts.js';
+import { addressesInJson, withJsonReplaced } from './json-addresses.js';
 import {
   addressesOfUrls,
   addressesWithoutScheme,
@@ -11,9 +12,10 @@ import {
   SENTINEL_PORT,
   type WrittenAddress,
   withHostsAndPortsReplaced,
+  withSocketReplaced,
   withUrlsReplaced,
 } from './urls.js';
-import { isOwnVariable, type Meaning, meaningOf } from './variable-names.js';
+import { isOfHttp, isOwnVariable, type Meaning, meaningOf } from './variable-names.js';
 
 export type Variables = Record<string, string | undefined>;
 
@@ -36,7 +38,8 @@ const MAX_COMBINATIONS = 10_000;
 
 export function addressesIn(variables: Variables): NamedAddress[] {
   const urls = textsOf(variables).flatMap(([variable, value]) =>
-    addressesOfUrls(value).map((address) => ({
+    // JSON may escape its slashes.
+    addressesOfUrls(value.replaceAll('\\/', '/')).map((address) => ({
       ...address,
       isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
       variable,
@@ -81,11 +84,13 @@ export function separateLoginsIn(variables: Variables): Login[] {
 
 export function withAddressesReplaced(variables: Variables, replace: Replacement): Variables {
   const result: Variables = { ...variables };
-  const named = variablesOfRedis(variables);
+  const named = variablesOfRedis(variables).filter((one) => !isOfHttp(one));
   for (const [name, value] of textsOf(variables)) result[name] = withUrlsReplaced(value, replace);
   for (const { name, role } of named)
     if (role === 'host' || role === 'port' || role === 'location')
       result[name] = withHostsAndPortsReplaced(result[name] as string, replace);
+  for (const { name, value } of named)
+    result[name] = withSocketReplaced(value, replace) ?? withJsonReplaced(result[name] as string, replace);
   for (const { hosts, ports } of groupsOf(named)) {
     const [host, port] = [hosts.at(-1), ports.at(-1)];
     const [hostText, ...moreHosts] = host === undefined ? ['localhost'] : hostsIn(host);
@@ -128,26 +133,18 @@ function addressesOfValue(variable: Variable): WrittenAddress[] {
     isWhole && !/^\s*(rediss?|valkeys?)\b.{0,12}:\/\//i.test(value)
       ? addressOfClient(unquoted(value))
       : undefined;
+  // Such as `local:cache:6380:0`, a form of Redis Commander.
+  const labelled = [...value.matchAll(/(?:^|,)[\w-]+:([\w.-]+:\d+)/g)].flatMap(([, rest = '']) =>
+    addressesWithoutScheme(rest),
+  );
   // A name such as REDIS_CLUSTER may also have a switch or a list.
   const isAddress = whole !== undefined && whole.port !== REDIS_PORT && !/^\s*\d\s*$/.test(value);
-  return [...(isAddress ? [whole] : []), ...addressesWithoutScheme(value), ...addressesInJson(value)];
-}
-
-/** Such as `[{ "host": "cache", "port": 7000 }]`. */
-function addressesInJson(text: string): WrittenAddress[] {
-  const found: WrittenAddress[] = [];
-  if (!/^\s*[[{]/.test(text)) return found;
-  try {
-    JSON.parse(text, (_key, value) => {
-      const { host = '', port, username, password } = Object(value);
-      const login = typeof password === 'string' ? loginWith(username && String(username), password) : null;
-      if (Number(port) > 0) found.push({ host: canonicalHost(String(host)), port: Number(port), login });
-      return value;
-    });
-  } catch {
-    // It is no JSON.
-  }
-  return found;
+  return [
+    ...(isAddress ? [whole] : []),
+    ...addressesWithoutScheme(value),
+    ...addressesInJson(value),
+    ...labelled,
+  ];
 }
 
 function groupsOf(named: readonly Variable[]): { hosts: Variable[]; ports: Variable[] }[] {
@@ -192,7 +189,8 @@ function pairsIn(named: readonly Variable[], variables: Variables): NamedAddress
   for (const { hosts, ports } of groups) {
     const [host, port] = [hosts.at(-1), ports.at(-1)];
     // As REDIS_TLS_PORT uses REDIS_HOST, and REDIS_READ_HOST uses REDIS_PORT.
-    const allHosts = (): string[] => groups.flatMap((group) => group.hosts.flatMap(hostsIn));
+    const allHosts = (): string[] =>
+      named.filter(({ role }) => role !== 'password' && role !== 'username').flatMap(hostsIn);
     if (port !== undefined) {
       // An application that has a URL may still take localhost for its port.
       const local = host?.role === 'host' ? [] : ['localhost'];

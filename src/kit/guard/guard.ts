@@ -2,18 +2,19 @@
  * Stands between a thread and the addresses of Redis, from the first load of the setup entry until the thread ends. The package loads
  * this file outside the sandboxes of test runners, so it outlives their files and keeps none of them in memory.
  */
-import { getEnvironmentData, isMainThread } from 'node:worker_threads';
+import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { addressIn } from '../routing/connect.js';
 import { joinRouter } from '../routing/router.js';
+import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
 import { patchChildren } from './children.js';
 import { withAddressesReplaced } from './environment.js';
-import { INHERITED, type Inheritance, replacementOf } from './inheritance.js';
+import { INHERITED, type Inheritance, parseInheritance, replacementOf } from './inheritance.js';
 import { noteListeners } from './own-servers.js';
-import { PRELOAD, withPreload } from './preload.js';
+import { PRELOAD, withoutPreload, withPreload } from './preload.js';
 import { warnOfOpenSockets } from './too-late.js';
 import { UnlistedConnections } from './unlisted.js';
 import { patchWorkers } from './workers.js';
@@ -47,12 +48,14 @@ export function followParent(): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
   const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
   if (!text) return text === '' && !isMainThread ? 'missed' : false;
-  const inheritance = JSON.parse(text) as Inheritance;
+  const inheritance = parseInheritance(text);
   hideTraces(inheritance);
   const { files, patches } = installed();
   const boundary = new Boundary(process, inheritance);
   files.add(globalThis, boundary);
   warnOfOpenSockets(boundary.book);
+  // The thread of module.register() is started without the class Worker, and runs the preload too.
+  setEnvironmentData(INHERITED, text);
   patches.intercept('process.dlopen', (real, self, args) => {
     // valkey-glide connects in native code. An application reads its variables after it has imported the client.
     if (/valkey-glide/.test(String(args[1])) && files.latest === boundary) {
@@ -71,11 +74,9 @@ function hideTraces({ nodeOptions = null }: Inheritance): void {
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
   // A shell in between may have changed it. A thread may lack the flags of the process.
   const present = env['NODE_OPTIONS'];
-  if (present === undefined || PRELOAD === null || !present.includes(JSON.stringify(PRELOAD))) return;
+  if (present === undefined || withoutPreload(present) === present) return;
   const isOurs = !isMainThread || present === withPreload(nodeOptions ?? undefined);
-  const given = isOurs
-    ? nodeOptions
-    : present.replaceAll(`--require ${JSON.stringify(PRELOAD)}`, '').trim() || null;
+  const given = isOurs ? nodeOptions : withoutPreload(present) || null;
   if (given === null) delete env['NODE_OPTIONS'];
   else env['NODE_OPTIONS'] = given;
 }
@@ -87,10 +88,12 @@ function installed(): Guard {
   state.guard = { files, patches };
   patches.apply(() => {
     const unlisted = new UnlistedConnections(patches);
+    const routed = patchBackstop(patches, () => files.ofCaller([])?.book);
     joinRouter({
       isLast: true,
       rulesFor: (args) => files.ofCaller(args)?.rules ?? [],
       onRealConnection(socket, options, isRouted) {
+        routed.add(socket);
         const boundary = files.ofCaller([options]);
         const address = addressIn(options);
         if (isRouted) boundary?.noteConnecting(socket);

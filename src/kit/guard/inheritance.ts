@@ -72,3 +72,8 @@ function tlsOf({ deployments }: NodesData, port: number): TlsShortcut | undefine
   const ca = deployments.find(({ ports }) => ports.includes(port))?.ca;
   return ca === undefined ? undefined : ca === null ? 'plain' : { ca };
 }
+
+/** @param text JSON, or in a shell command its Base64, which needs no quotes. */
+export function parseInheritance(text: string): Inheritance {
+  return JSON.parse(text.startsWith('{') ? text : Buffer.from(text, 'base64url').toString()) as Inheritance;
+}

@@ -8,9 +8,12 @@ import type { Patches } from '../../runtime/patches.js';
 import { type Address, canonicalHost, UNIX } from '../routing/hosts.js';
 import { type AddressBook, keyOf } from './address-book.js';
 import { type Command, nameOfProgram } from './commands.js';
+import type { Variables } from './environment.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
+/** The depth of nested configuration files that is followed. */
+const MAX_INCLUDES = 3;
 const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
 export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
@@ -39,9 +42,19 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
 }
 
 /** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
-export function serversStartedBy({ steps, folder }: Command): Address[] {
+export function serversStartedBy({ steps, folder, scriptAt }: Command, variables: Variables): Address[] {
+  const expanded = (word: string): string =>
+    word.replace(
+      /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
+      (_, plain, braced, fallback) => variables[plain ?? braced] || (fallback ?? ''),
+    );
+  let present = folder;
   return steps
-    .flatMap((words) => listenersOf(words, folder))
+    .flatMap((given) => {
+      const words = scriptAt < 0 ? given.map(String) : given.map(expanded);
+      if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
+      return listenersOf(words, present);
+    })
     .filter(({ host, port }) =>
       port === 0 ? !existsSync(host.slice(UNIX.length)) : !isLocalPortInUse(port),
     );
@@ -85,7 +98,7 @@ function settingsOf(
   folder: string,
 ): Record<'port' | 'tls-port' | 'unixsocket', string[]> {
   const [file = '-'] = args;
-  const text = `${file.startsWith('-') ? '' : textOfFile(resolve(folder, file))}\n${args.join(' ').replace(/(^| )--/g, '\n')}`;
+  const text = `${file.startsWith('-') ? '' : configurationIn(file, folder)}\n${args.join(' ').replace(/(^| )--/g, '\n')}`;
   const values = (name: string): string[] =>
     [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t=]+["']?([^\\s"']+)`, 'gim'))].map(
       ([, value]) => value as string,
@@ -106,9 +119,13 @@ function local(port: string | number): Address {
   return { host: 'localhost', port: Number(port) || -1 };
 }
 
-function textOfFile(path: string): string {
+/** With the files that it includes. */
+function configurationIn(file: string, folder: string, depth = 0): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readFileSync(resolve(folder, file), 'utf8').replace(
+      /^[ \t]*include[ \t]+["']?([^\r\n"']+).*/gim,
+      (_, other) => (depth < MAX_INCLUDES ? configurationIn(other.trim(), folder, depth + 1) : ''),
+    );
   } catch {
     return '';
   }

@@ -34,15 +34,10 @@ export function withPreload(given = ''): string {
     .join(' ');
 }
 
-/** For a shell command that sets NODE_OPTIONS itself, as many scripts in package.json do. */
-export function withPreloadInScript(script: string): string {
-  const flags = withPreload();
-  if (flags === '' || script.includes(PRELOAD_FLAG) || process.platform === 'win32') return script;
-  const quoted = `'${flags.replaceAll("'", String.raw`'\''`)} '`;
-  return script.replace(
-    /((?:^|[;&|(\n])\s*(?:(?:export|env|exec|\w+=\S*)\s+)*NODE_OPTIONS=)/g,
-    (start) => start + quoted,
-  );
+export function withoutPreload(options: string): string {
+  if (PRELOAD === null) return options;
+  const rest = options.replaceAll(PRELOAD_FLAG, '').replaceAll(`--require ${PRELOAD}`, '');
+  return rest === options ? options : rest.trim();
 }
 
 /** The permission model of Node.js denies reading the preload, which would end the child. */

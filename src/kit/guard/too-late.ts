@@ -9,7 +9,7 @@ export function warnOfOpenSockets(book: AddressBook): void {
   for (const socket of openSockets()) {
     const check = (): void => {
       const { remoteAddress, remotePort: port } = socket;
-      if (remoteAddress === undefined || port === undefined) return;
+      if (socket.writableEnded || remoteAddress === undefined || port === undefined) return;
       const addresses = [hostnameOf(socket) ?? remoteAddress, remoteAddress].map((host) => ({
         host: canonicalHost(host),
         port,

@@ -114,6 +114,16 @@ export function withHostsAndPortsReplaced(text: string, replace: Replacement): s
   });
 }
 
+/** The nodes have no Unix socket, so a URL becomes one for TCP, and a path leads nowhere. @returns undefined for any other text. */
+export function withSocketReplaced(text: string, replace: Replacement): string | undefined {
+  const [, scheme, credentials = ''] = /^((?:redis\+)?unix:\/\/)?([^/]*@)?\//.exec(text) ?? [];
+  const address = scheme !== undefined || /^\/.*\.sock(et)?$/.test(text) ? addressOfClient(text) : undefined;
+  const real = address && replace(address);
+  if (real === undefined) return undefined;
+  if (scheme === undefined) return '/redis-test-cluster-has-no-unix-socket';
+  return `${schemeOf('redis', '', real.isSecure)}${credentials}${textOf(real)}/${/[?&]db=(\d+)/.exec(text)?.[1] ?? 0}`;
+}
+
 export function loginWith(
   username: string | null | undefined,
   password: string | null | undefined,

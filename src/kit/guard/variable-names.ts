@@ -10,10 +10,11 @@ export interface Meaning {
   readonly isOfSentinel: boolean;
 }
 
-const PRODUCT = /REDIS|VALKEY/;
-/** Behind the product, these words name a program that speaks HTTP, or a value that is no address. */
-const NO_ADDRESS =
-  /^(HTTPS?|REST|UI|INSIGHT|COMMANDER|EXPORTER|METRICS|IMAGE|VERSION|TAG|PREFIX|TOKEN|SECRET)$/;
+const PRODUCT = /REDIS(?!TRI[BC])|VALKEY/;
+/** At the end of a name, these words say that the value is no address. */
+const NO_ADDRESS = /^(IMAGE|VERSION|TAG|PREFIX|TOKEN|SECRET)$/;
+/** Behind the product and before the role, these words name a program that speaks HTTP. */
+const OF_HTTP = /(REDIS|VALKEY)(HTTPS?|REST|G?UI|WEB|DASHBOARD|INSIGHT|COMMANDER|EXPORTER)$/;
 /** A word that ends a name may be joined to the one before it, as in REDIS_CACHEHOST. */
 const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
   ['password', /^(PASSWORD|PASSWD|PASS|PWD|PW|AUTH)$/, /PASSWORD$/],
@@ -25,6 +26,11 @@ const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
     /^(UR[LI]S?|ADDRS?|ADDRESS(ES)?|SERVERS?|ENDPOINTS?|NODES?|SEEDS?|SENTINELS?|CLUSTER|DSN|CONN|CONNECTION|SOCKET|SOCK|PATH)$/,
   ],
 ];
+
+/** Another program gets such a variable unchanged. In Node.js its address is redirected unless an HTTP client connects. */
+export function isOfHttp({ group }: Meaning): boolean {
+  return OF_HTTP.test(group);
+}
 
 /** The package reads these itself. */
 export function isOwnVariable(name: string): boolean {
@@ -41,7 +47,7 @@ export function meaningOf(name: string): Meaning | undefined {
     .split(/[^A-Z\d]+/)
     .filter((word) => word !== '');
   const product = words.findIndex((word) => PRODUCT.test(word));
-  if (words.slice(product).some((word) => NO_ADDRESS.test(word))) return undefined;
+  if (NO_ADDRESS.test(words.at(-1) as string)) return undefined;
   const isOfSentinel = /SENTINEL(?!.*(MASTER|PRIMARY))/.test(words.join());
   const last = words.length - 1;
   // The word nearest to the end decides, so that USER_REDIS_HOST is a host. A location yields to the others, as in REDIS_PORT_NODE_1.

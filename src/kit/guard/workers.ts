@@ -19,6 +19,7 @@ export function patchWorkers(patches: Patches, boundaryOf: () => Boundary | unde
     if (boundary === undefined || hasPermissionModel(process.execArgv)) return start({});
     const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
     const inheritance = { ...boundary.handOver(given, false), nodeOptions: given['NODE_OPTIONS'] ?? null };
+    const usual = threads.getEnvironmentData(INHERITED);
     threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
     try {
       if (PRELOAD === null) return start({});
@@ -34,7 +35,7 @@ export function patchWorkers(patches: Patches, boundaryOf: () => Boundary | unde
         start({ env: { ...given, NODE_OPTIONS: kept.join(' ') } }),
       );
     } finally {
-      threads.setEnvironmentData(INHERITED, '');
+      threads.setEnvironmentData(INHERITED, usual);
     }
   };
   patches.replace('worker_threads.Worker', {

@@ -26,6 +26,11 @@ export function joinRouter(participant: Participant): () => void {
   };
 }
 
+/** Puts the router back where other code has removed it. @param isBypassed a connection has just missed it. */
+export function renewRouter(isBypassed: boolean): void {
+  patches.renew(isBypassed ? 'net.Socket.prototype.connect' : undefined);
+}
+
 /** The rules that a socket of the calling code would get. */
 export function presentRules(): Rule[] {
   return rulesOf(participants, []);

@@ -49,4 +49,4 @@ async function main() {
   process.exit(0);
 }
 
-main();
+void main();

@@ -58,7 +58,7 @@ exports.writersOf = (seed) => {
   };
 };
 
-if (require.main === module) {
+if (isMainThread ? require.main === module : Array.isArray(workerData)) {
   const [seed, depth] = (isMainThread ? process.argv.slice(2) : workerData).map(Number);
   const { scatter, writeAll } = exports.writersOf(seed);
   scatter(depth);

@@ -1,0 +1,39 @@
+/** Keeps the guard in place when a mocking library that was loaded before it puts back the functions that it had found. */
+import type { Socket } from 'node:net';
+import { builtin } from '../../runtime/catalogue.js';
+import { hidden } from '../../runtime/internals/handles.js';
+import type { Patches } from '../../runtime/patches.js';
+import { canonicalHost, textOf } from '../routing/hosts.js';
+import { renewRouter } from '../routing/router.js';
+import type { AddressBook } from './address-book.js';
+import { warnOnce } from './warnings.js';
+
+/** @returns the set to which the router adds each socket that it lets through. */
+export function patchBackstop(patches: Patches, bookOf: () => AddressBook | undefined): WeakSet<Socket> {
+  const routed = new WeakSet<Socket>();
+  const created = new WeakSet<Socket>();
+  // The constructor of a socket listens for 'end', which is the last moment before its connect() is looked up.
+  patches.intercept('net.Socket.prototype.on', (real, self, args) => {
+    if (args[0] === 'end') {
+      if (!(self as Socket).connecting) created.add(self as Socket);
+      renewRouter(false);
+      patches.renew();
+    }
+    return real.apply(self, args);
+  });
+  for (const method of ['connect', 'connect6'] as const)
+    patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
+      const socket = hidden(self as object, 'owner_symbol') as Socket;
+      const book = routed.has(socket) ? undefined : bookOf();
+      const address = book && { host: book.nameOf(canonicalHost(String(args[1]))), port: Number(args[2]) };
+      if (address === undefined || book?.placeOf(address) === undefined) return real.apply(self, args);
+      // A socket from before the guard has missed it too, and proves nothing about the wrapper.
+      renewRouter(created.has(socket));
+      warnOnce(
+        `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file.`,
+      );
+      const errors = builtin('node:util').getSystemErrorMap();
+      return [...errors].find(([, [name]]) => name === 'ECONNREFUSED')?.[0];
+    });
+  return routed;
+}
