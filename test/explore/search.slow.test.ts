@@ -105,7 +105,7 @@ describe('search', () => {
       (_, count) => assert.equal(count, 1),
     );
     const { coverage, findings } = await failureOf(explore(ON_SERVER, scenario));
-    expect(coverage).toMatchObject({ covered: 6, equivalent: 3, complete: true });
+    expect(coverage).toMatchObject({ covered: 7, equivalent: 2, complete: true });
     expect(findings).toMatchObject([{ cause: 'ran-twice' }]);
   });
 

@@ -6,6 +6,7 @@ import { isAccepted } from './accept.js';
 import { diagnose } from './diagnosis/diagnose.js';
 import { commandCountOf, targetsOf } from './generate.js';
 import type { Plan } from './plan.js';
+import { type CallSites, callSitesOf, mayPoll } from './polling.js';
 import { Progress } from './report/progress.js';
 import { Reporter } from './report/reporter.js';
 import type { Status } from './report/summary.js';
@@ -144,7 +145,9 @@ class Exploration {
       this.#runner.runs < maxRuns / 2 && realNowMs() < deadlineMs - timeoutMs / 2;
     while (baseline.isAmbiguous && baselines.length < MAX_ATTEMPTS && hasSpareRuns())
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
+    const needsSites = mayPoll(targetsOf(baseline)) && hasSpareRuns();
     await search(baselines, this.#plan, this.#tally, {
+      sites: needsSites ? await this.#findCallSites(baseline.schedule) : new Map(),
       run: (schedule) =>
         this.#runner.runUntil(
           schedule,
@@ -191,6 +194,14 @@ class Exploration {
     this.#hasConflicts = new Traffic(targetsOf(baseline)).hasConflicts;
     this.#runner.setBaseline(baseline);
     return baseline;
+  }
+
+  /** This run delivers replies one at a time. If that alone breaks the scenario, it is no reason to stop. */
+  async #findCallSites(schedule: Schedule): Promise<CallSites> {
+    if (this.#subject.isProgram) return new Map();
+    const run = await this.#runner.run(schedule, { locatesCommands: true });
+    if (!hasFailed(run)) this.#located = run;
+    return callSitesOf(targetsOf(run));
   }
 
   /** Runs never overlap here, so a failure that only comes from overlapping is not confirmed. */

@@ -1,5 +1,6 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
 import { FAULTS } from './faults.js';
+import { type CallSites, latePolls } from './polling.js';
 import {
   ALL_COMMANDS,
   type CommandId,
@@ -11,8 +12,6 @@ import type { ExploredTopology } from './topologies.js';
 import { type Exchange, isExchange, type Run } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
-/** A command that keeps getting the same reply without changing anything is polling. Its first rounds stand for the rest. */
-const POLLING_ROUNDS = 3;
 /** A held command waits as long as the other one took to arrive, plus twice this. */
 const WAIT_MARGIN_MS = 50;
 /** The margin grows with a longer wait, because in real time the rival's delays add up. */
@@ -52,7 +51,7 @@ export function commandCountOf(run: Run): number {
   return targetsOf(run).filter(({ role }) => role !== 'timer').length;
 }
 
-export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
+export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): Extensions {
   const { kinds } = choice;
   // Nothing of the application runs after its crash.
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
@@ -62,7 +61,7 @@ export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
   // Faults are added in the order of the run, so no set of faults is generated twice.
   const targets = all.slice(all.findLastIndex((target) => hit.has(target)) + 1);
   const traffic = new Traffic(targets);
-  const polls = latePolls(targets);
+  const polls = latePolls(targets, sites);
   const extensions: Extension[] = [];
   let equivalent = 0;
   let dropped = 0;
@@ -86,13 +85,13 @@ export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
  * A slow task first waits for all that can overtake it. That run shows how many commands these are, and each smaller number is
  * another order.
  */
-export function shorterWaitsOf(run: Run): Extensions {
+export function shorterWaitsOf(run: Run, sites: CallSites): Extensions {
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
   if (last?.fault.kind !== 'slow-task' || wait?.commands !== ALL_COMMANDS)
     return { extensions: [], equivalent: 0, dropped: 0 };
   const { fault, exchange: target, overtakers } = last;
-  const polls = latePolls(overtakers);
+  const polls = latePolls(overtakers, sites);
   const extensions = overtakers
     .slice(0, -1)
     .flatMap((other, index) =>
@@ -103,22 +102,6 @@ export function shorterWaitsOf(run: Run): Extensions {
     equivalent: Math.max(0, overtakers.length - 1) - extensions.length,
     dropped: overtakers.length < ALL_COMMANDS ? 0 : 1,
   };
-}
-
-/** Those beyond POLLING_ROUNDS. */
-function latePolls(tasks: readonly Exchange[]): Set<Exchange> {
-  const rounds = new Map<string, number>();
-  let writes = 0;
-  return new Set(
-    tasks.filter(({ fingerprint, name, reply, wrote, role }) => {
-      if (wrote) writes++;
-      // A timer has no reply that could show progress.
-      const poll = `${fingerprint} ${name} ${role === 'timer' ? writes : reply}`;
-      const round = wrote || name === 'MULTI' ? 1 : (rounds.get(poll) ?? 0) + 1;
-      rounds.set(poll, round);
-      return round > POLLING_ROUNDS;
-    }),
-  );
 }
 
 function hasEquivalent(

@@ -1,6 +1,7 @@
 /** Runs schedules breadth first, the most promising first, and counts what was covered. */
 import { Random } from '../../server/time/random.js';
 import { type Extensions, extensionsOf, type FaultChoice, shorterWaitsOf, targetsOf } from './generate.js';
+import type { CallSites } from './polling.js';
 import { ranked } from './priority.js';
 import { type ExploreFaultKind, idText, type PlannedFault, type Schedule } from './schedule.js';
 import type { Run } from './trace.js';
@@ -13,6 +14,7 @@ export interface SearchLimits extends FaultChoice {
 }
 
 export interface SearchHost {
+  readonly sites: CallSites;
   run(schedule: Schedule): Promise<Run>;
   mayContinue(): boolean;
   onFailure(run: Run): void;
@@ -123,7 +125,7 @@ export async function search(
   const keyOf = ({ kind, at, stage, nthKey, wait }: PlannedFault): string =>
     `${kind} ${idText(at)} ${stage ?? nthKey} ${wait?.commands}`;
   for (const [index, run] of baselines.entries()) {
-    const all = extensionsOf(run, limits);
+    const all = extensionsOf(run, limits, host.sites);
     const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));
     add(
       sample,
@@ -142,9 +144,14 @@ export async function search(
         tally.schedules--;
         tally.equivalent++;
       } else if (tally.count(schedule, run)) {
-        add(sample, { ...schedule, faults: schedule.faults.slice(0, -1) }, lot + 1, shorterWaitsOf(run));
+        add(
+          sample,
+          { ...schedule, faults: schedule.faults.slice(0, -1) },
+          lot + 1,
+          shorterWaitsOf(run, host.sites),
+        );
         if (run.failure === null && depth < limits.depth)
-          add(deeper, run.schedule, lot, extensionsOf(run, limits));
+          add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites));
       }
     };
     for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {

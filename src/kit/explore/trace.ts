@@ -82,6 +82,8 @@ export interface Exchange extends CommandFacts {
   isLate: boolean;
   /** `file:line` of the call that sent it. Only a run that locates commands sets it. */
   source: string | null;
+  /** A hash of all the calls that led to it. It is set together with `source`. */
+  site: string | null;
   /** The first word of an error reply. */
   errorCode: string | null;
   wrote: boolean;

@@ -130,7 +130,7 @@ export interface ExploreCoverage {
   readonly notTriggered: number;
   /** Schedules left out because of `maxRuns` or `timeout`, after 50 findings, or because more than 64 commands of a connection could overtake one. */
   readonly notRun: number;
-  /** Further schedules that were skipped as duplicates: the lost request of a read, polling after its third equal round, an impossible order. */
+  /** Further schedules that were skipped as duplicates: the lost request of a read, polling from one place in the code after its third equal round, an impossible order. */
   readonly equivalent: number;
   /** For each selected fault, the covered schedules that contain it. */
   readonly byFault: Readonly<Partial<Record<ExploreFaultKind, number>>>;

@@ -234,6 +234,7 @@ export class Recorder {
       isAnsweredInside: false,
       isLate: false,
       source: null,
+      site: null,
       errorCode: null,
       wrote: false,
       lost: null,

@@ -188,7 +188,7 @@ class ScenarioRun {
       if (this.#recorder.phase !== 'during') return;
       const release = connection.holdOutput();
       void this.#dispatcher.exclusively(async () => {
-        exchange.source = await sourceLines.locate(release, this.#clock.settle);
+        Object.assign(exchange, await sourceLines.locate(release, this.#clock.settle));
       });
     };
     return sourceLines;

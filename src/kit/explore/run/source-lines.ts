@@ -5,6 +5,8 @@
 import { promiseHooks } from 'node:v8';
 import { nextLoopTurn } from '../../../server/io/natives.js';
 import { callersIn, placeOf } from '../stack-frames.js';
+import type { Exchange } from '../trace.js';
+import { hashOf } from './command-facts.js';
 
 const STACK_FRAMES = 50;
 /** A reply reaches a client in this process within this many turns of the event loop. */
@@ -44,8 +46,11 @@ export class SourceLines {
     }
   }
 
-  /** @returns `file:line` of the user's code that waits for the reply, or else of the library that called the client. */
-  async locate(deliverReply: () => void, settle: (() => Promise<void>) | null): Promise<string | null> {
+  /** The `source` is the user's code that waits for the reply, or else the library that called the client. */
+  async locate(
+    deliverReply: () => void,
+    settle: (() => Promise<void>) | null,
+  ): Promise<Pick<Exchange, 'source' | 'site'>> {
     const created = this.#count;
     const settled: Site[] = [];
     this.#settled = settled;
@@ -58,10 +63,11 @@ export class SourceLines {
       .map(({ stack }) => callersIn(stack))
       .filter(([innermost]) => innermost?.library != null);
     const frames = stacks.flat();
-    const frame =
-      frames.find(({ library }) => library === null) ??
-      frames.find(({ library }) => library !== frames[0]?.library);
-    return frame === undefined ? null : placeOf(frame);
+    const callers = frames.filter(({ library }) => library !== frames[0]?.library);
+    const frame = callers.find(({ library }) => library === null) ?? callers[0];
+    if (frame === undefined) return { source: null, site: null };
+    // A loop that calls itself has more frames in each round, but no new ones.
+    return { source: placeOf(frame), site: hashOf([...new Set(callers.map(placeOf))]) };
   }
 
   stop(): void {
