@@ -102,19 +102,6 @@ describe('slow-task', () => {
   });
 });
 
-it('expires each key with a TTL that a script uses, also one that it does not declare, and moves no clock', async () => {
-  const seen: unknown[] = [];
-  await explore(virtual('key-expiry'), async (context) => {
-    const redis = await connect(context);
-    await redis.multi().set('a', 1, 'EX', 1e6).set('b', 1, 'EX', 1e6).set('c', 1).exec();
-    const startMs = context.server.now();
-    const script = `return redis.call('MGET', KEYS[1], 'b', 'c')`;
-    seen.push(String(await context.withFaults(() => redis.eval(script, 1, 'a'))));
-    assert.equal(context.server.now(), startMs);
-  });
-  expect(seen.slice(2).sort()).toEqual([',1,1', '1,,1']);
-});
-
 describe('app-crash', () => {
   const reserves = (reserve: (redis: Redis) => Promise<unknown>) =>
     scenarioOf(reserve, async (redis) => assert.notEqual(await redis.ttl('seat'), -1));

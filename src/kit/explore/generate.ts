@@ -1,4 +1,5 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
+import { hasRun, historyOf } from './diagnosis/history.js';
 import { FAULTS } from './faults.js';
 import { type CallSites, latePolls } from './polling.js';
 import {
@@ -62,12 +63,13 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
   const targets = all.slice(all.findLastIndex((target) => hit.has(target)) + 1);
   const traffic = new Traffic(targets);
   const polls = latePolls(targets, sites);
+  const isBeforeRetry = kinds.includes('key-expiry') ? untilRetries(run) : () => false;
   const extensions: Extension[] = [];
   let equivalent = 0;
   let dropped = 0;
   for (const target of targets)
     for (const kind of kinds) {
-      if (!canHit(kind, target, traffic)) continue;
+      if (!canHit(kind, target, traffic) || (kind === 'key-expiry' && isBeforeRetry(target))) continue;
       const isEquivalent = polls.has(target) || hasEquivalent(kind, target, kinds);
       const race = kind === 'reorder' ? traffic.rivalsOf(target) : null;
       const variants =
@@ -101,6 +103,23 @@ export function shorterWaitsOf(run: Run, sites: CallSites): Extensions {
     extensions,
     equivalent: Math.max(0, overtakers.length - 1) - extensions.length,
     dropped: overtakers.length < ALL_COMMANDS ? 0 : 1,
+  };
+}
+
+/**
+ * A client repeats a command within moments, and no TTL of any length runs out in those.
+ * @returns whether a command comes after an attempt that ran, and not after its retry.
+ */
+function untilRetries(run: Run): (target: Exchange) => boolean {
+  const history = historyOf(run);
+  const spans = [...history.retries.keys()]
+    .filter(hasRun)
+    .map((first) =>
+      [first, history.attemptsAfter(first).find(hasRun) ?? first].map((one) => history.positionOf(one)),
+    );
+  return (target) => {
+    const position = history.positionOf(target);
+    return spans.some(([from = 0, to = 0]) => from < position && position <= to);
   };
 }
 
@@ -167,7 +186,7 @@ function variantsOf(
     case 'migration':
       return stagesFor(target, addsMasters).map((stage) => ({ stage }));
     case 'key-expiry':
-      return Array.from({ length: target.keysWithTtl }, (_, index) => ({ nthKey: index + 1 }));
+      return target.expirable;
     case 'out-of-memory': {
       // A script that has written may go on, whatever the memory.
       const writes = traffic.endOf(target).calls.filter(({ isWrite }) => isWrite);

@@ -55,7 +55,8 @@ export const FAULT_KINDS = [
  * - `node-frozen`: the node freezes with its sockets open, and a replica is elected.
  * - `false-recovery`: an outage in which new connections are accepted and then closed, as behind a proxy.
  * - `rolling-restart`: the nodes, or the Sentinels, go down one after the other until none is left, and return with their data.
- * - `key-expiry`: a key with a TTL of any length is gone when the command uses it. No clock moves.
+ * - `key-expiry`: a key with a TTL of any length is gone when the command uses it, and so is every key with an earlier or equal
+ *   deadline. No clock moves.
  * - `slow-task`: one timer, or the code that awaits one reply, runs late, so that others overtake it. It needs `virtualTime`.
  * - `app-crash`: from this command on nothing of the action reaches Redis, and `withFaults()` resolves with undefined.
  * - `out-of-memory`: the write is refused with OOM.
@@ -93,6 +94,8 @@ export interface PlannedFault {
   readonly stage?: MigrationStage | FailoverStage | RestartStage;
   /** For `key-expiry`: which of the command's keys with a TTL, counted from 1. */
   readonly nthKey?: number;
+  /** For `key-expiry`, in place of `nthKey`: this many keys with the earliest deadlines are gone before the command begins. */
+  readonly earliest?: number;
   /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. For `slow-task` any command counts. */
   readonly wait?: { readonly commands: number; readonly ms: number };
 }
@@ -124,8 +127,9 @@ export function idText({ name, signature, nth }: CommandId): string {
 
 function faultsText(faults: readonly PlannedFault[]): string {
   return faults
-    .map(({ kind, at, stage, nthKey, wait }) => {
-      const detail = wait === undefined ? (stage ?? nthKey) : `${wait.commands}x${wait.ms}`;
+    .map(({ kind, at, stage, nthKey, earliest, wait }) => {
+      const keys = earliest === undefined ? nthKey : `first${earliest}`;
+      const detail = wait === undefined ? (stage ?? keys) : `${wait.commands}x${wait.ms}`;
       return `${kind}${detail === undefined ? '' : `.${detail}`}@${idText(at)}`;
     })
     .join('+');
@@ -141,7 +145,7 @@ export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: S
 
 const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(?::([\w.]*))?(?::([\w.]+))?$/;
 const FAULT =
-  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels)|\.(\d{1,6})x(\d{1,9})|\.([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
+  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels)|\.(\d{1,6})x(\d{1,9})|\.(first)?([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function fromReplay(replay: string): Schedule {
@@ -150,17 +154,18 @@ export function fromReplay(replay: string): Schedule {
   const [, list = '', seed, serial, markers, orderText = '', knownText = ''] =
     REPLAY.exec(replay.trim()) ?? refuse();
   const faults = list.split('+').map((text): PlannedFault => {
-    const [, word, stage, commands, ms, nthKey, name = '', signature = '', nth] =
+    const [, word, stage, commands, ms, first, keys, name = '', signature = '', nth] =
       FAULT.exec(text) ?? refuse();
     if (word !== 'failover' && FAILOVER_STAGES.some((one) => one === stage)) refuse();
-    if ((word === 'key-expiry') !== (nthKey !== undefined)) refuse();
+    if ((word === 'key-expiry') !== (keys !== undefined)) refuse();
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
       refuse();
     return {
       kind: FAULT_KINDS.find((kind) => kind === word) ?? refuse(),
       at: { name, signature, nth: Number(nth) },
       ...(stage !== undefined && { stage: stage as MigrationStage | FailoverStage | RestartStage }),
-      ...(nthKey !== undefined && { nthKey: Number(nthKey) }),
+      ...(keys !== undefined &&
+        (first === undefined ? { nthKey: Number(keys) } : { earliest: Number(keys) })),
       ...(commands !== undefined && { wait: { commands: Number(commands), ms: Number(ms) } }),
     };
   });

@@ -122,8 +122,8 @@ export async function search(
       to.add({ rank, lot, schedule: { ...parent, faults: [...parent.faults, fault] } });
   };
   const seen = new Set<string>();
-  const keyOf = ({ kind, at, stage, nthKey, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage ?? nthKey} ${wait?.commands}`;
+  const keyOf = ({ kind, at, stage, nthKey, earliest, wait }: PlannedFault): string =>
+    `${kind} ${idText(at)} ${stage ?? nthKey} ${earliest} ${wait?.commands}`;
   for (const [index, run] of baselines.entries()) {
     const all = extensionsOf(run, limits, host.sites);
     const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));

@@ -89,8 +89,8 @@ export interface Exchange extends CommandFacts {
   wrote: boolean;
   lost: 'request' | 'reply' | null;
   readonly calls: Call[];
-  /** How many of the keys that it used had a TTL. */
-  keysWithTtl: number;
+  /** For each key with a TTL that it used, how a fault can make that key expire. */
+  readonly expirable: Pick<PlannedFault, 'nthKey' | 'earliest'>[];
   /** The keys that it was the first to find gone. */
   readonly missing: MissingKey[];
 }

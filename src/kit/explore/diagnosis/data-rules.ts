@@ -2,14 +2,12 @@
 import { counted } from '../../../base/words.js';
 import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
-import { type Difference, difference, type Evidence, isUnfinished, keyGroupOf } from './evidence.js';
+import { type Difference, difference, type Evidence, isUnfinished } from './evidence.js';
 import { hasRun } from './history.js';
+import { missingKeys } from './missing-keys.js';
 import { REMEDIES } from './remedies.js';
 import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
-import { isRefused, signatureOf } from './retries.js';
-
-/** After a stall every key can be gone, and only the first ones can matter. */
-const MAX_MISSING = 64;
+import { isRefused } from './retries.js';
 
 type Rule = (evidence: Evidence) => Difference[];
 
@@ -167,55 +165,6 @@ function lostWatches({ history }: Evidence): Difference[] {
       );
   }
   return found;
-}
-
-function missingKeys({ run, history, failure, last, hit }: Evidence): Difference[] {
-  const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
-  const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
-  const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
-  // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
-  const isComparable = (one: Exchange): boolean => {
-    if (history.counterpartOf(one) !== undefined) return true;
-    if (failure.source === 'hang') return history.baseline === null && isOfTime;
-    return (
-      history.baseline === null || one.phase === 'after' || isRefused(one) || usualKinds.has(signatureOf(one))
-    );
-  };
-  return history.sent
-    .filter((one) => one.missing.length > 0 && isComparable(one))
-    .slice(0, MAX_MISSING)
-    .flatMap((one) =>
-      one.missing.flatMap(({ key, text, reason }) => {
-        const group = keyGroupOf(one, key);
-        const counterpart = history.counterpartOf(one);
-        if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
-        if (reason === 'restart') {
-          if (one.errorCode === 'NOGROUP') return errorReply(run, one);
-          return difference(
-            'lost-data',
-            one,
-            `${text} was lost in a restart before ${one.text}`,
-            REMEDIES.rebuild,
-            group,
-          );
-        }
-        // A key that two clients have claimed is a lease.
-        const claims = history.sent.filter(
-          ({ wrote, keys, text: command }) =>
-            wrote && keys.includes(key) && /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(command),
-        );
-        const remedy = run.keysWithoutTtl.has(key)
-          ? REMEDIES.renewTtl
-          : claims.length > 1
-            ? REMEDIES.checkLease
-            : REMEDIES.expectExpiry;
-        const title =
-          last.fault.kind === 'stall'
-            ? `Time passed before ${hit.text}, and ${text} expired`
-            : `${text} expired before ${one.text}`;
-        return difference('stalled', one, title, remedy, group);
-      }),
-    );
 }
 
 /** The application crashed with a part of its work done. */

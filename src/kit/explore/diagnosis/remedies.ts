@@ -42,6 +42,10 @@ export const REMEDIES = {
     'A write creates an expired key again, without a TTL. Set the TTL in the same transaction or script as every write.',
   expectExpiry:
     'A key can expire between any two commands. Handle the missing key, or check and use it in one script.',
+  handleMissing:
+    'This step is already atomic, but its key can be gone before it begins. Handle the missing key, or give the key a longer TTL.',
+  outlastRepeats:
+    'The key remembers the first call only until its TTL ends. Make the TTL longer than any delay of a repeat, or keep the record without a TTL. If it is long enough, accept this finding.',
   rebuild:
     'A node can return empty. Create what is missing again when it is not found, or keep the source of truth elsewhere.',
   createGroup:

@@ -350,11 +350,7 @@ export class Injector {
 
   #expireKey(hit: Hit): void {
     const { fault, exchange } = hit;
-    this.#recorder.keys.plannedExpiry = {
-      exchange,
-      nthKey: fault.nthKey ?? 1,
-      onExpired: () => this.#trigger(hit),
-    };
+    this.#recorder.keys.plannedExpiry = { exchange, fault, onExpired: () => this.#trigger(hit) };
   }
 
   async #migrate({ fault, exchange, connection }: Hit): Promise<string> {

@@ -4,6 +4,7 @@ import type { CallObserver } from '../../../server/node/execution/execution.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { commandName } from '../../testkit/faults/command-call.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { PlannedFault } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import type { Exchange, MissingKey } from '../trace.js';
 import { wordText } from './command-facts.js';
@@ -17,8 +18,17 @@ const RUNS_OTHERS = /^(?:EVAL|FCALL|EXEC$)/;
 /** Makes a key expire when a command is about to use it. */
 interface PlannedExpiry {
   readonly exchange: Exchange;
-  readonly nthKey: number;
+  readonly fault: PlannedFault;
   onExpired(): void;
+}
+
+/** The latest command of a client. */
+interface Running {
+  readonly exchange: Exchange;
+  /** The keys that it has used, by placeOf(). */
+  readonly seen: Set<string>;
+  /** The earliest deadline among the keys that its calls have used. */
+  earliestMs: number;
 }
 
 export class KeyWatch {
@@ -27,8 +37,8 @@ export class KeyWatch {
   plannedExpiry: PlannedExpiry | null = null;
   readonly #stage: Stage;
   readonly #secrets: Secrets;
-  /** By the address of the client: its latest command, and the keys with a TTL that it has used. */
-  readonly #running = new Map<string, { readonly exchange: Exchange; readonly seen: Set<string> }>();
+  /** By the address of the client. */
+  readonly #running = new Map<string, Running>();
   /** These three are by placeOf(). */
   readonly #deadlines = new Map<string, number>();
   readonly #expired = new Set<string>();
@@ -48,7 +58,7 @@ export class KeyWatch {
   /** Call it before the node gets the command. */
   follow({ node, address }: InterceptedConnection, exchange: Exchange): void {
     if (!node.isRunning || exchange.isOnSentinel) return;
-    this.#running.set(address, { exchange, seen: new Set() });
+    this.#running.set(address, { exchange, seen: new Set(), earliestMs: Number.POSITIVE_INFINITY });
     node.process.node.executor.observer = this.#observe;
   }
 
@@ -61,15 +71,22 @@ export class KeyWatch {
   readonly #observe: CallObserver = (client, database, { command, argv }) => {
     const running = this.#running.get(client.address);
     if (running === undefined || running.exchange.reply !== null) return undefined;
-    const { exchange, seen } = running;
+    const { exchange } = running;
+    this.#expireEarliest(exchange, database);
     const name = commandName(command, argv);
     const keys =
       name === 'EXEC'
         ? exchange.keys
         : command.keyPositions(argv).map((position) => argv[position] as ByteString);
-    if (!exchange.isOnReplica) for (const key of keys) this.#beforeUse(exchange, seen, database, key);
+    if (!exchange.isOnReplica) for (const key of keys) this.#beforeUse(running, database, key);
     if (RUNS_OTHERS.test(name)) return undefined;
+    const noteDeadlines = (): void => {
+      for (const key of keys)
+        running.earliestMs = Math.min(running.earliestMs, database.expiresAtMs(key) ?? running.earliestMs);
+    };
+    noteDeadlines();
     return (hasChanged) => {
+      noteDeadlines();
       if (!exchange.isOnReplica) for (const key of keys) this.#afterUse(database, key);
       if (exchange.calls.length >= MAX_CALLS) return;
       const isPublish = name.endsWith('PUBLISH');
@@ -83,10 +100,23 @@ export class KeyWatch {
     };
   };
 
-  #beforeUse(exchange: Exchange, seen: Set<string>, database: Database, key: ByteString): void {
+  #beforeUse({ exchange, seen, earliestMs }: Running, database: Database, key: ByteString): void {
     const place = placeOf(database, key);
     if (seen.size >= MAX_CALLS || seen.has(place)) return;
     seen.add(place);
+    const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
+    if (atMs !== null) {
+      const nthKey = exchange.expirable.length + 1;
+      // Time stands still in a script. If it has already found a key that would have to go too, both must go before it begins.
+      const isTooLate = earliestMs <= atMs;
+      exchange.expirable.push(
+        isTooLate
+          ? { earliest: this.#stage.expiries().filter((one) => one.atMs <= atMs).length }
+          : { nthKey },
+      );
+      if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
+        this.#expireUntil(atMs, database);
+    }
     const miss = (reason: MissingKey['reason']): void => {
       exchange.missing.push({ key, text: wordText(key, this.#secrets), reason });
       this.#deadlines.delete(place);
@@ -96,13 +126,27 @@ export class KeyWatch {
       if (this.#lost.delete(place)) miss('restart');
       else if ((this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs)
         miss('expired');
-    } else if (database.expiresAtMs(key) !== null) {
-      const planned = this.plannedExpiry;
-      if (++exchange.keysWithTtl !== planned?.nthKey || exchange !== planned.exchange) return;
-      database.deleteExpired(key);
-      miss('expired');
-      planned.onExpired();
     }
+  }
+
+  #expireEarliest(exchange: Exchange, database: Database): void {
+    const count = this.plannedExpiry?.exchange === exchange ? this.plannedExpiry.fault.earliest : undefined;
+    if (count === undefined) return;
+    const deadlines = this.#stage
+      .expiries()
+      .map(({ atMs }) => atMs)
+      .sort((one, other) => one - other);
+    const last = deadlines.slice(0, count).at(-1);
+    if (last !== undefined) this.#expireUntil(last, database);
+  }
+
+  /** Keys expire in the order of their deadlines, so none goes alone. */
+  #expireUntil(deadlineMs: number, busy: Database): void {
+    for (const { database, key, atMs } of this.#stage.expiries())
+      if (atMs <= deadlineMs) this.#deadlines.set(placeOf(database, key), 0);
+    this.#stage.expireUntil(deadlineMs, busy);
+    this.plannedExpiry?.onExpired();
+    this.plannedExpiry = null;
   }
 
   #afterUse(database: Database, key: ByteString): void {

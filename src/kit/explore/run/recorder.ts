@@ -239,7 +239,7 @@ export class Recorder {
       wrote: false,
       lost: null,
       calls: [],
-      keysWithTtl: 0,
+      expirable: [],
       missing: [],
       ...request.facts,
     };

@@ -281,6 +281,21 @@ export class Stage {
     });
   }
 
+  /**
+   * The keys and fields with this deadline or an earlier one expire now, although no clock moves.
+   * @param busy a database of the node that is running a command.
+   */
+  expireUntil(deadlineMs: number, busy: Database): void {
+    for (const { process } of this.handle.parts.nodes.masters) {
+      const { databases } = process.node.keyspace;
+      const expire = (): void => {
+        for (const database of databases) deleteUntil(database, deadlineMs);
+      };
+      if (databases.includes(busy)) expire();
+      else process.deliver(expire);
+    }
+  }
+
   /** The keys of the masters that have a TTL. */
   expiries(): { readonly database: Database; readonly key: ByteString; readonly atMs: number }[] {
     return this.handle.parts.nodes.masters
@@ -293,6 +308,13 @@ export class Stage {
         }),
       );
   }
+}
+
+function deleteUntil(database: Database, deadlineMs: number): void {
+  for (let key = database.firstExpired(deadlineMs); key !== null; key = database.firstExpired(deadlineMs))
+    database.deleteExpired(key);
+  const nextHash = (): ByteString | null => database.firstWithExpiredFields(deadlineMs);
+  for (let key = nextHash(); key !== null; key = nextHash()) database.deleteExpiredFields(key, deadlineMs);
 }
 
 function moveDeadlines(database: Database, byMs: number): void {

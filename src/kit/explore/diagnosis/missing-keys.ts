@@ -1,0 +1,77 @@
+/** Differences that come from a key which had expired, or was lost in a restart, when a command used it. */
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { Call, Exchange } from '../trace.js';
+import { errorReply } from './client-rules.js';
+import { type Difference, difference, type Evidence, keyGroupOf } from './evidence.js';
+import { REMEDIES } from './remedies.js';
+import { isRefused, signatureOf } from './retries.js';
+
+/** After a stall every key can be gone, and only the first ones can matter. */
+const MAX_MISSING = 64;
+
+export function missingKeys(evidence: Evidence): Difference[] {
+  const { run, history, failure, last, hit } = evidence;
+  const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
+  const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
+  const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
+  // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
+  const isComparable = (one: Exchange): boolean => {
+    if (history.counterpartOf(one) !== undefined) return true;
+    if (failure.source === 'hang') return history.baseline === null && isOfTime;
+    return (
+      history.baseline === null || one.phase === 'after' || isRefused(one) || usualKinds.has(signatureOf(one))
+    );
+  };
+  return history.sent
+    .filter((one) => one.missing.length > 0 && isComparable(one))
+    .slice(0, MAX_MISSING)
+    .flatMap((one) =>
+      one.missing.flatMap(({ key, text, reason }) => {
+        const group = keyGroupOf(one, key);
+        const counterpart = history.counterpartOf(one);
+        if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
+        if (reason === 'restart') {
+          if (one.errorCode === 'NOGROUP') return errorReply(run, one);
+          return difference(
+            'lost-data',
+            one,
+            `${text} was lost in a restart before ${one.text}`,
+            REMEDIES.rebuild,
+            group,
+          );
+        }
+        const title =
+          last.fault.kind === 'stall'
+            ? `Time passed before ${hit.text}, and ${text} expired`
+            : `${text} expired before ${one.text}`;
+        return difference('stalled', one, title, expiryRemedy(evidence, one, key), group);
+      }),
+    );
+}
+
+/** It never asks for a script where the code has one. @param one the command that found the key gone. */
+function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString): string {
+  if (run.keysWithoutTtl.has(key)) return REMEDIES.renewTtl;
+  const isOnKey = ({ keys }: Pick<Call, 'keys'>): boolean => keys.includes(key);
+  const writesOthers = ({ calls }: Exchange): boolean =>
+    calls.some((call) => call.hasChanged && !isOnKey(call));
+  const writers = history.sent.filter(({ calls }) => calls.some((call) => call.hasChanged && isOnKey(call)));
+  const isRepeat =
+    writers.includes(one) && writers.some((other) => other !== one && other.fingerprint === one.fingerprint);
+  const later = history.effective.filter((other) => history.positionOf(other) > history.positionOf(one));
+  const hasUnguardedWrite = later.some((other) => writesOthers(other) && !other.calls.some(isOnKey));
+  if (isRepeat && (writesOthers(one) || !hasUnguardedWrite)) return REMEDIES.outlastRepeats;
+  // A key that has been claimed twice is a lease.
+  const claims = writers.filter(({ text }) => /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(text));
+  const isPlainUse = (other: Exchange): boolean => !isAtomicStep(other) && isOnKey(other);
+  if (claims.length > 1 && (hasUnguardedWrite || later.some((other) => other.wrote && isPlainUse(other))))
+    return REMEDIES.checkLease;
+  const isCheckedApart = history.effective.some(
+    (other) => other !== one && !other.wrote && isPlainUse(other),
+  );
+  return isAtomicStep(one) && !isCheckedApart ? REMEDIES.handleMissing : REMEDIES.expectExpiry;
+}
+
+function isAtomicStep({ script, name }: Exchange): boolean {
+  return script !== '' || name === 'EXEC' || name.startsWith('FCALL');
+}

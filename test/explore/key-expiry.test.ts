@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import type { Redis } from 'ioredis';
+import { describe, expect, it } from 'vitest';
+import { type ExploreServerContext, explore } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
+import { failureOf, ioredis, scenarioOf, virtual } from './support.js';
+
+/** The key `a` expires before `b`, and `c` never does. */
+const fill = (redis: Redis) => redis.multi().set('a', 1, 'EX', 60).set('b', 1, 'EX', 1e6).set('c', 1).exec();
+
+async function repliesOf(script: string, replay?: string) {
+  const seen: string[] = [];
+  await explore({ ...virtual('key-expiry'), replay }, async (context) => {
+    const read = scenarioOf(
+      (redis) => redis.eval(script, 0),
+      (_, reply) => seen.push(String(reply)),
+    );
+    await context.server.primary.command('MSET', 'a', 1, 'b', 1, 'c', 1);
+    await context.server.primary.command('EXPIRE', 'a', 60);
+    await context.server.primary.command('EXPIRE', 'b', 1e6);
+    const startMs = context.server.now();
+    await read(context);
+    assert.equal(context.server.now(), startMs);
+  });
+  return [...new Set(seen)].sort();
+}
+
+describe('which keys expire', () => {
+  it('expires each key that a script uses without declaring it, together with those of an earlier deadline', async () => {
+    expect(await repliesOf(`return redis.call('MGET', 'b', 'a', 'c')`)).toEqual([',,1', '1,,1', '1,1,1']);
+  });
+
+  it('lets no key expire between two calls of a script', SLOW, async () => {
+    const get = (key: string) => `redis.call('GET', '${key}')`;
+    expect(await repliesOf(`return {${[...'aba'].map(get)}}`)).toEqual([',,', ',1,', '1,1,1']);
+  });
+
+  it('replays the expiry of a key that a script uses late', SLOW, async () => {
+    const script = `return {redis.call('EXISTS', 'a'), redis.call('EXISTS', 'b')}`;
+    const scenario = async (context: ExploreServerContext) => {
+      await context.server.primary.command('SET', 'a', 1, 'EX', 60);
+      await context.server.primary.command('SET', 'b', 1, 'EX', 600);
+      await scenarioOf(
+        (redis) => redis.eval(script, 0),
+        (_, found) => assert.equal((found as number[])[1], 1),
+      )(context);
+    };
+    const [finding] = (await failureOf(explore(virtual('key-expiry'), scenario))).findings;
+    expect(finding?.replay).toMatch(/^key-expiry\.first2@/);
+    await failureOf(explore({ ...virtual('key-expiry'), replay: finding?.replay }, scenario));
+  });
+
+  it('takes earlier keys and fields with it on every master and its replica', SLOW, async () => {
+    const seen: unknown[] = [];
+    await explore({ virtualTime: true, faults: ['key-expiry'], version: '7.4' }, async (context) => {
+      const redis = ioredis(context);
+      await Promise.all([redis.set('a', 1, 'EX', 60), redis.set('b', 1, 'EX', 600), redis.hset('c', 'f', 1)]);
+      await redis.call('HEXPIRE', 'c', 60, 'FIELDS', 1, 'f');
+      await context.withFaults(() => redis.get('b'));
+      await context.cluster.waitFor('in-sync');
+      const sizes = await Promise.all(context.cluster.nodes.map((node) => node.command('DBSIZE')));
+      seen.push(sizes.join(''));
+    });
+    expect(seen).toEqual(['111111', '111111', '000000']);
+  });
+
+  it('lets no key expire between a command and its retry', SLOW, async () => {
+    const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;
+    const { coverage } = await explore(
+      { ...virtual('lost-reply', 'key-expiry'), depth: 2 },
+      scenarioOf(
+        (redis) => redis.eval(once, 2, 'charged', 'seen'),
+        async (redis) => assert.equal(await redis.get('charged'), '1'),
+      ),
+    );
+    expect(coverage).toMatchObject({ complete: true, byFault: { 'lost-reply': 2, 'key-expiry': 0 } });
+  });
+});
+
+describe('remedies', () => {
+  it('does not ask for a script where one script checks and records an id', async () => {
+    const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;
+    const charge = (redis: Redis) => redis.eval(once, 2, 'charged', 'seen');
+    const scenario = scenarioOf(
+      (redis) => charge(redis).then(() => charge(redis)),
+      async (redis) => assert.equal(await redis.get('charged'), '1'),
+    );
+    const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+    expect(findings).toMatchObject([
+      { cause: 'stalled', remedy: expect.stringMatching(/^The key remembers the first call/) },
+    ]);
+  });
+
+  it('does not ask for one step where a transaction reads both keys', SLOW, async () => {
+    const scenario = scenarioOf(
+      (redis) => fill(redis).then(() => redis.multi().get('a').get('c').exec()),
+      (_, replies) => assert.equal(replies?.[0]?.[1], '1'),
+    );
+    const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+    expect(findings).toMatchObject([{ cause: 'stalled', remedy: expect.stringContaining('already atomic') }]);
+  });
+});
