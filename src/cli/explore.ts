@@ -41,7 +41,7 @@ function ownFlags(): Entries {
     ),
     accept: optional(
       list(text()),
-      `${notesOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key. With cause@id, only that failure matches.`,
+      `${notesOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key. With cause@id, only that failure matches, and with cause@id+fault+fault only under those faults.`,
     ),
   };
 }
@@ -124,10 +124,12 @@ function parse(args: readonly string[]): {
 /** planOf() checks the result. */
 function acceptedOf(given: string): object {
   const [start = '', command, ...key] = given.split(':');
-  const [cause, failure] = start.split('@');
+  const [named = '', ...faults] = start.split('+');
+  const [cause, failure] = named.split('@');
   return {
     cause,
     ...(failure !== undefined && { failure }),
+    ...(faults.length > 0 && { faults }),
     ...(command && { command }),
     ...(key.length > 0 && { key: key.join(':') }),
   };

@@ -34,7 +34,7 @@ describe('accept', () => {
       expect.stringContaining('redis.incr('),
     ]);
     expect(message).toMatch(
-      /Accept: \{ accept: \[\{ cause: 'ran-twice', command: 'EVAL', script: '\w{6}', key: 'hits:\*', failure: '\w{6}' \}\] \}/,
+      /Accept: \{ accept: \[\{ cause: 'ran-twice', command: 'EVAL', script: '\w{6}', key: 'hits:\*', failure: '\w{6}', faults: \['lost-reply'\] \}\] \}/,
     );
     const rest = await failureOf(explore({ ...ON_SERVER, accept: script.accept }, twoCounters));
     expect(rest).toMatchObject({ findings: [{ title: plain.title }], accepted: [{ title: script.title }] });

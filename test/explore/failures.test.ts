@@ -33,7 +33,13 @@ describe('no false pass', () => {
     expect(findings).toMatchObject([{ title: 'INCR n:1 ran twice' }, { title: 'INCR n:2 ran twice' }]);
     const accept = findings[0]?.accept ?? [];
     expect(accept).toEqual([
-      { cause: 'ran-twice', command: 'INCR', key: 'n:*', failure: expect.any(String) },
+      {
+        cause: 'ran-twice',
+        command: 'INCR',
+        key: 'n:*',
+        failure: expect.any(String),
+        faults: ['lost-reply'],
+      },
     ]);
     const rest = await failureOf(explore({ ...virtual('lost-reply'), accept }, scenario));
     expect(rest).toMatchObject({ findings: [{ title: 'INCR n:2 ran twice' }], accepted: [{ schedules: 1 }] });

@@ -1,13 +1,14 @@
 /** The option `accept`: known findings that are listed but do not fail an exploration. */
 import * as v from 'valibot';
-import { noted, oneOf, optional, text } from '../../api/schema.js';
+import { nonEmpty, noted, oneOf, optional, text } from '../../api/schema.js';
 import { escaped } from '../../base/arguments.js';
 import { fromByteString } from '../../server/resp/byte-string.js';
 import { globMatches } from '../../server/structures/glob.js';
-import { diagnose } from './diagnosis/diagnose.js';
-import type { Difference } from './diagnosis/evidence.js';
+import type { Diagnosis } from './diagnosis/diagnose.js';
+import { commandGroupOf, type Difference, evidenceOf } from './diagnosis/evidence.js';
+import { guessesOf, proposalsOf } from './diagnosis/proposals.js';
 import { releasedCauseOf } from './diagnosis/released-causes.js';
-import { failureIdOf } from './failure-id.js';
+import { failureIdOf, isWordedByNode, releasedFailureIdOf } from './failure-id.js';
 import { FAULT_NAMES, kindOf, kindsIn } from './faults.js';
 import { messageOf } from './report/error-text.js';
 import { familyOf } from './run/command-facts.js';
@@ -19,12 +20,15 @@ const SCRIPT_DIGITS = 6;
 const LONGEST_KEY = 100;
 const LONGEST_ERROR = 60;
 
+type Blame = Pick<Difference, 'cause' | 'subject'>;
+
 export function acceptedFinding() {
   const cause = oneOf(...FINDING_CAUSES);
   const pattern = v.pipe(
     v.strictObject({
       cause: optional(cause),
       fault: optional(oneOf(...FAULT_NAMES)),
+      faults: optional(nonEmpty(oneOf(...FAULT_NAMES))),
       command: optional(text()),
       script: optional(text()),
       key: optional(text()),
@@ -35,27 +39,25 @@ export function acceptedFinding() {
   );
   return v.union([
     cause,
-    noted(pattern, { expects: 'an object with a cause, fault, command, script, key, error or failure' }),
+    noted(pattern, {
+      expects: 'an object with a cause, fault, faults, command, script, key, error or failure',
+    }),
   ]);
 }
 
-/** @param run one that failed, with at least one fault. */
-export function isAccepted(accept: readonly AcceptedFinding[], run: Run): boolean {
-  if (accept.length === 0) return false;
+export function isAccepted(accept: readonly AcceptedFinding[], diagnosis: Diagnosis): boolean {
+  const { run } = diagnosis;
   const failure = run.failure as RunFailure;
-  const causes = diagnose(run).map(({ cause, subject }) => [cause, subject] as const);
-  // An entry without the id of a failure may have been copied from a release that named other causes.
-  const isReleased = run.triggered.every(({ fault }) => kindsIn('all').includes(fault.kind));
-  const forOldEntries = [...causes.slice(0, 1), ...(isReleased ? [releasedCauseOf(run)] : [])];
+  const kinds = run.triggered.map(({ fault }) => fault.kind);
   return accept.some((given) => {
     const pattern: FindingPattern = typeof given === 'string' ? { cause: given } : given;
-    const { fault, command, script = '', key, error = '' } = pattern;
+    const { fault, faults, command, script = '', key, error = '' } = pattern;
     return (
-      (pattern.failure === undefined || pattern.failure === failureIdOf(failure)) &&
-      (fault === undefined || run.triggered.some((one) => one.fault.kind === kindOf(fault))) &&
+      (fault === undefined || kinds.includes(kindOf(fault))) &&
+      (faults === undefined || faults.some((one) => kindOf(one) === kinds.at(-1))) &&
       messageOf(failure.error).includes(error) &&
-      (pattern.failure === undefined ? forOldEntries : causes).some(
-        ([cause, subject]) =>
+      blamedFor(pattern, diagnosis).some(
+        ({ cause, subject }) =>
           (pattern.cause ?? cause) === cause &&
           (command === undefined || familyOf(command.toUpperCase()) === familyOf(subject.name)) &&
           subject.script.startsWith(script.toLowerCase()) &&
@@ -63,6 +65,37 @@ export function isAccepted(accept: readonly AcceptedFinding[], run: Run): boolea
       )
     );
   });
+}
+
+/** The causes and commands that an entry may name. One without `faults` may have been copied from an earlier release. */
+function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refuted }: Diagnosis): Blame[] {
+  const failure = run.failure as RunFailure;
+  const isOld = faults === undefined;
+  if (id !== undefined) {
+    // A replay proves nothing, so it cannot tell which proposal the search has named.
+    const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
+    const released = isOld && id === releasedFailureIdOf(failure) ? guessesOfRelease3(run) : [];
+    return [...(id === failureIdOf(failure) ? current : []), ...released];
+  }
+  if (!isOld) return causes.slice(0, 1);
+  const released: Blame[] = guessesOfRelease3(run).slice(0, 1);
+  if (run.triggered.every(({ fault }) => kindsIn('all').includes(fault.kind))) {
+    const [cause, subject] = releasedCauseOf(run);
+    released.push({ cause, subject });
+  }
+  // Such an entry is not tied to a failure. A command that has proved harmless must not hide the bug beside it.
+  const isAt = (one: Blame, { subject }: Blame): boolean =>
+    commandGroupOf(one.subject) === commandGroupOf(subject);
+  const isHarmless = (guess: Blame): boolean =>
+    refuted.some((one) => one.experiment?.removals[0]?.kind === 'effect' && isAt(one, guess)) &&
+    !causes.some((one) => one.remedy !== '' && isAt(one, guess));
+  return [causes[0], ...released.filter((guess) => !isHarmless(guess))];
+}
+
+/** That release took every message for the words of a client. */
+function guessesOfRelease3(run: Run): Difference[] {
+  const { error } = run.failure as RunFailure;
+  return guessesOf({ ...evidenceOf(run), clientText: `${Object(error).name} ${messageOf(error)}` });
 }
 
 /** The narrowest pattern that matches this failure and this difference in every run. */
@@ -74,7 +107,8 @@ export function patternOf(run: Run, { cause, subject }: Difference, secrets: Sec
   const error = messageOf(run.failure?.error)
     .replace(/[\d\n].*/s, '')
     .slice(0, LONGEST_ERROR);
-  if (cause === 'unhandled-error' && isPrintable(error)) return { cause, error, failure };
+  if (cause === 'unhandled-error' && isPrintable(error) && !isWordedByNode(run.failure?.error))
+    return { cause, error, failure };
   const key = keyGlobOf(subject);
   return {
     cause,
@@ -98,14 +132,18 @@ function keyGlobOf(subject: Exchange): string {
 /** As the user writes it in the options, or after `--accept`. */
 export function acceptText(patterns: readonly FindingPattern[], isFlag: boolean): string {
   if (isFlag) {
-    const entries = patterns.map(({ cause, command, key, failure }) =>
-      [`${cause}@${failure}`, command, key].filter(Boolean).join(':'),
+    const entries = patterns.map(({ cause, command, key, failure, faults = [] }) =>
+      [[`${cause}@${failure}`, ...faults].join('+'), command, key].filter(Boolean).join(':'),
     );
     return `--accept '${[...new Set(entries)].join(',').replaceAll("'", '')}'`;
   }
+  const quoted = (value: string): string => `'${value.replace(/['\\]/g, '\\$&')}'`;
   const entries = patterns.map((pattern) =>
-    Object.entries(pattern)
-      .map(([name, value]) => `${name}: '${value.replace(/['\\]/g, '\\$&')}'`)
+    Object.entries<string | readonly string[]>({ ...pattern })
+      .map(
+        ([name, value]) =>
+          `${name}: ${typeof value === 'string' ? quoted(value) : `[${value.map(quoted).join(', ')}]`}`,
+      )
       .join(', '),
   );
   return `{ accept: [${entries.map((entry) => `{ ${entry} }`).join(', ')}] }`;

@@ -3,7 +3,8 @@ import { invalid, show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { holdProcessFor, realNowMs } from '../../server/io/natives.js';
 import { isAccepted } from './accept.js';
-import { diagnose } from './diagnosis/diagnose.js';
+import { Diagnoser, type Diagnosis } from './diagnosis/diagnose.js';
+import { Failures, type Group } from './failures.js';
 import { commandCountOf, targetsOf } from './generate.js';
 import type { Plan } from './plan.js';
 import { type CallSites, callSitesOf, mayPoll } from './polling.js';
@@ -16,7 +17,7 @@ import type { RunOptions, Subject } from './run/scenario-run.js';
 import { MAX_ATTEMPTS, Runner } from './runner.js';
 import type { Schedule } from './schedule.js';
 import { search, Tally } from './search.js';
-import { Failures, type Group, repeats, shrink } from './shrink.js';
+import { repeats, shrink } from './shrink.js';
 import type { Run } from './trace.js';
 import { Traffic } from './traffic.js';
 import type { ExploreResult } from './types.js';
@@ -30,8 +31,7 @@ const MAX_CAUSES = 50;
 const hasFailed = ({ failure }: Run): boolean => failure !== null;
 
 /** The trace does not show how the fault led to the failure. */
-function isVague(run: Run): boolean {
-  const [{ cause }] = diagnose(run);
+function isVague({ run, causes: [{ cause }] }: Diagnosis): boolean {
   return cause === 'unknown' || (cause === 'connection-error' && run.failure?.source !== 'action');
 }
 
@@ -65,6 +65,7 @@ class Exploration {
   readonly #accepted: Failures;
   readonly #unconfirmed: Group[] = [];
   readonly #runner: Runner;
+  readonly #diagnoser: Diagnoser;
   #commands = 0;
   #hasConflicts = false;
   /** A fault has made a client of the application give up for good, so nothing more can be tried or confirmed. */
@@ -81,6 +82,9 @@ class Exploration {
     this.#progress = new Progress(plan.progress, process.stderr);
     this.#runner = new Runner(plan, subject, () =>
       this.#progress.update(this.#runner.runs, this.#tally.coverage, this.#failures.size),
+    );
+    this.#diagnoser = new Diagnoser(
+      plan.replay === null ? (schedule, removals) => this.#runner.experiment(schedule, removals) : null,
     );
     this.#reporter = new Reporter(plan, subject.isProgram, () => ({
       runs: this.#runner.runs,
@@ -131,7 +135,7 @@ class Exploration {
     this.#commands = commandCountOf(run);
     this.#tally.schedules = 1;
     this.#tally.count(schedule, run);
-    if (run.failure !== null) this.#onFailure(run);
+    if (run.failure !== null) await this.#onFailure(run);
     else if (this.#commands === 0) throw this.#reporter.noCommands(run);
     return this.#failures.groups;
   }
@@ -141,8 +145,8 @@ class Exploration {
     const deadlineMs = realNowMs() + timeoutMs;
     const baseline = await this.#record();
     const baselines: [Run, ...Run[]] = [baseline];
-    const hasSpareRuns = (): boolean =>
-      this.#runner.runs < maxRuns / 2 && realNowMs() < deadlineMs - timeoutMs / 2;
+    const usedRuns = (): number => this.#runner.runs - this.#runner.experiments;
+    const hasSpareRuns = (): boolean => usedRuns() < maxRuns / 2 && realNowMs() < deadlineMs - timeoutMs / 2;
     while (baseline.isAmbiguous && baselines.length < MAX_ATTEMPTS && hasSpareRuns())
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
     const needsSites = mayPoll(targetsOf(baseline)) && hasSpareRuns();
@@ -155,7 +159,7 @@ class Exploration {
         ),
       onFailure: (run) => this.#onFailure(run),
       mayContinue: () => {
-        if (this.#runner.runs >= maxRuns) this.#stoppedBy ??= `maxRuns (${maxRuns})`;
+        if (usedRuns() >= maxRuns) this.#stoppedBy ??= `maxRuns (${maxRuns})`;
         if (realNowMs() >= deadlineMs) this.#stoppedBy ??= `timeout (${timeoutMs / 1000} s)`;
         if (this.#failures.size >= MAX_CAUSES) this.#stoppedBy ??= `the limit of ${MAX_CAUSES} findings`;
         return this.#stoppedBy === null;
@@ -210,20 +214,21 @@ class Exploration {
     const shrunk = new Failures(this.#plan.secrets);
     for (const group of this.#failures.groups) {
       const run = await shrink(group.run, rerun);
-      (isAccepted(this.#plan.accept, run) ? this.#accepted : shrunk).add(run, group);
+      for (const diagnosis of run === group.run ? [group] : await this.#diagnoser.diagnose(run))
+        (isAccepted(this.#plan.accept, diagnosis) ? this.#accepted : shrunk).add(diagnosis, group);
     }
     this.#runner.doubleTimeout();
     const confirmed: Group[] = [];
     let isSuspect = false;
     for (const group of shrunk.groups) {
       const { run } = group;
-      const failedAgain = await repeats(run, rerun);
+      const failedAgain = await repeats(group, rerun);
       // State that has built up since the first runs must not be blamed on a fault.
       const locatesCommands = this.#located === null && !this.#subject.isProgram;
       const control = await this.#runWithoutFaults(withoutFaults, { locatesCommands });
       this.#located ??= control;
-      isSuspect ||= !failedAgain || run.isAmbiguous || isVague(run);
-      const isConfirmed = failedAgain || ((await repeats(run, rerun)) && (await repeats(run, rerun)));
+      isSuspect ||= !failedAgain || run.isAmbiguous || isVague(group);
+      const isConfirmed = failedAgain || ((await repeats(group, rerun)) && (await repeats(group, rerun)));
       (isConfirmed ? confirmed : this.#unconfirmed).push(group);
     }
     const deadlineMs = realNowMs() + this.#runner.spareMs;
@@ -232,9 +237,10 @@ class Exploration {
     return confirmed;
   }
 
-  #onFailure(run: Run): void {
+  async #onFailure(run: Run): Promise<void> {
     if (run.triggered.length > 0) {
-      (isAccepted(this.#plan.accept, run) ? this.#accepted : this.#failures).add(run);
+      for (const diagnosis of await this.#diagnoser.diagnose(run))
+        (isAccepted(this.#plan.accept, diagnosis) ? this.#accepted : this.#failures).add(diagnosis);
       return;
     }
     this.#hasLostClient = run.lacksClients && this.#failures.size > 0;
@@ -244,7 +250,7 @@ class Exploration {
 
   async #runWithoutFaults(schedule: Schedule, options: RunOptions = {}): Promise<Run> {
     const run = await this.#runner.run(schedule, options);
-    if (run.failure !== null) this.#onFailure(run);
+    if (run.failure !== null) await this.#onFailure(run);
     if (run.obstacle !== null)
       throw new RedisTestClusterError(
         'INTERNAL',

@@ -1,13 +1,22 @@
 /** Tells failures apart: two runs have the same id only if they fail at the same assertion with the same kind of message. */
+import type { AssertionError } from 'node:assert';
 import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual, types } from 'node:util';
 import { messageOf } from './report/error-text.js';
 import { hashOf } from './run/command-facts.js';
 import { callersIn, type Frame } from './stack-frames.js';
-import type { RunFailure } from './trace.js';
+import type { Run, RunFailure } from './trace.js';
 
 /** An assertion in a helper is told apart by the line that calls the helper. */
 const ASSERTION_FRAMES = 2;
 const MAX_MESSAGE_LENGTH = 4096;
+
+/** Newer releases of node:assert add this to the message of the caller. It has another form in a terminal with colours. */
+const ADDED_DIFF = /\n(?:\n|\+? ?actual[ -]*expected\n).*/s;
+/** Newer releases add this to the errors of JSON.parse(). */
+const ADDED_POSITION = / \(line \d+ column \d+\)$/;
+const MAX_VALUE_DEPTH = 4;
+const MAX_ITEMS = 32;
 
 const ids = new WeakMap<RunFailure, string>();
 
@@ -16,15 +25,58 @@ export function isAssertion(error: unknown): boolean {
   return /assert/i.test(String(fields.name)) || 'matcherResult' in fields;
 }
 
-/** Users store it in `accept`, so it must not depend on line numbers, paths, ports or random ids. */
+/** Users store it in `accept`, so it must not depend on line numbers, paths, ports, random ids, the terminal or Node.js. */
 export function failureIdOf(failure: RunFailure): string {
-  const id = ids.get(failure) ?? hashOf(partsOf(failure));
+  const id = ids.get(failure) ?? hashOf(partsOf(failure, stableMessageOf(failure.error)));
   ids.set(failure, id);
   return id;
 }
 
-function partsOf({ source, error }: RunFailure): string[] {
-  const message = messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
+/** The id that release 0.3 printed, from the whole message. */
+export function releasedFailureIdOf(failure: RunFailure): string {
+  return hashOf(partsOf(failure, messageOf(failure.error)));
+}
+
+export function failsAlike({ failure: one }: Run, { failure: other }: Run): boolean {
+  return one !== null && other !== null && failureIdOf(one) === failureIdOf(other);
+}
+
+/** node:assert has worded the message, which it does differently in each release. */
+export function isWordedByNode(error: unknown): boolean {
+  const { code, generatedMessage } = Object(error) as Partial<AssertionError>;
+  return code === 'ERR_ASSERTION' && generatedMessage === true;
+}
+
+function stableMessageOf(error: unknown): string {
+  const { code, actual, expected } = Object(error) as Partial<AssertionError>;
+  if (isWordedByNode(error)) return `${valueText(actual, expected, 0)} ${valueText(expected, actual, 0)}`;
+  return messageOf(error).replace(code === 'ERR_ASSERTION' ? ADDED_DIFF : ADDED_POSITION, '');
+}
+
+/** The parts of a value that differ from the other one. Unlike inspect(), it does not change with Node.js. */
+function valueText(value: unknown, other: unknown, depth: number): string {
+  if (typeof value === 'function' || types.isDate(value)) return typeof value;
+  if (typeof value !== 'object' || value === null || types.isRegExp(value) || Buffer.isBuffer(value))
+    return String(value).slice(0, MAX_MESSAGE_LENGTH);
+  if (types.isNativeError(value)) return stableMessageOf(value);
+  if (depth === MAX_VALUE_DEPTH) return '...';
+  const others = new Map(entriesOf(other));
+  const parts = entriesOf(value)
+    .slice(0, MAX_ITEMS)
+    .map(([name, item]) =>
+      isDeepStrictEqual(item, others.get(name))
+        ? '='
+        : `${name} ${valueText(item, others.get(name), depth + 1)}`,
+    );
+  return `[${parts}]`;
+}
+
+function entriesOf(value: unknown): [string, unknown][] {
+  return Object.entries(types.isSet(value) || types.isMap(value) ? [...value] : Object(value));
+}
+
+function partsOf({ source, error }: RunFailure, text: string): string[] {
+  const message = text.slice(0, MAX_MESSAGE_LENGTH);
   // The rest lists whatever happened to be pending.
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
   const { name, stack } = Object(error) as Partial<Error>;

@@ -1,5 +1,6 @@
 /** Runs the schedules of one exploration: their timeouts, and the repetitions that tell chance and slowness from failure. */
 import { Application } from '../virtual-time/application.js';
+import type { Removal } from './experiment.js';
 import type { Plan } from './plan.js';
 import { ENDLESS_MS } from './run/hang-timers.js';
 import { type RunOptions, runSchedule, type Subject } from './run/scenario-run.js';
@@ -12,9 +13,13 @@ const LATER_RUN_MS = 5000;
 const SLOWDOWN = 5;
 /** For a schedule whose clients cannot be told apart. */
 export const MAX_ATTEMPTS = 12;
+/** An experiment with such clients has to pass this often. */
+const PROVING_PASSES = 3;
 
 export class Runner {
   runs = 0;
+  /** How many of the runs were experiments. */
+  experiments = 0;
   /** Describes the first function passed to defer() that did not end. */
   stuckCleanup: string | null = null;
   readonly #plan: Plan;
@@ -65,17 +70,25 @@ export class Runner {
   }
 
   /** Tries again only if chance had a say in the order of the clients. */
-  async runUntil(schedule: Schedule, isDone: (run: Run) => boolean): Promise<Run> {
+  async runUntil(schedule: Schedule, isDone: (run: Run) => boolean, options: RunOptions = {}): Promise<Run> {
     for (let attempt = 1; ; attempt++) {
-      const run = await this.run(schedule);
+      const run = await this.run(schedule, options);
       if (!run.isAmbiguous || attempt === MAX_ATTEMPTS || isDone(run)) return run;
     }
+  }
+
+  /** If chance has a say, one failure counts for more than the runs that pass. */
+  experiment(schedule: Schedule, removals: readonly Removal[]): Promise<Run> {
+    let passes = 0;
+    const isDone = ({ failure, hasRemoved }: Run): boolean =>
+      hasRemoved && (failure !== null || ++passes === PROVING_PASSES);
+    return this.runUntil(schedule, isDone, { removals });
   }
 
   async run(schedule: Schedule, options: RunOptions = {}): Promise<Run> {
     let run = await this.#runOnce(schedule, options);
     if (run.failure?.source === 'hang') {
-      if (run.triggered.length > 0) run = await this.#explainHang(run);
+      if (run.triggered.length > 0) run = await this.#explainHang(run, options);
       // A timeout before any fault is more likely a busy machine than a flaky scenario, so it gets a second chance.
       else if (this.runs > 1) run = await this.#runOnce(schedule, options);
     }
@@ -84,11 +97,11 @@ export class Runner {
   }
 
   /** Repeats in virtual time a run that ran out of real time, to tell a slow recovery from a hang. */
-  async #explainHang(run: Run): Promise<Run> {
+  async #explainHang(run: Run, given: RunOptions): Promise<Run> {
     const { virtualTime, timers, sharesClients, runTimeoutMs, signal } = this.#plan;
     if (virtualTime || timers !== null || sharesClients || this.#subject.isProgram) return run;
-    this.runs++;
-    const options = { isVirtual: true, realTimeoutMs: LATER_RUN_MS };
+    this.#count(given);
+    const options = { ...given, isVirtual: true, realTimeoutMs: LATER_RUN_MS };
     // Some scenarios cannot run in virtual time.
     const again = await runSchedule(this.#plan, this.#subject, run.schedule, ENDLESS_MS, options).catch(
       () => null,
@@ -109,9 +122,14 @@ export class Runner {
       : withNeeds(again.durationMs);
   }
 
+  #count({ removals }: RunOptions): void {
+    this.runs++;
+    if (removals !== undefined) this.experiments++;
+  }
+
   #runOnce(schedule: Schedule, options: RunOptions): Promise<Run> {
     this.#plan.signal?.throwIfAborted();
-    this.runs++;
+    this.#count(options);
     this.#onStart();
     return runSchedule(this.#plan, this.#subject, schedule, this.#plan.runTimeoutMs ?? this.#timeoutMs, {
       ...options,

@@ -17,7 +17,7 @@ export interface SearchHost {
   readonly sites: CallSites;
   run(schedule: Schedule): Promise<Run>;
   mayContinue(): boolean;
-  onFailure(run: Run): void;
+  onFailure(run: Run): Promise<void>;
 }
 
 export class Tally {
@@ -139,7 +139,7 @@ export async function search(
     const deeper = new Sample(limits.maxRuns);
     const tryOne = async ({ lot, schedule }: Candidate): Promise<void> => {
       const run = await host.run(schedule);
-      if (run.failure !== null) host.onFailure(run);
+      if (run.failure !== null) await host.onFailure(run);
       if (hadNoRival(schedule, run)) {
         tally.schedules--;
         tally.equivalent++;

@@ -1,5 +1,6 @@
 /** What happened in one run. Generating, shrinking and reporting read this and never see a cluster. */
 import type { ByteString } from '../../server/resp/byte-string.js';
+import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 
 /** What the bytes of a command reveal. MULTI and EXEC stand for their whole transaction. */
@@ -74,12 +75,18 @@ export interface Exchange extends CommandFacts {
   readonly isPipelined: boolean;
   /** Null: no fault can target it. */
   id: CommandId | null;
+  /** Finds it in an experiment: its id, or how far it ran behind a command with one. Null outside of withFaults(). */
+  place: string | null;
   /** Shortened. Null: the node has not answered. */
   reply: string | null;
+  /** The whole reply to a command that may write. */
+  frame: ReplyFrame | null;
   /** The node answered before withFaults() settled. */
   isAnsweredInside: boolean;
   /** A fault delayed its reply. */
   isLate: boolean;
+  /** The action threw before its late reply arrived. */
+  isAbandoned: boolean;
   /** `file:line` of the call that sent it. Only a run that locates commands sets it. */
   source: string | null;
   /** A hash of all the calls that led to it. It is set together with `source`. */
@@ -118,7 +125,7 @@ export interface Note {
 export interface TriggeredFault {
   readonly fault: PlannedFault;
   readonly exchange: Exchange;
-  /** For a `slow-task`: the commands that ran while it waited. */
+  /** The commands that ran while it waited: all for a `slow-task`, and the conflicting ones for a `reorder`. */
   readonly overtakers: Exchange[];
 }
 
@@ -149,6 +156,8 @@ export interface Run {
   readonly baseline: Run | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
+  /** In an experiment: its difference was removed as planned. */
+  readonly hasRemoved: boolean;
   /** Commands that look alike arrived together, so the same schedule can run their clients in another order. */
   readonly isAmbiguous: boolean;
   /** A client used CLIENT REPLY, so no fault could hit its later commands. */
@@ -169,6 +178,11 @@ export function subjectOf({ entries }: Run, exchange: Exchange): Exchange {
   return (
     later.find(({ name, connection }) => name === 'EXEC' && connection === exchange.connection) ?? exchange
   );
+}
+
+/** Commands with the same name and key. */
+export function signatureOf({ id, signatures }: Exchange): string {
+  return id?.signature ?? (signatures[0] as string);
 }
 
 /** Its first key, with `#` for each word that has a digit. */

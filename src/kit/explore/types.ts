@@ -38,7 +38,7 @@ export interface ExploreSettings {
   readonly virtualTime?: boolean;
   /** The maximum number of faults in one run, from 1 to 10. Later faults also hit retries. Default 1. */
   readonly depth?: number;
-  /** The search stops after this many runs. Shrinking and confirming failures takes additional runs. Default 1000. */
+  /** The search stops after this many runs. Experiments, shrinking and confirming failures take additional runs. Default 1000. */
   readonly maxRuns?: number;
   /** The search starts no run after this much real time. Default `'60s'`. */
   readonly timeout?: Duration;
@@ -140,7 +140,7 @@ export interface ExploreCoverage {
 
 /** What an exploration did. */
 export interface ExploreResult {
-  /** How often the scenario ran, including the runs without faults. */
+  /** How often the scenario ran, including the runs without faults and the experiments. */
   readonly runs: number;
   /** The number of commands inside `withFaults()` that faults can target. */
   readonly commands: number;
@@ -192,7 +192,7 @@ export const FINDING_CAUSES = [
   'lost-data',
 ] as const;
 
-/** The kind of problem, if the commands and replies prove it. Otherwise it is `'unknown'`. */
+/** The kind of problem, if the commands and replies show it and no experiment refutes it. Otherwise it is `'unknown'`. */
 export type FindingCause = (typeof FINDING_CAUSES)[number];
 
 /** Matches the findings that have all given fields. `command`, `script` and `key` refer to the command in the title. */
@@ -201,6 +201,11 @@ export interface FindingPattern {
   readonly cause?: FindingCause;
   /** One of the faults of the run. */
   readonly fault?: ExploreFaultKind | 'migrate';
+  /**
+   * The faults that may expose it. In a run with several faults, the last one counts.
+   * @since 0.4.0
+   */
+  readonly faults?: readonly (ExploreFaultKind | 'migrate')[];
   /** In any case. EVAL and EVALSHA match each other, and a transaction is EXEC. */
   readonly command?: string;
   /** The SHA1 of the script, or its beginning. */
@@ -211,7 +216,8 @@ export interface FindingPattern {
   readonly error?: string;
   /**
    * The id of the failure, from the finding's `accept`. It keeps the entry from matching another assertion or another error, and
-   * changes when you edit the line of the assertion. Numbers in the message and the position in the file do not count.
+   * changes when you edit the line of the assertion. Numbers in the message, the position in the file, the terminal and the
+   * release of Node.js do not count.
    */
   readonly failure?: string;
 }
@@ -233,6 +239,11 @@ export interface Finding {
   readonly source: string | null;
   /** The relevant commands, replies and faults, one per line. */
   readonly story: readonly string[];
+  /**
+   * What an experiment has shown about the cause, in a sentence. Null if the cause rests on the commands and replies alone.
+   * @since 0.4.0
+   */
+  readonly proof: string | null;
   /** The usual fix for this cause. Empty if the run does not show what would help. */
   readonly remedy: string;
   /** Pass it as the option `replay` to run just this schedule. */

@@ -4,8 +4,9 @@ import { FAULTS } from '../faults.js';
 import { secondsText } from '../report/summary.js';
 import { needsNewMaster } from '../schedule.js';
 import { type ConnectionLife, type Exchange, isExchange, type Run } from '../trace.js';
-import { type Difference, difference, type Evidence, faultText } from './evidence.js';
-import { hasRun } from './history.js';
+import { type Difference, difference, type Evidence, faultText, testedBy, weak } from './evidence.js';
+import { withMilderFault } from './experiments.js';
+import { type History, hasRun } from './history.js';
 import { REMEDIES } from './remedies.js';
 import { isRefused } from './retries.js';
 
@@ -24,12 +25,12 @@ export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
   (evidence) => [...keptSilentConnection(evidence), ...timedOut(evidence)],
   neverReconnected,
   leftSentinels,
+  outlasted,
   errorReachedCaller,
 ];
 
-function isClientError({ failure, message }: Evidence, pattern: RegExp): boolean {
-  const { name } = Object(failure.error) as Partial<Error>;
-  return failure.source !== 'hang' && !isAssertion(failure.error) && pattern.test(`${name} ${message}`);
+function isClientError({ failure, clientText }: Evidence, pattern: RegExp): boolean {
+  return failure.source !== 'hang' && !isAssertion(failure.error) && pattern.test(clientText);
 }
 
 function unhandled({ failure, last }: Evidence): Difference[] {
@@ -52,9 +53,9 @@ function slowRecovery({ failure: { needsMs }, last, hit }: Evidence): Difference
   return [difference('slow-recovery', hit, title, REMEDIES.slowRecovery, '')];
 }
 
-function quotedReply({ run, history, message }: Evidence): Difference[] {
+function quotedReply({ run, history, clientText }: Evidence): Difference[] {
   const refused = history.sent.findLast(
-    (one) => isRefused(one) && new RegExp(`\\b${one.errorCode}\\b`).test(message),
+    (one) => isRefused(one) && new RegExp(`\\b${one.errorCode}\\b`).test(clientText),
   );
   return refused === undefined ? [] : [errorReply(run, refused)];
 }
@@ -87,12 +88,15 @@ export function errorReply(run: Run, subject: Exchange): Difference {
 
 function parserError(evidence: Evidence): Difference[] {
   const isCut = evidence.last.fault.kind === 'cut-reply';
-  return isCut && isClientError(evidence, /protocol|pars/i) ? [partialReply(evidence.hit)] : [];
+  return isCut && isClientError(evidence, /protocol|pars/i) ? [partialReply(evidence)] : [];
 }
 
-export function partialReply(hit: Exchange): Difference {
+export function partialReply({ last, hit }: Evidence): Difference {
   const title = `The scenario failed after half of the reply to ${hit.text}`;
-  return difference('partial-reply', hit, title, REMEDIES.resetParser, '');
+  return testedBy(
+    withMilderFault(last, 'lost-reply', 'the whole reply is lost'),
+    difference('partial-reply', hit, title, REMEDIES.resetParser, ''),
+  );
 }
 
 /** The client needed a connection that carried nothing, and never closed it. */
@@ -109,17 +113,22 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   else if (kept.waitedIn?.name.endsWith('SUBSCRIBE')) remedy = REMEDIES.pingSubscriber;
   else if (last.fault.kind === 'node-frozen' && hit.isInGroup) remedy = REMEDIES.followSentinels;
   const title = `The client kept waiting on a connection that went silent at ${hit.text}`;
-  return [difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '')];
+  const found = difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '');
+  if (last.fault.kind !== 'silent-connection') return [found];
+  return [testedBy(withMilderFault(last, 'lost-request', 'the connection closes instead'), found)];
 }
 
 function timedOut(evidence: Evidence): Difference[] {
-  const { failure, hit } = evidence;
-  if (!isClientError(evidence, TIMED_OUT) || neverReconnected(evidence).length > 0) return [];
+  const isTimeout = isClientError(evidence, TIMED_OUT) && neverReconnected(evidence).length === 0;
+  return isTimeout ? [timeoutOf(evidence)] : [];
+}
+
+function timeoutOf({ failure, hit }: Evidence): Difference {
   const outcome = failure.source === 'action' ? 'the error reached the caller' : 'the scenario failed';
   let what = `The ${hit.role === 'push' ? '' : 'reply to '}${hit.text} was late`;
   if (hit.role === 'timer') what = `A timeout ended while ${hit.text} was late`;
   else if (hit.lost === 'request') what = `${hit.text} timed out`;
-  return [difference('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '')];
+  return difference('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '');
 }
 
 function isOutage({ last }: Evidence): boolean {
@@ -163,8 +172,8 @@ function neverReconnected(evidence: Evidence): Difference[] {
   const { closed, missing } = closedByFaults(evidence);
   const isSentinelDown = last.fault.kind === 'sentinel-down';
   const hasEnded = failure.source !== 'action' && isClientError(evidence, ENDED);
-  const gaveUp = isSentinelDown && (failure.source === 'hang' || isClientError(evidence, GAVE_UP));
-  if (missing <= 0 || !(run.hadTimeToReconnect || hasEnded || gaveUp)) return [];
+  const hasGivenUp = isSentinelDown && (failure.source === 'hang' || isClientError(evidence, GAVE_UP));
+  if (missing <= 0 || !(run.hadTimeToReconnect || hasEnded || hasGivenUp)) return [];
   const worker = closed.map((life) => abandonedWaitOf(evidence, life)).find(Boolean);
   // A pool or a cluster client opens connections only when it needs them, and so does code that makes a client per request.
   const isNeeded =
@@ -200,25 +209,54 @@ function leftSentinels({ run, failure, hit }: Evidence): Difference[] {
   return [difference('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
 }
 
-function errorReachedCaller(evidence: Evidence): Difference[] {
-  const { history, failure, last, hit } = evidence;
-  const isClosed = isClientError(evidence, CONNECTION_ERROR);
-  if (
-    failure.source !== 'action' ||
-    !(isClosed || isClientError(evidence, GAVE_UP) || isClientError(evidence, TIMED_OUT))
-  )
-    return [];
-  if (isOutage(evidence) && !isClosed) {
-    const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
-    const title = `${hit.text} failed ${when}, and the error reached the caller`;
-    return [difference('outage', hit, title, REMEDIES.retryLonger, '')];
-  }
-  const unanswered = [hit, ...history.sent.toReversed()].find(
-    (one) =>
-      one.lost !== null && !history.attemptsAfter(one).some((retry) => hasRun(retry) && retry.lost === null),
+function outlasted(evidence: Evidence): Difference[] {
+  const hasGivenUp = isClientError(evidence, GAVE_UP) || isClientError(evidence, TIMED_OUT);
+  const isCalled = evidence.failure.source === 'action' && !isClientError(evidence, CONNECTION_ERROR);
+  return isOutage(evidence) && isCalled && hasGivenUp ? [outageOf(evidence)] : [];
+}
+
+function outageOf({ last, hit }: Evidence): Difference {
+  const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
+  const title = `${hit.text} failed ${when}, and the error reached the caller`;
+  return testedBy(
+    withMilderFault(last, 'lost-request', 'the client can reconnect at once'),
+    difference('outage', hit, title, REMEDIES.retryLonger, ''),
   );
+}
+
+function errorReachedCaller(evidence: Evidence): Difference[] {
+  const isOfClient = [CONNECTION_ERROR, GAVE_UP, TIMED_OUT].some((words) => isClientError(evidence, words));
+  if (evidence.failure.source !== 'action' || !isOfClient) return [];
+  const unanswered = unansweredIn(evidence);
   if (unanswered === undefined && closedByFaults(evidence).closed.length === 0) return [];
-  const subject = unanswered ?? hit;
+  return [connectionErrorAt(unanswered ?? evidence.hit)];
+}
+
+function connectionErrorAt(subject: Exchange): Difference {
   const title = `The connection closed at ${subject.text}, and the error reached the caller`;
-  return [difference('connection-error', subject, title, REMEDIES.retryUnanswered, '')];
+  return difference('connection-error', subject, title, REMEDIES.retryUnanswered, '');
+}
+
+function unansweredIn({ history, hit }: Evidence): Exchange | undefined {
+  return [hit, ...history.sent.toReversed()].find(
+    (one) => one.lost !== null && !isAnsweredLater(history, one),
+  );
+}
+
+function isAnsweredLater(history: History, one: Exchange): boolean {
+  return history.attemptsAfter(one).some((retry) => hasRun(retry) && retry.lost === null);
+}
+
+/** The application threw an error of its own, or a program ended, while a command had no answer. The trace alone has to tell why. */
+export function gaveUp(evidence: Evidence): Difference[] {
+  const { history, failure, last, hit } = evidence;
+  if (failure.source === 'hang' || isAssertion(failure.error) || last.fault.kind === 'app-crash') return [];
+  if (hit.isLate && (hit.isAbandoned || hit.lost !== null) && !isAnsweredLater(history, hit))
+    return [weak(timeoutOf(evidence))];
+  const unanswered = unansweredIn(evidence);
+  if (unanswered === undefined || unanswered.isPassive || unanswered.role === 'housekeeping') return [];
+  return [
+    ...(isOutage(evidence) ? [{ ...outageOf(evidence), weight: 'needs proof' as const }] : []),
+    ...(failure.source === 'action' ? [weak(connectionErrorAt(unanswered))] : []),
+  ];
 }

@@ -2,7 +2,8 @@
 import { counted } from '../../../base/words.js';
 import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
-import { type Difference, difference, type Evidence, isUnfinished } from './evidence.js';
+import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
+import { withMessage, withoutEffect, withScripts } from './experiments.js';
 import { hasRun } from './history.js';
 import { missingKeys } from './missing-keys.js';
 import { REMEDIES } from './remedies.js';
@@ -21,8 +22,11 @@ export const DATA_RULES: readonly Rule[] = [
   lostWatches,
   missingKeys,
   interrupted,
+  (evidence) => abandonedWaits(evidence).flatMap((one) => withFalseStart(evidence, one)),
   (evidence) =>
-    [...abandonedWaits(evidence), ...unanswered(evidence)].flatMap((one) => withFalseStart(evidence, one)),
+    unanswered(evidence)
+      .flatMap((one) => withFalseStart(evidence, one))
+      .map(weak),
   finalErrors,
 ];
 
@@ -53,7 +57,10 @@ function lostWrites({ run, history }: Evidence): Difference[] {
       ),
     ),
     ...unreplicated.map((one) =>
-      difference('lost-write', one, `${one.text} was acknowledged and then lost`, REMEDIES.wait),
+      testedBy(
+        { removals: [{ kind: 'lost-write' }], condition: 'that write is replicated before the crash' },
+        difference('lost-write', one, `${one.text} was acknowledged and then lost`, REMEDIES.wait),
+      ),
     ),
   ];
 }
@@ -127,7 +134,7 @@ function lostMessages(evidence: Evidence): Difference[] {
       );
     }
   }
-  return found;
+  return found.map((one) => testedBy(withMessage(one.subject), one));
 }
 
 function lostWatches({ history }: Evidence): Difference[] {
@@ -178,12 +185,14 @@ function interrupted({ history, last, hit }: Evidence): Difference[] {
       : lostResult(one, take, `${one.text} took data, and the application crashed before ${hit.text}`);
   });
   const done = writes.at(-1);
-  if (taken.length > 0 || done === undefined) return taken;
+  if (done === undefined) return [];
   const title = `The application crashed after ${done.text}, and before ${hit.text}`;
   // What was meant to follow is known only from the run without faults.
   const isWriteMissing =
     hit.mayWrite || (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
-  return isWriteMissing ? [difference('partial-update', done, title, REMEDIES.oneStep, '')] : [];
+  if (!isWriteMissing) return taken;
+  const experiment = withoutEffect(writes, 'the writes before the crash have no effect');
+  return [...taken, testedBy(experiment, difference('partial-update', done, title, REMEDIES.oneStep, ''))];
 }
 
 /** The client has reconnected, but no longer waits. */
@@ -247,7 +256,19 @@ function finalErrors(evidence: Evidence): Difference[] {
   );
   return lastAttempts(evidence)
     .filter((one) => isRefused(one) && one.lost === null && !usual.has(one.fingerprint))
-    .map((one) => errorReply(evidence.run, one));
+    .map((one) => weak(errorReply(evidence.run, one)))
+    .map((one) => (one.cause === 'missing-script' ? testedBy(withScripts(evidence.history), one) : one));
+}
+
+/** A script that a fault has taken away can be missed long after it, and the application can swallow the error. */
+export function missingScripts({ run, history }: Evidence): Difference[] {
+  const lacksScript = ({ errorCode, phase }: Exchange): boolean =>
+    errorCode === 'NOSCRIPT' && phase !== 'before';
+  const usual = new Set(history.baseline?.sent.filter(lacksScript).map(({ script }) => script));
+  const refused = history.sent.find(
+    (one) => lacksScript(one) && !usual.has(one.script) && !history.retries.has(one),
+  );
+  return refused === undefined ? [] : [testedBy(withScripts(history), errorReply(run, refused))];
 }
 
 function unanswered(evidence: Evidence): Difference[] {

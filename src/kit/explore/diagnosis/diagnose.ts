@@ -1,128 +1,140 @@
-/**
- * Names the cause of a failed run from how it differs from the run without faults. The fault is no evidence: a cause or a
- * remedy is given only if the commands, replies and connections show its premise.
- */
-import type { Exchange, Run } from '../trace.js';
-import { CLIENT_RULES, partialReply } from './client-rules.js';
-import { DATA_RULES } from './data-rules.js';
-import {
-  commandGroupOf,
-  type Difference,
-  difference,
-  type Evidence,
-  evidenceOf,
-  faultText,
-} from './evidence.js';
-import { inversionsOf, lostUpdates, raceOf, reorderedByFault } from './order-rules.js';
-import { REMEDIES } from './remedies.js';
-import { sawOwnWrite } from './repeat-rules.js';
+/** Names the cause of a failed run. The rules only propose causes, and experiments decide among them. */
+import { type Removal, withMilderFaults } from '../experiment.js';
+import { failsAlike, failureIdOf } from '../failure-id.js';
+import type { Schedule } from '../schedule.js';
+import type { Run, RunFailure } from '../trace.js';
+import { type Difference, evidenceOf } from './evidence.js';
+import { proposalsOf } from './proposals.js';
 
-/** A run with more is beyond explaining by one of them. */
-const MAX_DIFFERENCES = 16;
-/** Their replies differ between any two runs. */
-const READS_CLOCK = /^(?:TIME|H?P?TTL|H?P?EXPIRETIME|LASTSAVE|OBJECT)/;
+export interface Cause extends Difference {
+  /** What an experiment has shown, in a sentence. Null: there was none, or it decided nothing. */
+  readonly proof: string | null;
+}
 
-type Diagnosis = readonly [Difference, ...Difference[]];
+export interface Diagnosis {
+  /** It failed, with at least one fault. */
+  readonly run: Run;
+  /** The one that matters most, and then those that explain the failure as well. */
+  readonly causes: readonly [Cause, ...Cause[]];
+  /** The failure stayed without each of these. */
+  readonly refuted: readonly Difference[];
+}
 
-const diagnoses = new WeakMap<Run, Diagnosis>();
+export type RunExperiment = (schedule: Schedule, removals: readonly Removal[]) => Promise<Run>;
 
 /**
- * @param run one that failed, with at least one fault.
- * @returns the difference that matters most, and then the others that could explain the failure as well.
+ * What becomes of the failure without a difference. `unclear`: the run failed in another way, or the difference could not be
+ * removed. `suffices`: the failure needs only one of several differences, and this is one of them.
  */
-export function diagnose(run: Run): Diagnosis {
-  let diagnosis = diagnoses.get(run);
-  if (diagnosis === undefined) {
-    const evidence = evidenceOf(run);
-    const distinct = new Map<string, Difference>();
-    for (const one of differencesIn(evidence))
-      if (!distinct.has(one.key) && distinct.size < MAX_DIFFERENCES)
-        distinct.set(one.key, withHint(evidence, one));
-    diagnosis = [...distinct.values()] as unknown as Diagnosis;
-    diagnoses.set(run, diagnosis);
+type Verdict = 'gone' | 'stays' | 'unclear' | 'suffices';
+/** By the key of the difference. */
+type Verdicts = ReadonlyMap<string, Verdict>;
+
+export class Diagnoser {
+  readonly #runExperiment: RunExperiment | null;
+  /** Runs with the same failure and the same differences share their experiments. */
+  readonly #known = new Map<string, Verdicts>();
+
+  /** @param runExperiment null: the proposals stay untested, as in a replay. */
+  constructor(runExperiment: RunExperiment | null) {
+    this.#runExperiment = runExperiment;
   }
-  return diagnosis;
+
+  /**
+   * @param run one that failed, with at least one fault.
+   * @returns one diagnosis, or one for each cause that breaks the run on its own.
+   */
+  async diagnose(run: Run): Promise<Diagnosis[]> {
+    const refuted: Difference[] = [];
+    for (const proposals of proposalsOf(evidenceOf(run))) {
+      const verdicts = await this.#verdictsOn(run, proposals);
+      refuted.push(...proposals.filter(({ key }) => verdicts.get(key) === 'stays'));
+      const [first, ...others] = bestOf(proposals, verdicts);
+      if (first === undefined) continue;
+      const apart = [first, ...others].filter(({ key }) => verdicts.get(key) === 'suffices');
+      if (apart.length > 0) return apart.map((one) => ({ run, causes: [one], refuted }));
+      return [{ run, causes: [first, ...others], refuted }];
+    }
+    throw new Error('the last proposal has no experiment, so it always stands');
+  }
+
+  async #verdictsOn(run: Run, proposals: readonly Difference[]): Promise<Verdicts> {
+    if (this.#runExperiment === null) return new Map();
+    const anyFault = [failureIdOf(run.failure as RunFailure), ...proposals.map(({ key }) => key)].join();
+    // A proof holds under every fault. A refutation does not, because a fault can bring a second cause with it.
+    const theseFaults = [anyFault, ...run.triggered.map(({ fault }) => fault.kind)].join();
+    const verdicts =
+      this.#known.get(anyFault) ??
+      this.#known.get(theseFaults) ??
+      (await test(proposals, trialsOf(run, this.#runExperiment)));
+    this.#known.set([...verdicts.values()].some(isProof) ? anyFault : theseFaults, verdicts);
+    return verdicts;
+  }
 }
 
-function differencesIn(evidence: Evidence): Difference[] {
-  const { run, history, failure, last, hit } = evidence;
-  for (const rule of CLIENT_RULES) {
-    const found = rule(evidence);
-    if (found.length > 0) return found;
+type Trial = (without: readonly Difference[]) => Promise<Verdict>;
+
+function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
+  return async (without) => {
+    const removals = without.flatMap(({ experiment }) => experiment?.removals ?? []);
+    const schedule = withMilderFaults(failed.schedule, removals);
+    // The run without faults has been that experiment.
+    if (schedule.faults.length === 0) return 'gone';
+    const run = await runExperiment(schedule, removals);
+    const isValid = run.hasRemoved && run.obstacle === null && !run.lacksClients;
+    if (!isValid || run.triggered.length < schedule.faults.length) return 'unclear';
+    if (run.failure === null) return 'gone';
+    return failsAlike(run, failed) ? 'stays' : 'unclear';
+  };
+}
+
+async function test(proposals: readonly Difference[], trial: Trial): Promise<Verdicts> {
+  const verdicts = new Map<string, Verdict>();
+  const testable = proposals.filter(({ experiment }) => experiment !== undefined);
+  const ofData = testable.filter((one) => !isAboutOrder(one));
+  for (const one of ofData) {
+    verdicts.set(one.key, await trial([one]));
+    if (verdicts.get(one.key) === 'gone') return verdicts;
   }
-  const earliestFirst = (rules: readonly ((evidence: Evidence) => Difference[])[]): Difference[] =>
-    rules
-      .flatMap((rule) => rule(evidence))
-      .sort((one, other) => history.positionOf(one.subject) - history.positionOf(other.subject));
-  // A retry that returns something else has harmed no data, so it comes last.
-  const found = [...earliestFirst([...DATA_RULES, lostUpdates]), ...earliestFirst([sawOwnWrite])];
-  const races = inversionsOf(evidence).map((inversion) => raceOf(evidence, inversion));
-  // Any delay changes the order of a worker that polls. That explains a failure only if nothing but the order was changed.
-  const isOnlyOrder = run.triggered.some(
-    ({ fault }) => fault.kind === 'reorder' || fault.kind === 'slow-task',
+  for (const one of testable.filter(isAboutOrder)) verdicts.set(one.key, await trial([one]));
+  // Each of two differences can break the same assertion. Then the failure stays until both are removed.
+  if (ofData.length < 2 || [...verdicts.values()].includes('gone') || (await trial(ofData)) !== 'gone')
+    return verdicts;
+  for (const one of ofData)
+    if ((await trial(ofData.filter((other) => other !== one))) === 'stays') verdicts.set(one.key, 'suffices');
+  return verdicts;
+}
+
+/** Any change of the order can hide another bug, so a proof by order says less than the others. */
+function isAboutOrder({ cause }: Difference): boolean {
+  return cause === 'race';
+}
+
+function isProof(verdict: Verdict | undefined): boolean {
+  return verdict === 'gone' || verdict === 'suffices';
+}
+
+/** Lower is better. Infinite: it is not the cause. */
+function rankOf(one: Difference, verdict: Verdict | undefined): number {
+  if (isProof(verdict)) return !isAboutOrder(one) ? 0 : one.weight === 'needs proof' ? 2 : 1;
+  if (verdict === 'stays' || one.weight === 'needs proof') return Number.POSITIVE_INFINITY;
+  if (one.weight === 'weak') return 4;
+  return verdict === 'unclear' ? 3 : 1;
+}
+
+function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
+  const ranks = proposals.map((one) => rankOf(one, verdicts.get(one.key)));
+  const best = Math.min(...ranks);
+  const first = proposals.filter((_, index) => ranks[index] === best && Number.isFinite(best));
+  // A proof of one cause says nothing against another one that has no experiment.
+  const beside = proposals.filter(
+    (one) => one.experiment === undefined && !one.weight && !first.includes(one),
   );
-  if (isOnlyOrder) found.push(...(races.length > 0 ? races : reorderedByFault(evidence)));
-  if (found.length > 0) return found;
-  if (failure.source === 'hang') {
-    const where = hit.role === 'housekeeping' ? 'while the client was reconnecting' : `at ${hit.text}`;
-    const title = `The scenario hung after ${hit.lost === null ? faultText(last) : 'a connection closed'} ${where}`;
-    const { group, detail } = firstDifference(evidence);
-    return [{ ...difference('hang', hit, title, '', group), ...(detail && { detail }) }, ...races];
-  }
-  const { group, detail, subject = hit } = firstDifference(evidence);
-  const title = `The scenario failed after ${faultText(last)} at ${hit.text}`;
-  const unknown = { ...difference('unknown', subject, title, '', group), ...(detail && { detail }) };
-  // The client got the usual replies, and one and a half of one of them.
-  const isOnlyCut = last.fault.kind === 'cut-reply' && history.baseline !== null && group === '';
-  return [...(isOnlyCut ? [partialReply(hit)] : []), unknown, ...races];
+  return [...first, ...beside].map((one) => ({ ...one, proof: proofOf(one, verdicts.get(one.key)) }));
 }
 
-function withHint({ failure }: Evidence, found: Difference): Difference {
-  const mayBeSlow = failure.source === 'hang' && failure.needsMs === undefined;
-  return mayBeSlow ? { ...found, remedy: `${found.remedy} ${REMEDIES.maybeSlow}`.trim() } : found;
-}
-
-/** For a failure that no rule explains. */
-function firstDifference(evidence: Evidence): {
-  readonly group: string;
-  readonly detail?: string;
-  readonly subject?: Exchange;
-} {
-  const { history } = evidence;
-  const { baseline } = history;
-  if (baseline === null) return { group: '' };
-  const usual = (reply: string | null): string | undefined => reply?.replace(/[\w-]*\d{4}[\w-]*/g, '#');
-  const overtaken = new Map(inversionsOf(evidence).map((one) => [one.overtaken.one, one.by.one]));
-  const polled = new Set(
-    baseline.effective
-      .filter(({ wrote }) => !wrote)
-      .map(({ fingerprint, reply }) => `${fingerprint} ${reply}`),
-  );
-  const at = (subject: Exchange, kind: string, text: string) => ({
-    subject,
-    group: `${kind} ${commandGroupOf(subject)}`,
-    detail: `first difference: ${subject.text} ${text}`,
-  });
-  for (const one of history.effective) {
-    const counterpart = history.counterpartOf(one);
-    const rival = overtaken.get(one);
-    if (counterpart === undefined) {
-      if (!polled.has(`${one.fingerprint} ${one.reply}`))
-        return at(one, 'extra', 'is not sent without faults');
-    } else if (!READS_CLOCK.test(one.name) && usual(one.reply) !== usual(counterpart.reply))
-      return at(one, 'reply', `returned ${one.reply}, and without faults ${counterpart.reply}`);
-    else if (rival !== undefined)
-      return at(one, 'order', `ran after ${rival.text}, and without faults before it`);
-  }
-  const paired = new Set(history.effective.map((one) => history.counterpartOf(one)));
-  const missing = baseline.effective.filter((one) => !paired.has(one));
-  const first = missing.find(({ wrote }) => wrote) ?? missing[0];
-  if (first === undefined)
-    return {
-      group: '',
-      detail:
-        'no difference: inside withFaults() the commands and replies are those of the run without faults',
-    };
-  const { group, detail } = at(first, 'missing', 'never ran');
-  return { group, detail };
+function proofOf({ experiment }: Difference, verdict: Verdict | undefined): string | null {
+  if (!isProof(verdict)) return null;
+  const others = verdict === 'suffices' ? ', once the other differences of this run are removed' : '';
+  return `The scenario passes if ${experiment?.condition}${others}.`;
 }

@@ -1,5 +1,5 @@
 /** What the rules of a diagnosis look at, and what they find. */
-import { messageOf } from '../report/error-text.js';
+import type { Experiment } from '../experiment.js';
 import {
   type Exchange,
   keyPatternOf,
@@ -9,6 +9,7 @@ import {
   type TriggeredFault,
 } from '../trace.js';
 import type { FindingCause } from '../types.js';
+import { clientTextOf } from './client-error.js';
 import { type History, historyOf } from './history.js';
 
 /** One way in which a failed run departs from the run without faults. */
@@ -23,13 +24,18 @@ export interface Difference {
   readonly key: string;
   /** A line for the story, if the commands alone do not show the difference. */
   readonly detail?: string;
+  /** It removes this difference. Without one, the rule's word has to do. */
+  readonly experiment?: Experiment | undefined;
+  /** `weak`: it is often harmless, so any other difference comes first. `needs proof`: only an experiment can make it a cause. */
+  readonly weight?: 'weak' | 'needs proof';
 }
 
 export interface Evidence {
   readonly run: Run;
   readonly history: History;
   readonly failure: RunFailure;
-  readonly message: string;
+  /** What a Redis client said, if its error ended the run. */
+  readonly clientText: string;
   readonly last: TriggeredFault;
   /** The command of the last fault. */
   readonly hit: Exchange;
@@ -40,7 +46,14 @@ export function evidenceOf(run: Run): Evidence {
   const failure = run.failure as RunFailure;
   const last = run.triggered.at(-1) as TriggeredFault;
   const hit = subjectOf(run, last.exchange);
-  return { run, history: historyOf(run), failure, message: messageOf(failure.error), last, hit };
+  return {
+    run,
+    history: historyOf(run),
+    failure,
+    clientText: failure.source === 'hang' ? '' : clientTextOf(failure.error),
+    last,
+    hit,
+  };
 }
 
 /** @param group what makes it the same difference. Default: the command and its key. */
@@ -52,6 +65,14 @@ export function difference(
   group = commandGroupOf(subject),
 ): Difference {
   return { cause, subject, title, remedy, key: `${cause} ${group}` };
+}
+
+export function testedBy(experiment: Experiment | undefined, found: Difference): Difference {
+  return { ...found, experiment };
+}
+
+export function weak(found: Difference): Difference {
+  return { ...found, weight: 'weak' };
 }
 
 /** A loop over ids is one group. */

@@ -1,6 +1,6 @@
 /** The commands of a run as the application meant them: which ones are retries, and which command of the run without faults each one is. */
-import { type Exchange, isExchange, type Run } from '../trace.js';
-import { isRefused, retriesIn, signatureOf } from './retries.js';
+import { type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
+import { isRefused, retriesIn } from './retries.js';
 
 /** A chain of retries is followed this far. */
 const MAX_ATTEMPTS = 16;

@@ -1,10 +1,11 @@
 /** Differences that come from a key which had expired, or was lost in a restart, when a command used it. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import type { Call, Exchange } from '../trace.js';
+import type { Experiment } from '../experiment.js';
+import { type Call, type Exchange, signatureOf } from '../trace.js';
 import { errorReply } from './client-rules.js';
-import { type Difference, difference, type Evidence, keyGroupOf } from './evidence.js';
+import { type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
 import { REMEDIES } from './remedies.js';
-import { isRefused, signatureOf } from './retries.js';
+import { isRefused } from './retries.js';
 
 /** After a stall every key can be gone, and only the first ones can matter. */
 const MAX_MISSING = 64;
@@ -30,21 +31,20 @@ export function missingKeys(evidence: Evidence): Difference[] {
         const group = keyGroupOf(one, key);
         const counterpart = history.counterpartOf(one);
         if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
+        const survives: Experiment = {
+          removals: [{ kind: 'missing-key', at: one.place, pattern: group }],
+          condition: `${text} is still there`,
+        };
         if (reason === 'restart') {
           if (one.errorCode === 'NOGROUP') return errorReply(run, one);
-          return difference(
-            'lost-data',
-            one,
-            `${text} was lost in a restart before ${one.text}`,
-            REMEDIES.rebuild,
-            group,
-          );
+          const lost = `${text} was lost in a restart before ${one.text}`;
+          return testedBy(survives, difference('lost-data', one, lost, REMEDIES.rebuild, group));
         }
         const title =
           last.fault.kind === 'stall'
             ? `Time passed before ${hit.text}, and ${text} expired`
             : `${text} expired before ${one.text}`;
-        return difference('stalled', one, title, expiryRemedy(evidence, one, key), group);
+        return testedBy(survives, difference('stalled', one, title, expiryRemedy(evidence, one, key), group));
       }),
     );
 }

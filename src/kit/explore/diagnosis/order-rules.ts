@@ -1,7 +1,8 @@
 /** Differences in the order in which commands used a key. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { type Exchange, subjectOf } from '../trace.js';
-import { type Difference, difference, type Evidence, keyGroupOf } from './evidence.js';
+import type { Experiment } from '../experiment.js';
+import { type Exchange, signatureOf, subjectOf, type TriggeredFault } from '../trace.js';
+import { type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
 import { groupedBy, type History } from './history.js';
 import { REMEDIES } from './remedies.js';
 
@@ -19,9 +20,19 @@ export interface Inversion {
 }
 
 const DELETES = /^(?:DEL|UNLINK|HDEL)$/;
+/** In an experiment, a command waits this much longer for its turn than the failed run suggests. */
+const PATIENCE_MS = 1500;
+
+const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
 
 /** By key, in the order of the run. */
 function accessesOf(history: History): Map<ByteString, Access[]> {
+  const known = accessesByHistory.get(history) ?? findAccesses(history);
+  accessesByHistory.set(history, known);
+  return known;
+}
+
+function findAccesses(history: History): Map<ByteString, Access[]> {
   const accesses = history.effective.flatMap((one) => {
     if (one.name === 'WATCH' || one.errorCode !== null) return [];
     // SUBSCRIBE has a channel, but its call has no key.
@@ -131,7 +142,74 @@ export function reorderedByFault({ run }: Evidence): Difference[] {
 }
 
 /** Both sides of a race are one difference. */
-function race({ history }: Evidence, { one, key }: Access, rival: Access, remedy: string): Difference {
+function race(evidence: Evidence, { one, key }: Access, rival: Access, remedy: string): Difference {
+  const { history } = evidence;
   const who = history.clientOf(one) === history.clientOf(rival.one) ? 'task' : 'connection';
-  return difference('race', one, `Another ${who} got ahead of ${one.text}`, remedy, keyGroupOf(one, key));
+  const found = difference(
+    'race',
+    one,
+    `Another ${who} got ahead of ${one.text}`,
+    remedy,
+    keyGroupOf(one, key),
+  );
+  return testedBy(inUsualOrder(evidence, key), found);
+}
+
+function inUsualOrder({ run, history }: Evidence, key: ByteString): Experiment | undefined {
+  const condition = 'the commands on that key keep their usual order';
+  const accesses = accessesOf(history).get(key) ?? [];
+  const { baseline } = history;
+  const inversion = inversionIn(history, accesses);
+  if (baseline === null || inversion === null) return undefined;
+  const usualPosition = ({ one }: Access): number => baseline.positionOf(history.counterpartOf(one) ?? one);
+  const delay = run.triggered.findLast(
+    ({ overtakers, fault }) => overtakers.length > 0 && fault.kind !== 'stall',
+  );
+  if (delay !== undefined) {
+    const first = accesses.find(
+      (access) => usualPosition(access) > usualPosition(inversion.overtaken),
+    ) as Access;
+    const before = delay.overtakers.filter((one) => history.positionOf(one) < history.positionOf(first.one));
+    return withShorterDelay(delay, Math.min(before.length, delay.overtakers.length - 1), condition);
+  }
+  const usual = baseline.effective.filter((one) =>
+    accesses.some((access) => signatureOf(access.one) === signatureOf(one)),
+  );
+  const ms = (accesses.at(-1)?.one.arrivedAtMs ?? 0) - (accesses[0]?.one.arrivedAtMs ?? 0);
+  return {
+    removals: [{ kind: 'order', signatures: usual.map(signatureOf), ms: Math.abs(ms) + PATIENCE_MS }],
+    condition,
+  };
+}
+
+/** @param commands how many may still overtake. */
+function withShorterDelay({ fault }: TriggeredFault, commands: number, condition: string): Experiment {
+  const milder = commands === 0 ? null : { ...fault, wait: { commands, ms: fault.wait?.ms ?? 0 } };
+  return { removals: [{ kind: 'fault', at: fault.at, milder }], condition };
+}
+
+/**
+ * A shorter delay also undoes every later change of the order. So the race that decides is the last one without which the
+ * scenario passes, and later races come first. Other differences keep their places.
+ */
+export function inDecidingOrder(differences: readonly Difference[]): Difference[] {
+  const overtakers = ({ experiment }: Difference): number => {
+    const [removal] = experiment?.removals ?? [];
+    return removal?.kind === 'fault' ? (removal.milder?.wait?.commands ?? 0) : 0;
+  };
+  const races = differences
+    .filter(({ cause }) => cause === 'race')
+    .sort((one, other) => overtakers(other) - overtakers(one));
+  return differences.map((one) => (one.cause === 'race' ? (races.shift() as Difference) : one));
+}
+
+/** The commands have kept their order, but some ran between a reply or a timer and the code that awaits it. */
+export function overtakenCode({ last: { fault, overtakers }, hit }: Evidence): Difference[] {
+  if (fault.kind !== 'slow-task' || overtakers.length === 0) return [];
+  const experiment: Experiment = {
+    removals: [{ kind: 'overtaking', ms: (fault.wait?.ms ?? 0) + PATIENCE_MS }],
+    condition: 'that code is as late, but no command runs meanwhile',
+  };
+  const title = `Another task got ahead of the code that awaits ${hit.text}`;
+  return [testedBy(experiment, difference('race', hit, title, REMEDIES.listenFirst, 'code'))];
 }

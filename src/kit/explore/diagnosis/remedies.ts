@@ -36,6 +36,8 @@ export const REMEDIES = {
     'The write that arrives last wins. Store a version with the value and compare it in a script, or let one task wait for the other.',
   fixOrder:
     'The outcome depends on which command runs first. Put steps that must not be separated into one transaction or script, or let one task wait for the other.',
+  listenFirst:
+    'Other tasks can run before the code that follows an await. Start listening before you check the state, or let one task wait for the other.',
   checkLease:
     'A key can expire between any two commands. Check that you still hold a lease in the same script as the write or the release.',
   renewTtl:

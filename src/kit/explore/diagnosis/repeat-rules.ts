@@ -1,6 +1,8 @@
 /** Differences that come from a command which ran without its client getting the reply. */
+import type { Experiment } from '../experiment.js';
 import type { Call, Exchange } from '../trace.js';
-import { type Difference, difference, type Evidence, isUnfinished } from './evidence.js';
+import { type Difference, difference, type Evidence, isUnfinished, testedBy } from './evidence.js';
+import { withMilderFault, withoutEffect } from './experiments.js';
 import { hasRun } from './history.js';
 import { REMEDIES } from './remedies.js';
 
@@ -36,10 +38,13 @@ export function lostResult(one: Exchange, take: Pick<Call, 'name'>, title: strin
       : MOVES.test(take.name)
         ? REMEDIES.checkProcessing
         : REMEDIES.keepUntilProcessed;
-  return difference('lost-result', one, title, remedy);
+  return testedBy(
+    withoutEffect([one], 'that command leaves the data in Redis'),
+    difference('lost-result', one, title, remedy),
+  );
 }
 
-export function lostResults({ history }: Evidence): Difference[] {
+export function lostResults({ run, history }: Evidence): Difference[] {
   return history.sent.flatMap((one) => {
     const isLost = one.lost === 'reply' || (one.isLate && history.retries.has(one));
     const take = isLost ? takeOf(one) : undefined;
@@ -49,7 +54,14 @@ export function lostResults({ history }: Evidence): Difference[] {
       history.attemptsAfter(one).some(({ reply, lost }) => reply === one.reply && lost === null)
     )
       return [];
-    return lostResult(one, take, `${one.text} took data that never reached the client`);
+    const found = lostResult(one, take, `${one.text} took data that never reached the client`);
+    // A node has had such a command since the setup, so only the fault can keep it from taking the data.
+    const waited = run.triggered.find(({ exchange }) => exchange === one && one.isPassive);
+    if (waited === undefined) return found;
+    return testedBy(
+      withMilderFault(waited, 'lost-request', 'the connection closes before the data is taken'),
+      found,
+    );
   });
 }
 
@@ -62,6 +74,18 @@ function repetitions(evidence: Evidence): (readonly [Exchange, Exchange])[] {
     const hadEffect = hasRun(first) && first.calls.some(hasEffect) && takeOf(first) === undefined;
     return hadEffect && again !== undefined ? [[first, again] as const] : [];
   });
+}
+
+/** The command then has its effect once, as after a lost request. */
+function withoutFirst({ history }: Evidence, first: Exchange): Experiment | undefined {
+  const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && hasRun(one);
+  const equal = history.sent.filter(isEqual);
+  const surplus = equal.length - (history.baseline?.sent.filter(isEqual).length ?? 0);
+  // The replies to further attempts wait behind a late one, so those can time out as well.
+  const behind = first.isLate
+    ? equal.slice(equal.indexOf(first)).filter((one) => one.connection === first.connection)
+    : [first];
+  return withoutEffect(behind.slice(0, Math.max(1, surplus)), 'only the retry has an effect');
 }
 
 function hasEffect({ name, keys: [key = ''], hasChanged }: Call): boolean {
@@ -89,7 +113,10 @@ export function ranTwice(evidence: Evidence): Difference[] {
       let remedy: string = REMEDIES.idempotence;
       if (first.keys.some((key) => /^bull:.*:id$/.test(key))) remedy = REMEDIES.jobId;
       else if (first.name.endsWith('PUBLISH')) remedy = REMEDIES.messageId;
-      return difference('ran-twice', first, `${first.text} ran twice`, remedy);
+      return testedBy(
+        withoutFirst(evidence, first),
+        difference('ran-twice', first, `${first.text} ran twice`, remedy),
+      );
     });
 }
 
@@ -101,11 +128,7 @@ export function sawOwnWrite(evidence: Evidence): Difference[] {
       const isClaim = first.calls.some(
         ({ name, hasChanged }) => hasChanged && /^[MH]?SET(?:NX)?$/.test(name),
       );
-      return difference(
-        'retry-saw-own-write',
-        first,
-        title,
-        isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone,
-      );
+      const remedy = isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone;
+      return testedBy(withoutFirst(evidence, first), difference('retry-saw-own-write', first, title, remedy));
     });
 }

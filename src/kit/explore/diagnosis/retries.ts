@@ -2,7 +2,7 @@
  * Tells which commands of a run are retries. Another client can send the very same command, so a retry needs a connection that
  * can belong to the same client, and the command must have been sent more often than without faults.
  */
-import type { Exchange, Run } from '../trace.js';
+import { type Exchange, type Run, signatureOf } from '../trace.js';
 
 /** The command did not run, for a reason that a fault can cause. */
 const REFUSALS =
@@ -19,11 +19,6 @@ export interface Retry {
 
 export function isRefused({ errorCode }: Exchange): boolean {
   return REFUSALS.test(errorCode ?? '');
-}
-
-/** Commands with the same name and key. */
-export function signatureOf({ id, signatures }: Exchange): string {
-  return id?.signature ?? (signatures[0] as string);
 }
 
 /** Commands that look alike, in order. Clients send them again in the same order, so no search has to go back. */

@@ -8,12 +8,12 @@ import { writePageFile } from '../../report/page-file.js';
 import { reportFolderOf } from '../../report/reported.js';
 import { setUpFile } from '../../start/current-deployment.js';
 import { acceptText } from '../accept.js';
-import { diagnose } from '../diagnosis/diagnose.js';
 import { ExplorationFailure } from '../exploration-failure.js';
+import type { Group } from '../failures.js';
 import { targetsOf } from '../generate.js';
 import type { Plan } from '../plan.js';
 import { FAULT_KINDS, toReplay } from '../schedule.js';
-import { type Group, minimalSchedule } from '../shrink.js';
+import { minimalSchedule } from '../shrink.js';
 import { type Exchange, type Run, type RunFailure, subjectOf } from '../trace.js';
 import type { ExploreResult, Finding } from '../types.js';
 import { errorLines } from './error-text.js';
@@ -40,6 +40,7 @@ export interface Section {
   readonly steps: readonly Step[];
   readonly error: readonly string[];
   readonly source: string | null;
+  readonly proof: string | null;
   readonly remedy: string;
   readonly replay: string;
   readonly accept: string;
@@ -170,9 +171,8 @@ export class Reporter {
     return this.#isProgram ? 'explore' : 'explore()';
   }
 
-  #findingOf({ run, count, patterns }: Group): Finding {
-    const [found] = diagnose(run);
-    const { cause, title, subject, remedy } = found;
+  #findingOf({ run, causes: [found], count, kinds, patterns }: Group): Finding {
+    const { cause, title, subject, proof, remedy } = found;
     const steps = stepsOf(run, found, STORY_STEPS);
     const isAboutOrder =
       cause === 'lost-watch' ||
@@ -194,9 +194,13 @@ export class Reporter {
       error: run.failure?.error,
       source: this.#sourceOf(subject),
       story: storyLines(steps, namesConnections),
+      proof,
       remedy,
       replay: toReplay(minimalSchedule(run)),
-      accept: patterns,
+      accept: patterns.map((pattern) => ({
+        ...pattern,
+        faults: FAULT_KINDS.filter((kind) => kinds.has(kind)),
+      })),
       schedules: count,
     };
   }
@@ -215,17 +219,18 @@ export class Reporter {
   }
 
   #sectionOf(
-    { run, kinds }: Group,
-    { title, faults, story, source, remedy, replay, accept }: Finding,
+    { run, causes, kinds }: Group,
+    { title, faults, story, source, proof, remedy, replay, accept }: Finding,
   ): Section {
-    const others = FAULT_KINDS.filter((kind) => kinds.has(kind) && kind !== faults[0]?.kind);
+    const others = FAULT_KINDS.filter((kind) => kinds.has(kind) && kind !== faults.at(-1)?.kind);
     return {
       title,
       faults: `${faults.map(({ kind }) => kind).join(' + ')}${others.length === 0 ? '' : `; also ${others.join(', ')}`}`,
       story,
-      steps: stepsOf(run, diagnose(run)[0], DIAGRAM_STEPS),
+      steps: stepsOf(run, causes[0], DIAGRAM_STEPS),
       error: errorLines(run.failure as RunFailure, this.#plan.secrets),
       source: source === null ? null : escaped(source),
+      proof,
       remedy,
       accept: acceptText(accept, this.#isProgram),
       replay: this.#isProgram ? `--replay ${replay}` : `{ replay: '${replay}' }`,
@@ -250,11 +255,12 @@ export class Reporter {
 }
 
 function sectionText(section: Section, index: number): string {
-  const { title, faults, story, error, source, remedy, replay, accept } = section;
+  const { title, faults, story, error, source, proof, remedy, replay, accept } = section;
   const details = [
     ...story.map((line) => (line.startsWith('! ') ? line : `  ${line}`)),
     ...error.map((line, number) => (number === 0 ? line : `  ${line}`)),
     ...(source === null ? [] : [`Sent at: ${source}`]),
+    ...(proof === null ? [] : [`Proof: ${proof}`]),
     ...(remedy === '' ? [] : [`Remedy: ${remedy}`]),
   ];
   return [

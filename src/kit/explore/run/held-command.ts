@@ -11,19 +11,18 @@ import type { FaultTools } from './timed-faults.js';
 export function holdCommand(
   { dispatcher, active }: FaultTools,
   connection: InterceptedConnection,
-  { fault: { wait }, exchange }: TriggeredFault,
+  { fault: { wait }, exchange, overtakers }: TriggeredFault,
   { onOvertaken, onCutShort }: { onOvertaken?(): void; onCutShort?(): void } = {},
 ): void {
   if (wait === undefined) return;
-  let overtaken = 0;
   let passed = 0;
   const timer = dispatcher.startTimer(wait.ms);
   dispatcher.held.add(connection);
   active.add({
     affectsNodes: false,
     endsAfter: (other) => {
-      if (conflicts(exchange, other) && ++overtaken === 1) onOvertaken?.();
-      if (overtaken >= wait.commands) return true;
+      if (conflicts(exchange, other) && overtakers.push(other) === 1) onOvertaken?.();
+      if (overtakers.length >= wait.commands) return true;
       if (++passed === ALL_COMMANDS) onCutShort?.();
       return passed >= ALL_COMMANDS;
     },

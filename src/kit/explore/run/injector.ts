@@ -1,6 +1,7 @@
 /** Carries out the faults of one schedule, each when its command arrives. */
 import type { ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Removal } from '../experiment.js';
 import { FAULTS } from '../faults.js';
 import {
   ALL_COMMANDS,
@@ -20,6 +21,7 @@ import { holdCommand } from './held-command.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
 import { fillMemory, freeze, restartEmpty, restartInTurn } from './node-faults.js';
 import type { Recorder } from './recorder.js';
+import { Remover } from './remover.js';
 import { killSentinel, startManualFailover } from './sentinel-faults.js';
 import { SlowTasks } from './slow-tasks.js';
 import type { Stage } from './stage.js';
@@ -36,6 +38,7 @@ export class Injector {
   readonly triggered: TriggeredFault[] = [];
   readonly appCrash: AppCrash;
   readonly slowTasks: SlowTasks;
+  readonly remover: Remover;
   /** Why a fault did not go as far as planned. */
   gap: string | null = null;
   /** A `reorder` has held a command back, and no rival has come. */
@@ -52,7 +55,11 @@ export class Injector {
   /** Whether the clients that a fault has disconnected are back. */
   readonly #reconnections: (() => boolean)[] = [];
 
-  constructor(faults: readonly PlannedFault[], tools: Omit<FaultTools, 'active'>) {
+  constructor(
+    faults: readonly PlannedFault[],
+    removals: readonly Removal[],
+    tools: Omit<FaultTools, 'active'>,
+  ) {
     this.#planned = new Map(faults.map((fault) => [idText(fault.at), fault]));
     this.#stage = tools.stage;
     this.#recorder = tools.recorder;
@@ -61,6 +68,7 @@ export class Injector {
     this.#tools = { ...tools, active: this.#active };
     this.appCrash = new AppCrash(this.#tools);
     this.slowTasks = new SlowTasks(this.#tools, faults, (hit) => this.#trigger(hit));
+    this.remover = new Remover(removals, this.#tools, () => this.slowTasks.waiting > 0);
   }
 
   /** Faults may happen from now on, also to connections that already wait. @returns undefined if there is nothing to wait for. */
@@ -88,7 +96,8 @@ export class Injector {
         return;
       }
     }
-    this.send(connection);
+    if (request.exchange === undefined || !this.remover.holds(connection, request.exchange))
+      this.send(connection);
   }
 
   onPush(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): void {
@@ -106,8 +115,10 @@ export class Injector {
       this.appCrash.refuse(connection);
       return;
     }
-    this.#recorder.send(connection, (exchange) => {
+    const onStart = (exchange: Exchange): void => this.remover.beforeRun(connection, exchange);
+    this.#recorder.send(connection, onStart, (exchange) => {
       this.#atReply.get(exchange)?.();
+      this.remover.onReply(connection, exchange);
       if (exchange.id !== null) this.onReply?.(connection, exchange);
       if (exchange.role !== 'housekeeping') this.#active.endWhere((fault) => fault.endsAfter?.(exchange));
     });
@@ -171,6 +182,7 @@ export class Injector {
     const { fault, exchange, connection } = hit;
     const { node } = connection;
     this.#expectReconnection(hit);
+    this.remover.look();
     switch (fault.kind) {
       case 'lost-request':
         this.#trigger(hit);
@@ -289,7 +301,8 @@ export class Injector {
   #loseReply(hit: Hit, then: () => unknown): void {
     const { connection, exchange } = hit;
     this.#atReply.set(exchange, () => {
-      if (hit.fault.kind === 'cut-reply') connection.cutOutput();
+      if (this.remover.delivers(exchange)) connection.isMuted = false;
+      else if (hit.fault.kind === 'cut-reply') connection.cutOutput();
       else connection.isMuted = true;
       this.#trigger(hit);
       void this.#dispatcher.exclusively(() => {
@@ -303,7 +316,9 @@ export class Injector {
   async #loseWrite(hit: Hit): Promise<void> {
     const { connection, exchange } = hit;
     await this.#active.endNow('on-nodes');
-    const resume = this.#stage.pauseReplication(connection.node);
+    const resume = this.remover.replicates()
+      ? () => undefined
+      : this.#stage.pauseReplication(connection.node);
     const paused: ActiveFault = { affectsNodes: true, endsAfter: (other) => other === exchange, end: resume };
     this.#active.add(paused);
     this.#atReply.set(exchange, () => {

@@ -26,7 +26,9 @@ export interface Arrival {
 
 export interface Request extends Arrival {
   facts: CommandFacts;
-  readonly bytes: readonly Uint8Array[];
+  bytes: readonly Uint8Array[];
+  /** The client gets this in place of the node's reply. */
+  reply?: ReplyFrame;
   /** ASKING came before it. */
   readonly isAsking: boolean;
   /** Set when it is first considered for running. */
@@ -194,6 +196,13 @@ export class InterceptedConnection implements ClientInput {
     this.#owner.onActivity(this);
   }
 
+  /** The node will get a command without effect in place of the head, and the client this reply. */
+  skipHead(reply: ReplyFrame): void {
+    const request = this.#first as Request;
+    request.bytes = [Buffer.from(request.facts.name === 'EXEC' ? 'DISCARD\r\n' : 'PING\r\n')];
+    request.reply = reply;
+  }
+
   /** Ends its MULTI and WATCH on the node, unseen by the client. */
   dropTransaction(): void {
     if (!this.#hasTransacted || this.#inFlight !== null) return;
@@ -312,9 +321,10 @@ export class InterceptedConnection implements ClientInput {
     else this.subscription ??= this.blocked;
   }
 
-  #onFrame(frame: ReplyFrame): void {
+  #onFrame(sent: ReplyFrame): void {
     const waiting = this.#inFlight;
-    const isPush = frame[0]?.[0] === '>';
+    const isPush = sent[0]?.[0] === '>';
+    const frame = isPush ? sent : (waiting?.request.reply ?? sent);
     if (!isPush && this.#repliesToDrop > 0) {
       this.#repliesToDrop--;
       return;

@@ -1,5 +1,6 @@
 /** Sees what the nodes execute for each command, also inside scripts and transactions, and which keys it finds gone. */
 import type { Database } from '../../../server/keyspace/database.js';
+import type { StoredValue } from '../../../server/keyspace/values/stored-value.js';
 import type { CallObserver } from '../../../server/node/execution/execution.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { commandName } from '../../testkit/faults/command-call.js';
@@ -13,6 +14,8 @@ import type { Stage } from './stage.js';
 
 /** A script that loops shows its kinds of call long before this. */
 const MAX_CALLS = 256;
+/** A key that an experiment has put back lives at least this long. */
+const SHORTEST_LIFE_MS = 1000;
 const RUNS_OTHERS = /^(?:EVAL|FCALL|EXEC$)/;
 
 /** Makes a key expire when a command is about to use it. */
@@ -43,16 +46,26 @@ export class KeyWatch {
   readonly #deadlines = new Map<string, number>();
   readonly #expired = new Set<string>();
   readonly #lost = new Set<string>();
+  /** In an experiment, by placeOf(): what each key held when it was last seen, and how much of its TTL was left. */
+  readonly #values = new Map<string, { readonly value: StoredValue; readonly ttlMs: number | null }>();
+  #revives: ((exchange: Exchange, key: ByteString) => boolean) | null = null;
 
   constructor(stage: Stage, secrets: Secrets) {
     this.#stage = stage;
     this.#secrets = secrets;
   }
 
+  /** For an experiment. @param revives whether a key is to be put back for the command that would find it gone. */
+  keepValues(revives: (exchange: Exchange, key: ByteString) => boolean): void {
+    this.#revives = revives;
+  }
+
   /** Learns the TTLs of the setup, which may have bypassed the clients. */
   start(): void {
-    for (const { database, key, atMs } of this.#stage.expiries())
+    for (const { database, key, atMs } of this.#stage.expiries()) {
       this.#deadlines.set(placeOf(database, key), atMs);
+      this.#remember(database, key);
+    }
   }
 
   /** Call it before the node gets the command. */
@@ -65,7 +78,10 @@ export class KeyWatch {
   /** Call it before the node loses its data. */
   expectLoss(node: TestNode): void {
     for (const database of node.process.node.keyspace.databases)
-      for (const key of database.keys()) this.#lost.add(placeOf(database, key));
+      for (const key of database.keys()) {
+        this.#lost.add(placeOf(database, key));
+        this.#remember(database, key);
+      }
   }
 
   readonly #observe: CallObserver = (client, database, { command, argv }) => {
@@ -118,6 +134,7 @@ export class KeyWatch {
         this.#expireUntil(atMs, database);
     }
     const miss = (reason: MissingKey['reason']): void => {
+      if (this.#revive(exchange, database, key)) return;
       exchange.missing.push({ key, text: wordText(key, this.#secrets), reason });
       this.#deadlines.delete(place);
       if (reason === 'expired') this.#expired.add(place);
@@ -127,6 +144,22 @@ export class KeyWatch {
       else if ((this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs)
         miss('expired');
     }
+  }
+
+  #remember(database: Database, key: ByteString): void {
+    const value = this.#revives === null ? undefined : database.peekStored(key);
+    if (value === undefined) return;
+    const atMs = database.expiresAtMs(key);
+    const ttlMs = atMs === null ? null : Math.max(SHORTEST_LIFE_MS, atMs - this.#stage.nodesNowMs);
+    this.#values.set(placeOf(database, key), { value, ttlMs });
+  }
+
+  #revive(exchange: Exchange, database: Database, key: ByteString): boolean {
+    const kept = this.#values.get(placeOf(database, key));
+    if (kept === undefined || this.#revives?.(exchange, key) !== true) return false;
+    database.delete(key);
+    database.load(key, kept.value, kept.ttlMs === null ? null : this.#stage.nodesNowMs + kept.ttlMs);
+    return true;
   }
 
   #expireEarliest(exchange: Exchange, database: Database): void {
@@ -152,6 +185,7 @@ export class KeyWatch {
   #afterUse(database: Database, key: ByteString): void {
     const place = placeOf(database, key);
     const atMs = database.expiresAtMs(key);
+    this.#remember(database, key);
     if (atMs === null) this.#deadlines.delete(place);
     else this.#deadlines.set(place, atMs);
     if (atMs === null && this.#expired.has(place) && database.isStored(key)) this.keysWithoutTtl.add(key);

@@ -1,6 +1,7 @@
 /** Writes the trace of a run, and gives commands the ids by which schedules refer to them. */
 import { type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { idText } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import {
   type CommandFacts,
@@ -24,6 +25,8 @@ const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
 export class Recorder {
   readonly entries: (Exchange | Note)[] = [];
   readonly keys: KeyWatch;
+  /** Their late replies have not arrived yet. */
+  readonly delayed = new Set<Exchange>();
   phase: Phase = 'before';
   /** How many commands and timers have ended. */
   step = 0;
@@ -35,6 +38,8 @@ export class Recorder {
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
   readonly #lives = new Map<InterceptedConnection, ConnectionLife>();
+  /** For each connection, the place of its latest command. */
+  readonly #places = new WeakMap<InterceptedConnection, string>();
   readonly #counts = new Map<string, number>();
   readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
 
@@ -154,11 +159,16 @@ export class Recorder {
     const nth = (this.#counts.get(signature) ?? 0) + 1;
     this.#counts.set(signature, nth);
     exchange.id = { name: familyOf(exchange.name).replace(/\W|^$/g, '_'), signature, nth };
+    exchange.place = idText(exchange.id);
     return exchange;
   }
 
   /** Runs the next command of a connection. `onReply` may mute the connection. */
-  send(connection: InterceptedConnection, onReply: (exchange: Exchange) => void): void {
+  send(
+    connection: InterceptedConnection,
+    onStart: (exchange: Exchange) => void,
+    onReply: (exchange: Exchange) => void,
+  ): void {
     const request = connection.head as Request;
     if (request.facts.role === 'housekeeping' && request.exchange === undefined) {
       connection.send(() => undefined);
@@ -168,6 +178,8 @@ export class Recorder {
     const isRecorded = this.#add(exchange);
     exchange.isOnOldPrimary = this.#stage.isOldPrimary(connection.node);
     if (exchange.name.startsWith('SENTINEL')) this.lastAskedSentinel = connection.node;
+    this.#place(connection, exchange);
+    onStart(exchange);
     const changes = this.#stage.changesOn(connection.node);
     this.keys.follow(connection, exchange);
     connection.send((frame) => {
@@ -176,12 +188,21 @@ export class Recorder {
         isRecorded || exchange.isPassive
           ? this.#stage.withLabels(replyText(frame, this.#secrets), connection.node)
           : '';
+      if (isRecorded && exchange.mayWrite) exchange.frame = frame;
       exchange.isAnsweredInside = this.phase === 'during';
       exchange.errorCode = /^-(\w+)/.exec(startOf(frame, 20))?.[1] ?? null;
       exchange.wrote = exchange.mayWrite && this.#stage.changesOn(connection.node) > changes;
       onReply(exchange);
       if (connection.isMuted) exchange.lost = 'reply';
     });
+  }
+
+  /** The rest of a pipeline runs without ids when a reply is lost. */
+  #place(connection: InterceptedConnection, exchange: Exchange): void {
+    if (exchange.phase !== 'during') return;
+    const [id, behind = 0] = this.#places.get(connection)?.split('+') ?? [];
+    if (id !== undefined) exchange.place ??= `${id}+${Number(behind) + 1}`;
+    if (exchange.place !== null) this.#places.set(connection, exchange.place);
   }
 
   lose(connection: InterceptedConnection, request: Request): void {
@@ -230,9 +251,12 @@ export class Recorder {
       endStep: Number.POSITIVE_INFINITY,
       isPipelined: request.next !== undefined,
       id: null,
+      place: null,
       reply: null,
+      frame: null,
       isAnsweredInside: false,
       isLate: false,
+      isAbandoned: false,
       source: null,
       site: null,
       errorCode: null,

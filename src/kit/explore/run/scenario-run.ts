@@ -6,6 +6,7 @@ import type { Deployment } from '../../topologies/deployment.js';
 import { Application } from '../../virtual-time/application.js';
 import { inside } from '../../virtual-time/context.js';
 import { Scope } from '../../virtual-time/scope.js';
+import type { Removal } from '../experiment.js';
 import type { Plan } from '../plan.js';
 import type { Schedule } from '../schedule.js';
 import type { Run, RunFailure } from '../trace.js';
@@ -30,6 +31,8 @@ export interface Subject {
 }
 
 export interface RunOptions {
+  /** They make the run an experiment. */
+  readonly removals?: readonly Removal[];
   /** Finds the source line of each command, which is slow. */
   readonly locatesCommands?: boolean;
   /** Runs in virtual time, where the timeout is virtual too. Default: as the plan says. */
@@ -62,7 +65,10 @@ export async function runSchedule(
         ...plan.loan?.clock,
         application: options.application ?? new Application(),
       });
-    return await new ScenarioRun(plan, subject, schedule, handle, scope).run(timeoutMs, options);
+    return await new ScenarioRun(plan, subject, schedule, options.removals ?? [], handle, scope).run(
+      timeoutMs,
+      options,
+    );
   } finally {
     plan.loan?.use(null);
     scope?.close();
@@ -95,7 +101,14 @@ class ScenarioRun {
   /** Ends the wait for the user's code. */
   #interrupt = (): void => undefined;
 
-  constructor(plan: Plan, subject: Subject, schedule: Schedule, handle: Deployment, scope: Scope | null) {
+  constructor(
+    plan: Plan,
+    subject: Subject,
+    schedule: Schedule,
+    removals: readonly Removal[],
+    handle: Deployment,
+    scope: Scope | null,
+  ) {
     this.#scope = scope;
     this.#plan = plan;
     this.#subject = subject;
@@ -118,7 +131,7 @@ class ScenarioRun {
         this.#interrupt();
       },
     });
-    this.#injector = new Injector(schedule.faults, {
+    this.#injector = new Injector(schedule.faults, removals, {
       stage,
       clock,
       recorder: this.#recorder,
@@ -251,6 +264,7 @@ class ScenarioRun {
       stuckCleanup,
       baseline: null,
       obstacle: this.#obstacle ?? (this.#failure === null ? gap : null),
+      hasRemoved: this.#injector.remover.hasRemoved,
       isAmbiguous: this.#dispatcher.isAmbiguous,
       hasUnseenCommands: this.#dispatcher.hasUnseenCommands,
       durationMs,
@@ -337,6 +351,7 @@ class ScenarioRun {
       return await this.#injector.appCrash.run(this.#owner.newPart(), action);
     } catch (error) {
       this.#actionErrors.add(error);
+      for (const exchange of this.#recorder.delayed) exchange.isAbandoned = true;
       throw error;
     } finally {
       // For commands that the action sent without awaiting them.

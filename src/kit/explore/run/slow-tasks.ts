@@ -9,6 +9,8 @@ import { LatePromises } from './late-promises.js';
 import type { FaultTools } from './timed-faults.js';
 
 export class SlowTasks {
+  /** How many tasks are being delayed. */
+  waiting = 0;
   readonly #tools: FaultTools;
   readonly #planned: readonly PlannedFault[];
   readonly #onTriggered: (hit: TriggeredFault) => void;
@@ -76,6 +78,7 @@ export class SlowTasks {
     const startMs = clock.nowMs();
     const isOver = (): boolean => timer.isDue || overtakers.length >= commands;
     this.#onTriggered(hit);
+    this.waiting++;
     recorder.noteAt(exchange, `${isTimer ? '' : 'the code that awaits '}${exchange.text} is delayed`);
     active.add({
       affectsNodes: false,
@@ -86,6 +89,7 @@ export class SlowTasks {
       endsWhenIdle: isOver,
       end: () => {
         timer.cancel();
+        this.waiting--;
         const lateMs = clock.nowMs() - startMs;
         const when = lateMs > 0 ? ` after ${lateMs} ms` : '';
         recorder.noteAt(exchange, `the delayed ${isTimer ? 'timer fires' : 'code continues'}${when}`);

@@ -61,6 +61,7 @@ export function delayReply(tools: FaultTools, connection: InterceptedConnection,
   const timer = dispatcher.startTimer(clock.delayMs);
   const isOver = (): boolean => timer.isDue || !dispatcher.connections.has(connection);
   exchange.isLate = true;
+  recorder.delayed.add(exchange);
   active.add({
     affectsNodes: false,
     isAwaited: true,
@@ -68,6 +69,7 @@ export function delayReply(tools: FaultTools, connection: InterceptedConnection,
     endsWhenIdle: isOver,
     end: () => {
       timer.cancel();
+      recorder.delayed.delete(exchange);
       const isOpen = dispatcher.connections.has(connection);
       if (!isOpen) exchange.lost = 'reply';
       const what = isOpen

@@ -1,0 +1,29 @@
+/** Only the words of a Redis client or of a socket are evidence. An application can say "timed out" about anything. */
+import { isAssertion } from '../failure-id.js';
+import { messageOf } from '../report/error-text.js';
+import { callersIn } from '../stack-frames.js';
+
+/** With the suffixes of a second release that is installed under another name. */
+const CLIENT =
+  /^(?:@(?:node-redis|redis|valkey)[\\/].*|(?:ioredis|iovalkey|redis(?:-parser|-errors)?)(?:-?v?[\d.]+)?)$/;
+const MAX_CAUSES = 4;
+
+/** The name and message of the error, or of one of its causes, if a client created it. Otherwise it is empty. */
+export function clientTextOf(error: unknown): string {
+  let one = error;
+  for (let depth = 0; depth < MAX_CAUSES && one != null && !isAssertion(one); depth++) {
+    const { name, cause } = Object(one) as Partial<Error>;
+    if (isFromClient(one)) return `${name} ${messageOf(one)}`;
+    one = cause;
+  }
+  return '';
+}
+
+function isFromClient(error: unknown): boolean {
+  const { name, stack, syscall } = Object(error) as Partial<NodeJS.ErrnoException>;
+  if (syscall !== undefined) return /^(?:connect|read|write)$/.test(syscall);
+  // node-redis drops the stack of an error reply.
+  if (name !== undefined && stack === undefined)
+    return /(?:Simple|Blob)Error|ErrorReply/.test(Object(error).constructor?.name);
+  return CLIENT.test(callersIn(stack)[0]?.library ?? '');
+}

@@ -1,0 +1,32 @@
+/** The experiments that the rules propose. Each function returns undefined if the run offers nothing to remove. */
+import type { Experiment, Removal } from '../experiment.js';
+import type { ExploreFaultKind } from '../schedule.js';
+import type { Exchange, TriggeredFault } from '../trace.js';
+import type { History } from './history.js';
+
+/** As if these requests had been lost, whatever the client is told. */
+export function withoutEffect(commands: readonly Exchange[], condition: string): Experiment | undefined {
+  const removals = commands.flatMap(({ place, frame, isPassive }): Removal[] =>
+    place === null || frame === null || isPassive ? [] : [{ kind: 'effect', at: place, reply: frame }],
+  );
+  return removals.length === 0 ? undefined : { removals, condition };
+}
+
+export function withMilderFault(
+  { fault: { at } }: TriggeredFault,
+  kind: ExploreFaultKind,
+  condition: string,
+): Experiment {
+  return { removals: [{ kind: 'fault', at, milder: { kind, at } }], condition };
+}
+
+export function withScripts(history: History): Experiment {
+  const all = [...history.sent, ...(history.baseline?.sent ?? [])];
+  const scripts = [...new Set(all.map(({ script }) => script).filter(Boolean))];
+  return { removals: [{ kind: 'missing-script', scripts }], condition: 'the nodes keep their scripts' };
+}
+
+export function withMessage({ place }: Exchange): Experiment | undefined {
+  if (place === null) return undefined;
+  return { removals: [{ kind: 'lost-message', at: place }], condition: 'the message reaches its subscriber' };
+}

@@ -1,0 +1,100 @@
+/**
+ * Proposes causes for a failed run from how it differs from the run without faults. The fault is no evidence: a cause is
+ * proposed only if the commands, replies and connections show its premise.
+ */
+import { CLIENT_RULES, gaveUp, partialReply } from './client-rules.js';
+import { DATA_RULES, missingScripts } from './data-rules.js';
+import { type Difference, difference, type Evidence, faultText } from './evidence.js';
+import { firstDifference } from './first-difference.js';
+import { groupedBy } from './history.js';
+import {
+  inDecidingOrder,
+  inversionsOf,
+  lostUpdates,
+  overtakenCode,
+  raceOf,
+  reorderedByFault,
+} from './order-rules.js';
+import { REMEDIES } from './remedies.js';
+import { sawOwnWrite } from './repeat-rules.js';
+
+/** A run with more is beyond explaining by one of them. */
+const MAX_DIFFERENCES = 16;
+
+/** In rounds. The next one counts only if nothing of this one stands, and the last one always does. */
+export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
+  for (const rule of CLIENT_RULES) yield distinct(evidence, rule(evidence));
+  const races = racesIn(evidence);
+  const suspects = [...missingScripts(evidence), ...(races.length > 0 ? races : overtakenCode(evidence))];
+  const found = [...gaveUp(evidence), ...inDecidingOrder(inData(evidence))];
+  const further = suspects.filter(({ key }) => !found.some((one) => one.key === key));
+  yield distinct(evidence, [
+    ...found,
+    ...further.map((one): Difference => ({ ...one, weight: 'needs proof' })),
+  ]);
+  yield distinct(evidence, onlyCut(evidence));
+  yield distinct(evidence, [unexplained(evidence)]);
+}
+
+/** What the rules say without experiments, the most likely first. Release 0.3 reported these, and `accept` entries name them. */
+export function guessesOf(evidence: Evidence): Difference[] {
+  for (const rule of [...CLIENT_RULES, inData]) {
+    const found = rule(evidence);
+    if (found.length > 0) return distinct(evidence, found);
+  }
+  return distinct(evidence, [...onlyCut(evidence), unexplained(evidence), ...racesIn(evidence)]);
+}
+
+/** The first one of each key, with an experiment that removes them all. */
+function distinct({ failure }: Evidence, differences: readonly Difference[]): Difference[] {
+  const mayBeSlow = failure.source === 'hang' && failure.needsMs === undefined;
+  return [...groupedBy(differences, ({ key }) => key).values()].slice(0, MAX_DIFFERENCES).map((alike) => {
+    const { experiment, ...first } = alike[0] as Difference;
+    const removals = (first.cause === 'race' ? alike.slice(0, 1) : alike).flatMap(
+      (one) => one.experiment?.removals ?? [],
+    );
+    return {
+      ...first,
+      ...(experiment && { experiment: { ...experiment, removals } }),
+      ...(mayBeSlow && { remedy: `${first.remedy} ${REMEDIES.maybeSlow}`.trim() }),
+    };
+  });
+}
+
+function inData(evidence: Evidence): Difference[] {
+  const { run, history } = evidence;
+  const earliestFirst = (rules: readonly ((evidence: Evidence) => Difference[])[]): Difference[] =>
+    rules
+      .flatMap((rule) => rule(evidence))
+      .sort((one, other) => history.positionOf(one.subject) - history.positionOf(other.subject));
+  // A retry that returns something else has harmed no data, so it comes last.
+  const found = [...earliestFirst([...DATA_RULES, lostUpdates]), ...earliestFirst([sawOwnWrite])];
+  // Any delay changes the order of a worker that polls. That is a likely cause only if nothing but the order was changed.
+  if (!run.triggered.some(({ fault }) => fault.kind === 'reorder' || fault.kind === 'slow-task'))
+    return found;
+  const races = racesIn(evidence);
+  return [...found, ...(races.length > 0 ? races : reorderedByFault(evidence))];
+}
+
+function racesIn(evidence: Evidence): Difference[] {
+  return inversionsOf(evidence).map((inversion) => raceOf(evidence, inversion));
+}
+
+/** The client got the usual replies, and one and a half of one of them. */
+function onlyCut(evidence: Evidence): Difference[] {
+  const isCut = evidence.last.fault.kind === 'cut-reply' && evidence.failure.source !== 'hang';
+  return isCut && firstDifference(evidence).isUsual ? [partialReply(evidence)] : [];
+}
+
+/** All runs with one unexplained failure are one finding, wherever their faults hit. */
+function unexplained(evidence: Evidence): Difference {
+  const { failure, last, hit } = evidence;
+  const { detail, subject = hit } = firstDifference(evidence);
+  const where = hit.role === 'housekeeping' ? 'while the client was reconnecting' : `at ${hit.text}`;
+  const after = hit.lost === null ? faultText(last) : 'a connection closed';
+  const found =
+    failure.source === 'hang'
+      ? difference('hang', hit, `The scenario hung after ${after} ${where}`, '', '')
+      : difference('unknown', subject, `The scenario failed after ${faultText(last)} at ${hit.text}`, '', '');
+  return { ...found, ...(detail && { detail }) };
+}

@@ -1,0 +1,39 @@
+/**
+ * An experiment repeats a failed run with one suspected difference removed and the rest kept. It is plain data: the rules of a
+ * diagnosis describe it, and run/remover.ts carries it out.
+ */
+import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
+import type { CommandId, PlannedFault, Schedule } from './schedule.js';
+
+/** A string in `at` is the `place` of a command. */
+export type Removal =
+  /** The node never sees the command. The client gets the reply of the failed run, if the fault lets it through. */
+  | { readonly kind: 'effect'; readonly at: string; readonly reply: ReplyFrame }
+  /** The command finds a key that has expired or was lost. `at` is null after withFaults(), and `pattern` is empty for a random key. */
+  | { readonly kind: 'missing-key'; readonly at: string | null; readonly pattern: string }
+  /** Once a node has had one of these scripts, every node has it. */
+  | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }
+  /** Commands with these signatures run in this order. None waits longer than `ms` for its turn. */
+  | { readonly kind: 'order'; readonly signatures: readonly string[]; readonly ms: number }
+  /** No command runs while a slow task waits, which it does for `ms` at most. */
+  | { readonly kind: 'overtaking'; readonly ms: number }
+  /** The write of a `lost-write` is replicated before its master dies. */
+  | { readonly kind: 'lost-write' }
+  /** This message reaches its subscriber before the connection closes, or this PUBLISH waits for the subscribers to return. */
+  | { readonly kind: 'lost-message'; readonly at: string }
+  /** A milder fault takes the place of the one at the same command. Null: there is none. */
+  | { readonly kind: 'fault'; readonly at: CommandId; readonly milder: PlannedFault | null };
+
+export interface Experiment {
+  readonly removals: readonly Removal[];
+  /** It continues "The scenario passes if". */
+  readonly condition: string;
+}
+
+export function withMilderFaults(schedule: Schedule, removals: readonly Removal[]): Schedule {
+  const faults = schedule.faults.flatMap((fault) => {
+    const removal = removals.find((one) => one.kind === 'fault' && one.at === fault.at);
+    return removal?.kind === 'fault' ? (removal.milder ?? []) : fault;
+  });
+  return { ...schedule, faults };
+}

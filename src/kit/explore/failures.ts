@@ -1,0 +1,117 @@
+/** Groups failed runs into findings. */
+import { merged, patternOf } from './accept.js';
+import type { Diagnosis } from './diagnosis/diagnose.js';
+import { failureIdOf } from './failure-id.js';
+import { type ExploreFaultKind, FAULT_KINDS, needsNewMaster } from './schedule.js';
+import type { Secrets } from './secrets.js';
+import type { Run, RunFailure } from './trace.js';
+import type { FindingPattern } from './types.js';
+
+/** The entries for `accept` that a finding shows. */
+const MAX_PATTERNS = 8;
+
+/** The runs of one finding, with the diagnosis of the simplest one. */
+export interface Group extends Diagnosis {
+  readonly count: number;
+  /** The last fault of each run, without which it passed. */
+  readonly kinds: ReadonlySet<ExploreFaultKind>;
+  /** With `kinds`, they match all its runs. */
+  readonly patterns: readonly FindingPattern[];
+}
+
+/** The runs that have the same failure and the same causes. */
+interface Bucket {
+  simplest: Diagnosis;
+  count: number;
+  readonly kinds: Set<ExploreFaultKind>;
+  /** For each cause, the one that matters most first. */
+  readonly patterns: Map<string, readonly FindingPattern[]>;
+}
+
+/** Failed runs, grouped by their failure, and within it by their cause. */
+export class Failures {
+  readonly #buckets = new Map<string, Bucket>();
+  readonly #secrets: Secrets;
+  #groups: Group[] | undefined;
+
+  constructor(secrets: Secrets) {
+    this.#secrets = secrets;
+  }
+
+  get size(): number {
+    return this.groups.length;
+  }
+
+  /** A run with several causes joins the finding of one that breaks the same assertion with fewer beside it. */
+  get groups(): Group[] {
+    if (this.#groups !== undefined) return this.#groups;
+    const groups = new Map<string, Group>();
+    const buckets = [...this.#buckets.values()].sort(
+      (one, other) => one.patterns.size - other.patterns.size || byClarity(one.simplest, other.simplest),
+    );
+    for (const { simplest, count, kinds, patterns } of buckets) {
+      const keys = [...patterns.keys()];
+      const key = keys.find((one) => groups.has(one)) ?? (keys[0] as string);
+      const group = groups.get(key);
+      const isBetter = group === undefined || (key === keys[0] && byClarity(simplest, group) < 0);
+      groups.set(key, {
+        ...(isBetter ? simplest : group),
+        count: (group?.count ?? 0) + count,
+        kinds: new Set([...(group?.kinds ?? []), ...kinds]),
+        patterns: merged([...(group?.patterns ?? []), ...(patterns.get(key) ?? [])], MAX_PATTERNS),
+      });
+    }
+    this.#groups = [...groups.values()].sort((one, other) => bySimplicity(one.run, other.run));
+    return this.#groups;
+  }
+
+  /** @param from the group that the run stands for. */
+  add(diagnosis: Diagnosis, from?: Group): void {
+    const { run, causes } = diagnosis;
+    const keys = keysOf(diagnosis);
+    const bucket: Bucket = this.#buckets.get(keys.join()) ?? {
+      simplest: diagnosis,
+      count: 0,
+      kinds: new Set(),
+      patterns: new Map(),
+    };
+    if (byClarity(diagnosis, bucket.simplest) < 0) bucket.simplest = diagnosis;
+    bucket.count += from?.count ?? 1;
+    for (const [index, found] of causes.entries()) {
+      const key = keys[index] as string;
+      const isUnchanged = from !== undefined && keysOf(from)[0] === key;
+      const patterns = isUnchanged ? from.patterns : [patternOf(run, found, this.#secrets)];
+      bucket.patterns.set(key, merged([...(bucket.patterns.get(key) ?? []), ...patterns], MAX_PATTERNS));
+    }
+    for (const kind of from?.kinds ?? []) bucket.kinds.add(kind);
+    for (const { fault } of run.triggered.slice(-1)) bucket.kinds.add(fault.kind);
+    this.#buckets.set(keys.join(), bucket);
+    this.#groups = undefined;
+  }
+}
+
+function keysOf({ run, causes }: Diagnosis): string[] {
+  const failure = failureIdOf(run.failure as RunFailure);
+  return causes.map(({ key }) => `${failure} ${key}`);
+}
+
+/** A finding shows a run with a proof, if it has one. */
+function byClarity(one: Diagnosis, other: Diagnosis): number {
+  const lacksProof = ({ causes: [{ proof }] }: Diagnosis): number => Number(proof === null);
+  return lacksProof(one) - lacksProof(other) || bySimplicity(one.run, other.run);
+}
+
+function bySimplicity(one: Run, other: Run): number {
+  const weight = ({ triggered }: Run): number =>
+    triggered.reduce(
+      (sum, { fault }) => sum + FAULT_KINDS.indexOf(fault.kind) + (needsNewMaster(fault) ? 0.5 : 0),
+      0,
+    );
+  const position = ({ entries, triggered }: Run): number =>
+    Math.min(...triggered.map(({ exchange }) => entries.indexOf(exchange)));
+  return (
+    one.triggered.length - other.triggered.length ||
+    weight(one) - weight(other) ||
+    position(one) - position(other)
+  );
+}

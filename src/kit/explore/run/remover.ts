@@ -1,0 +1,139 @@
+/** Carries out the removals of an experiment while the faults of its run happen. In any other run it does nothing. */
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { Removal } from '../experiment.js';
+import { type Exchange, keyPatternOf, signatureOf } from '../trace.js';
+import type { InterceptedConnection } from './intercepted-connection.js';
+import type { FaultTools } from './timed-faults.js';
+
+type Of<Kind> = Extract<Removal, { readonly kind: Kind }>;
+
+export class Remover {
+  readonly #removals: readonly Removal[];
+  readonly #tools: FaultTools;
+  readonly #isDelaying: () => boolean;
+  readonly #sources = new Map<string, ByteString>();
+  /** For each order, the signatures that are still to come. */
+  readonly #orders: { readonly rest: string[]; readonly ms: number }[];
+  #mostSubscribers = 0;
+  #hasActed = false;
+  #hasGivenUp = false;
+
+  /** @param isDelaying whether a slow task is waiting. */
+  constructor(removals: readonly Removal[], tools: FaultTools, isDelaying: () => boolean) {
+    this.#removals = removals;
+    this.#tools = tools;
+    this.#isDelaying = isDelaying;
+    this.#orders = this.#all('order').map(({ signatures, ms }) => ({ rest: [...signatures], ms }));
+    if (this.#all('missing-key').length > 0)
+      tools.recorder.keys.keepValues((exchange, key) => this.#revives(exchange, key));
+  }
+
+  /** The run shows what happens without the difference. */
+  get hasRemoved(): boolean {
+    return (this.#hasActed || this.#all('fault').length > 0) && !this.#hasGivenUp;
+  }
+
+  /** Call it whenever a fault may follow. It notes what the fault could take away. */
+  look(): void {
+    for (const sha of this.#all('missing-script').flatMap(({ scripts }) => scripts))
+      for (const { process } of this.#tools.stage.handle.nodes.filter(({ isRunning }) => isRunning)) {
+        const source = process.node.scripting?.sourceOf(sha);
+        if (source != null) this.#sources.set(sha, source);
+      }
+    if (this.#all('lost-message').length > 0)
+      this.#mostSubscribers = Math.max(this.#mostSubscribers, this.#subscribers);
+  }
+
+  /** @returns whether the head of the connection has to wait. It is offered again afterwards. */
+  holds(connection: InterceptedConnection, exchange: Exchange): boolean {
+    if (this.#removals.length === 0 || this.#hasGivenUp) return false;
+    const signature = signatureOf(exchange);
+    const waits = [
+      ...this.#orders.map(({ rest, ms }) => ({ ms, mustWait: () => rest.indexOf(signature) > 0 })),
+      ...this.#all('overtaking').map(({ ms }) => ({ ms, mustWait: this.#isDelaying })),
+      ...this.#at('lost-message', exchange).map(() => ({
+        ms: this.#tools.clock.reconnectMs,
+        mustWait: () => this.#subscribers < this.#mostSubscribers,
+      })),
+    ];
+    const wait = waits.find(({ mustWait }) => mustWait());
+    if (wait !== undefined) this.#hold(connection, wait.mustWait, wait.ms);
+    return wait !== undefined;
+  }
+
+  /** Call it just before the head of the connection runs. */
+  beforeRun(connection: InterceptedConnection, exchange: Exchange): void {
+    if (this.#removals.length === 0) return;
+    const { node } = connection;
+    const [effect] = this.#at('effect', exchange);
+    if (effect !== undefined) {
+      connection.skipHead(effect.reply);
+      this.#hasActed = true;
+    }
+    this.look();
+    const scripting = exchange.usesScriptCache && node.isRunning ? node.process.node.scripting : null;
+    for (const [sha, source] of this.#sources)
+      if (scripting?.has(sha) === false) {
+        scripting.load(source);
+        this.#hasActed = true;
+      }
+  }
+
+  /** A command whose client gets no answer keeps its turn for the retry. */
+  onReply(connection: InterceptedConnection, exchange: Exchange): void {
+    if (connection.isMuted || exchange.errorCode !== null || exchange.id === null) return;
+    for (const { rest } of this.#orders) if (rest[0] === signatureOf(exchange)) rest.shift();
+  }
+
+  /** Whether a message that the fault would lose is to arrive. */
+  delivers(push: Exchange): boolean {
+    return this.#acts(push.role === 'push' && this.#at('lost-message', push).length > 0);
+  }
+
+  /** Whether the write that the fault would lose is to be replicated. */
+  replicates(): boolean {
+    return this.#acts(this.#all('lost-write').length > 0);
+  }
+
+  #revives(exchange: Exchange, key: ByteString): boolean {
+    const isMeant = ({ at, pattern }: Of<'missing-key'>): boolean =>
+      at === exchange.place && (pattern === '' || pattern === keyPatternOf({ keys: [key] }));
+    return this.#acts(this.#all('missing-key').some(isMeant));
+  }
+
+  #hold(connection: InterceptedConnection, mustWait: () => boolean, ms: number): void {
+    const { dispatcher, active } = this.#tools;
+    const timer = dispatcher.startTimer(ms);
+    const isOver = (): boolean => timer.isDue || !mustWait();
+    this.#hasActed = true;
+    dispatcher.held.add(connection);
+    active.add({
+      affectsNodes: false,
+      endsAfter: isOver,
+      endsWhenIdle: isOver,
+      end: () => {
+        timer.cancel();
+        this.#hasGivenUp ||= timer.isDue && mustWait();
+        dispatcher.held.delete(connection);
+        dispatcher.wake();
+      },
+    });
+  }
+
+  get #subscribers(): number {
+    return [...this.#tools.dispatcher.connections].filter(({ subscription }) => subscription !== null).length;
+  }
+
+  #acts(applies: boolean): boolean {
+    this.#hasActed ||= applies;
+    return applies;
+  }
+
+  #all<Kind extends Removal['kind']>(kind: Kind): Of<Kind>[] {
+    return this.#removals.filter((one): one is Of<Kind> => one.kind === kind);
+  }
+
+  #at<Kind extends 'effect' | 'lost-message'>(kind: Kind, exchange: Exchange): Of<Kind>[] {
+    return this.#all(kind).filter((one: Of<'effect' | 'lost-message'>) => one.at === exchange.place);
+  }
+}
