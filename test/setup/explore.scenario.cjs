@@ -49,6 +49,14 @@ test('passes correct code', async () => {
 
 const testOnServer = process.env.TOPOLOGY ? () => undefined : test;
 
+testOnServer('includes a client that is still connecting', async () => {
+  const fresh = new Redis().on('error', () => undefined);
+  const { commands } = await explore({ faults: ['lost-reply'] }, ({ withFaults }) =>
+    withFaults(() => fresh.set('fresh', 1)),
+  );
+  assert.deepEqual([commands, await fresh.get('fresh').finally(() => fresh.disconnect())], [1, null]);
+});
+
 testOnServer('gives a scenario that asks for a cluster one', async () => {
   await explore(
     { faults: ['lost-reply'], virtualTime: true, requireComplete: true },

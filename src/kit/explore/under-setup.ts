@@ -47,6 +47,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     needsCluster = true;
     throw new Error('the scenario needs a cluster');
   };
+  // A client that is still connecting would reach the file's nodes after the loan has closed their connections.
+  for (const { parts } of [...setUpDeployments]) if (!parts.isStopped) await parts.time.settle();
   const loan = await lender.lend(kind, plan.virtualTime);
   const run = (): Promise<ExploreResult> => explore(withLoan(plan, loan), isGuessed ? onCluster : null);
   try {
