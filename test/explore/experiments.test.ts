@@ -121,6 +121,27 @@ describe('a missing key', () => {
     expect(findings).toMatchObject([{ cause: 'retry-saw-own-write' }]);
   });
 
+  it('is blamed, and not the order, if a lease ends while another client polls for it', SLOW, async () => {
+    const findings = await findingsOf(['reorder', 'late-reply'], async (context) => {
+      let holders = 0;
+      const work = async (redis: Redis, name: string, rounds: number) => {
+        while ((await redis.set('lease', name, 'PX', 10_000, 'NX')) === null) await sleep(3000);
+        assert.ok(++holders === 1);
+        for (let round = 0; round < rounds; round++)
+          await sleep(8000).then(() => redis.pexpire('lease', 10_000));
+        holders--;
+        await redis.del('lease');
+      };
+      const [one, other] = [await connect(context), await connect(context)];
+      await context.withFaults(() =>
+        Promise.all([work(one, 'a', 2), sleep(1000).then(() => work(other, 'b', 0))]),
+      );
+    });
+    expect(findings).toMatchObject([
+      { cause: 'stalled', remedy: expect.stringContaining('still hold a lease') },
+    ]);
+  });
+
   it('is told from the other keys that expired with it', async () => {
     const findings = await findingsOf(['stall'], async (context) => {
       const redis = await connect(context);

@@ -9,8 +9,16 @@ import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 export type Removal =
   /** The node never sees the command. The client gets the reply of the failed run, if the fault lets it through. */
   | { readonly kind: 'effect'; readonly at: string; readonly reply: ReplyFrame }
-  /** The command finds a key that has expired or was lost. `at` is null after withFaults(), and `pattern` is empty for a random key. */
-  | { readonly kind: 'missing-key'; readonly at: string | null; readonly pattern: string }
+  /**
+   * The command finds a key that has expired or was lost, and the key then lives for at least `ms`. `at` is null after
+   * withFaults(), and `pattern` is empty for a random key.
+   */
+  | {
+      readonly kind: 'missing-key';
+      readonly at: string | null;
+      readonly pattern: string;
+      readonly ms: number;
+    }
   /** Once a node has had one of these scripts, every node has it. */
   | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }
   /** Commands with these signatures run in this order. None waits longer than `ms` for its turn. */

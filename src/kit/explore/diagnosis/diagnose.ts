@@ -67,7 +67,8 @@ export class Diagnoser {
       this.#known.get(anyFault) ??
       this.#known.get(theseFaults) ??
       (await test(proposals, trialsOf(run, this.#runExperiment)));
-    this.#known.set([...verdicts.values()].some(isProof) ? anyFault : theseFaults, verdicts);
+    const isProven = verdicts.size > 0 && [...verdicts.values()].every(isProof);
+    this.#known.set(isProven ? anyFault : theseFaults, verdicts);
     return verdicts;
   }
 }

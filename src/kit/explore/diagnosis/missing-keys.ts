@@ -9,10 +9,15 @@ import { isRefused } from './retries.js';
 
 /** After a stall every key can be gone, and only the first ones can matter. */
 const MAX_MISSING = 64;
+/** In an experiment, a key outlives the expected end of the run by this much. */
+const MARGIN_MS = 1000;
 
 export function missingKeys(evidence: Evidence): Difference[] {
   const { run, history, failure, last, hit } = evidence;
   const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
+  const endMs = history.sent.reduce((latest, { arrivedAtMs }) => Math.max(latest, arrivedAtMs), 0);
+  // The failure may have cut the run short.
+  const restMs = (run.baseline?.durationMs ?? 0) + MARGIN_MS;
   const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
   const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
   // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
@@ -32,7 +37,9 @@ export function missingKeys(evidence: Evidence): Difference[] {
         const counterpart = history.counterpartOf(one);
         if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
         const survives: Experiment = {
-          removals: [{ kind: 'missing-key', at: one.place, pattern: group }],
+          removals: [
+            { kind: 'missing-key', at: one.place, pattern: group, ms: endMs - one.arrivedAtMs + restMs },
+          ],
           condition: `${text} is still there`,
         };
         if (reason === 'restart') {
@@ -66,6 +73,7 @@ function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString
   const isPlainUse = (other: Exchange): boolean => !isAtomicStep(other) && isOnKey(other);
   if (claims.length > 1 && (hasUnguardedWrite || later.some((other) => other.wrote && isPlainUse(other))))
     return REMEDIES.checkLease;
+  if (claims.length > 1 && claims.includes(one)) return REMEDIES.noticeLoss;
   const isCheckedApart = history.effective.some(
     (other) => other !== one && !other.wrote && isPlainUse(other),
   );

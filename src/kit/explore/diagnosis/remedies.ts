@@ -40,6 +40,8 @@ export const REMEDIES = {
     'Other tasks can run before the code that follows an await. Start listening before you check the state, or let one task wait for the other.',
   checkLease:
     'A key can expire between any two commands. Check that you still hold a lease in the same script as the write or the release.',
+  noticeLoss:
+    'A lease can end while its holder still works. Treat a renewal that finds the key gone or taken as the loss of the lease, and let the guarded resource refuse a former holder.',
   renewTtl:
     'A write creates an expired key again, without a TTL. Set the TTL in the same transaction or script as every write.',
   expectExpiry:

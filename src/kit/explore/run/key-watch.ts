@@ -14,8 +14,6 @@ import type { Stage } from './stage.js';
 
 /** A script that loops shows its kinds of call long before this. */
 const MAX_CALLS = 256;
-/** A key that an experiment has put back lives at least this long. */
-const SHORTEST_LIFE_MS = 1000;
 const RUNS_OTHERS = /^(?:EVAL|FCALL|EXEC$)/;
 
 /** Makes a key expire when a command is about to use it. */
@@ -24,6 +22,9 @@ interface PlannedExpiry {
   readonly fault: PlannedFault;
   onExpired(): void;
 }
+
+/** How long a key is to live on if the command would find it gone. Undefined: it stays gone. */
+type LifeMsOf = (exchange: Exchange, key: ByteString) => number | undefined;
 
 /** The latest command of a client. */
 interface Running {
@@ -48,16 +49,16 @@ export class KeyWatch {
   readonly #lost = new Set<string>();
   /** In an experiment, by placeOf(): what each key held when it was last seen, and how much of its TTL was left. */
   readonly #values = new Map<string, { readonly value: StoredValue; readonly ttlMs: number | null }>();
-  #revives: ((exchange: Exchange, key: ByteString) => boolean) | null = null;
+  #lifeMsOf: LifeMsOf | null = null;
 
   constructor(stage: Stage, secrets: Secrets) {
     this.#stage = stage;
     this.#secrets = secrets;
   }
 
-  /** For an experiment. @param revives whether a key is to be put back for the command that would find it gone. */
-  keepValues(revives: (exchange: Exchange, key: ByteString) => boolean): void {
-    this.#revives = revives;
+  /** Lets an experiment put keys back. */
+  keepValues(lifeMsOf: LifeMsOf): void {
+    this.#lifeMsOf = lifeMsOf;
   }
 
   /** Learns the TTLs of the setup, which may have bypassed the clients. */
@@ -147,18 +148,23 @@ export class KeyWatch {
   }
 
   #remember(database: Database, key: ByteString): void {
-    const value = this.#revives === null ? undefined : database.peekStored(key);
+    const value = this.#lifeMsOf === null ? undefined : database.peekStored(key);
     if (value === undefined) return;
     const atMs = database.expiresAtMs(key);
-    const ttlMs = atMs === null ? null : Math.max(SHORTEST_LIFE_MS, atMs - this.#stage.nodesNowMs);
+    const ttlMs = atMs === null ? null : atMs - this.#stage.nodesNowMs;
     this.#values.set(placeOf(database, key), { value, ttlMs });
   }
 
   #revive(exchange: Exchange, database: Database, key: ByteString): boolean {
     const kept = this.#values.get(placeOf(database, key));
-    if (kept === undefined || this.#revives?.(exchange, key) !== true) return false;
+    const lifeMs = kept && this.#lifeMsOf?.(exchange, key);
+    if (kept === undefined || lifeMs === undefined) return false;
     database.delete(key);
-    database.load(key, kept.value, kept.ttlMs === null ? null : this.#stage.nodesNowMs + kept.ttlMs);
+    database.load(
+      key,
+      kept.value,
+      kept.ttlMs === null ? null : this.#stage.nodesNowMs + Math.ceil(Math.max(kept.ttlMs, lifeMs)),
+    );
     return true;
   }
 

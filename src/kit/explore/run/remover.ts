@@ -25,7 +25,7 @@ export class Remover {
     this.#isDelaying = isDelaying;
     this.#orders = this.#all('order').map(({ signatures, ms }) => ({ rest: [...signatures], ms }));
     if (this.#all('missing-key').length > 0)
-      tools.recorder.keys.keepValues((exchange, key) => this.#revives(exchange, key));
+      tools.recorder.keys.keepValues((exchange, key) => this.#lifeMsOf(exchange, key));
   }
 
   /** The run shows what happens without the difference. */
@@ -95,10 +95,12 @@ export class Remover {
     return this.#acts(this.#all('lost-write').length > 0);
   }
 
-  #revives(exchange: Exchange, key: ByteString): boolean {
+  #lifeMsOf(exchange: Exchange, key: ByteString): number | undefined {
     const isMeant = ({ at, pattern }: Of<'missing-key'>): boolean =>
       at === exchange.place && (pattern === '' || pattern === keyPatternOf({ keys: [key] }));
-    return this.#acts(this.#all('missing-key').some(isMeant));
+    const ms = this.#all('missing-key').find(isMeant)?.ms;
+    this.#hasActed ||= ms !== undefined;
+    return ms;
   }
 
   #hold(connection: InterceptedConnection, mustWait: () => boolean, ms: number): void {
