@@ -181,6 +181,24 @@ describe('an order', () => {
     },
   );
 
+  it('is not blamed if the delay alone breaks the scenario', SLOW, async () => {
+    const findings = await findingsOf(['reorder', 'slow-task'], async (context) => {
+      const [one, other] = [await connect(context), await connect(context)];
+      const quote = async () => {
+        const startMs = Date.now();
+        await one.get('price');
+        const tookMs = Date.now() - startMs;
+        await one.incr('stats');
+        return tookMs;
+      };
+      const [tookMs] = await context.withFaults(() =>
+        Promise.all([quote(), sleep(20).then(() => other.set('stats', 0))]),
+      );
+      assert.ok(tookMs < 100);
+    });
+    expect(findings).toMatchObject([{ cause: 'unknown' }]);
+  });
+
   it('is proven where a retry comes after a later write', SLOW, async () => {
     const findings = await findingsOf(['lost-request'], async (context) => {
       const [one, other] = [await connect(context), await connect(context)];

@@ -77,6 +77,15 @@ describe('which keys expire', () => {
   });
 });
 
+it('names the key that matters, whichever key of the command the fault hit', SLOW, async () => {
+  const scenario = scenarioOf(
+    (redis) => fill(redis).then(() => redis.mget('a', 'b')),
+    (_, [a]) => assert.ok(a),
+  );
+  const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+  expect(findings).toMatchObject([{ title: 'a expired before MGET a b', schedules: 2 }]);
+});
+
 describe('remedies', () => {
   it('does not ask for a script where one script checks and records an id', async () => {
     const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;

@@ -36,6 +36,8 @@ export interface Experiment {
   readonly removals: readonly Removal[];
   /** It continues "The scenario passes if". */
   readonly condition: string;
+  /** The removals also shorten a delay. These keep all of it: if the scenario then fails in the usual order, time was the cause. */
+  readonly control?: readonly Removal[];
 }
 
 export function withMilderFaults(schedule: Schedule, removals: readonly Removal[]): Schedule {

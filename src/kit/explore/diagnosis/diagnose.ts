@@ -4,6 +4,7 @@ import { failsAlike, failureIdOf } from '../failure-id.js';
 import type { Schedule } from '../schedule.js';
 import type { Run, RunFailure } from '../trace.js';
 import { type Difference, evidenceOf } from './evidence.js';
+import { inversionsOf } from './order-rules.js';
 import { proposalsOf } from './proposals.js';
 
 export interface Cause extends Difference {
@@ -76,8 +77,7 @@ export class Diagnoser {
 type Trial = (without: readonly Difference[]) => Promise<Verdict>;
 
 function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
-  return async (without) => {
-    const removals = without.flatMap(({ experiment }) => experiment?.removals ?? []);
+  const verdictWithout = async (removals: readonly Removal[]): Promise<Verdict> => {
     const schedule = withMilderFaults(failed.schedule, removals);
     // The run without faults has been that experiment.
     if (schedule.faults.length === 0) return 'gone';
@@ -86,6 +86,16 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
     if (!isValid || run.triggered.length < schedule.faults.length) return 'unclear';
     if (run.failure === null) return 'gone';
     return failsAlike(run, failed) ? 'stays' : 'unclear';
+  };
+  let controlRun: Promise<Run> | undefined;
+  return async (without) => {
+    const verdict = await verdictWithout(without.flatMap(({ experiment }) => experiment?.removals ?? []));
+    const control = without[0]?.experiment?.control;
+    if (verdict !== 'gone' || control === undefined) return verdict;
+    controlRun ??= runExperiment(failed.schedule, control);
+    const run = await controlRun;
+    const isAlike = failsAlike(run, failed) && run.triggered.length > 0;
+    return isAlike && inversionsOf(evidenceOf(run)).length === 0 ? 'stays' : 'gone';
   };
 }
 

@@ -1,6 +1,7 @@
 /** Differences in the order in which commands used a key. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import type { Experiment } from '../experiment.js';
+import type { Experiment, Removal } from '../experiment.js';
+import type { PlannedFault } from '../schedule.js';
 import { type Exchange, signatureOf, subjectOf, type TriggeredFault } from '../trace.js';
 import { type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
 import { groupedBy, type History } from './history.js';
@@ -185,7 +186,15 @@ function inUsualOrder({ run, history }: Evidence, key: ByteString): Experiment |
 /** @param commands how many may still overtake. */
 function withShorterDelay({ fault }: TriggeredFault, commands: number, condition: string): Experiment {
   const milder = commands === 0 ? null : { ...fault, wait: { commands, ms: fault.wait?.ms ?? 0 } };
-  return { removals: [{ kind: 'fault', at: fault.at, milder }], condition };
+  return {
+    removals: [{ kind: 'fault', at: fault.at, milder }],
+    condition,
+    ...(fault.kind === 'slow-task' && { control: [withoutOvertaking(fault)] }),
+  };
+}
+
+function withoutOvertaking({ wait }: PlannedFault): Removal {
+  return { kind: 'overtaking', ms: (wait?.ms ?? 0) + PATIENCE_MS };
 }
 
 /**
@@ -207,7 +216,7 @@ export function inDecidingOrder(differences: readonly Difference[]): Difference[
 export function overtakenCode({ last: { fault, overtakers }, hit }: Evidence): Difference[] {
   if (fault.kind !== 'slow-task' || overtakers.length === 0) return [];
   const experiment: Experiment = {
-    removals: [{ kind: 'overtaking', ms: (fault.wait?.ms ?? 0) + PATIENCE_MS }],
+    removals: [withoutOvertaking(fault)],
     condition: 'that code is as late, but no command runs meanwhile',
   };
   const title = `Another task got ahead of the code that awaits ${hit.text}`;

@@ -7,7 +7,7 @@ import { commandName } from '../../testkit/faults/command-call.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { PlannedFault } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
-import type { Exchange, MissingKey } from '../trace.js';
+import type { Exchange } from '../trace.js';
 import { wordText } from './command-facts.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { Stage } from './stage.js';
@@ -95,7 +95,10 @@ export class KeyWatch {
       name === 'EXEC'
         ? exchange.keys
         : command.keyPositions(argv).map((position) => argv[position] as ByteString);
-    if (!exchange.isOnReplica) for (const key of keys) this.#beforeUse(running, database, key);
+    if (!exchange.isOnReplica) {
+      for (const key of keys) this.#offerExpiry(running, database, key);
+      for (const key of keys) this.#noteIfMissing(exchange, database, key);
+    }
     if (RUNS_OTHERS.test(name)) return undefined;
     const noteDeadlines = (): void => {
       for (const key of keys)
@@ -117,34 +120,34 @@ export class KeyWatch {
     };
   };
 
-  #beforeUse({ exchange, seen, earliestMs }: Running, database: Database, key: ByteString): void {
+  /** Notes that a fault could make the key expire here, and does so if that is the plan. */
+  #offerExpiry({ exchange, seen, earliestMs }: Running, database: Database, key: ByteString): void {
     const place = placeOf(database, key);
     if (seen.size >= MAX_CALLS || seen.has(place)) return;
     seen.add(place);
     const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
-    if (atMs !== null) {
-      const nthKey = exchange.expirable.length + 1;
-      // Time stands still in a script. If it has already found a key that would have to go too, both must go before it begins.
-      const isTooLate = earliestMs <= atMs;
-      exchange.expirable.push(
-        isTooLate
-          ? { earliest: this.#stage.expiries().filter((one) => one.atMs <= atMs).length }
-          : { nthKey },
-      );
-      if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
-        this.#expireUntil(atMs, database);
-    }
-    const miss = (reason: MissingKey['reason']): void => {
-      if (this.#revive(exchange, database, key)) return;
-      exchange.missing.push({ key, text: wordText(key, this.#secrets), reason });
-      this.#deadlines.delete(place);
-      if (reason === 'expired') this.#expired.add(place);
-    };
-    if (!database.isStored(key) || database.isExpired(key)) {
-      if (this.#lost.delete(place)) miss('restart');
-      else if ((this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs)
-        miss('expired');
-    }
+    if (atMs === null) return;
+    const nthKey = exchange.expirable.length + 1;
+    const countUntil = (): number => this.#stage.expiries().filter((one) => one.atMs <= atMs).length;
+    // Time stands still in a script. If it has already used a key that would have to go too, both must go before it begins.
+    exchange.expirable.push(earliestMs <= atMs ? { earliest: countUntil() } : { nthKey });
+    if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
+      this.#expireUntil(atMs, database);
+  }
+
+  #noteIfMissing(exchange: Exchange, database: Database, key: ByteString): void {
+    if (exchange.missing.length >= MAX_CALLS || (database.isStored(key) && !database.isExpired(key))) return;
+    const place = placeOf(database, key);
+    const isLost = this.#lost.delete(place);
+    const hasExpired = (this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs;
+    if (!(isLost || hasExpired) || this.#revive(exchange, database, key)) return;
+    exchange.missing.push({
+      key,
+      text: wordText(key, this.#secrets),
+      reason: isLost ? 'restart' : 'expired',
+    });
+    this.#deadlines.delete(place);
+    if (!isLost) this.#expired.add(place);
   }
 
   #remember(database: Database, key: ByteString): void {
