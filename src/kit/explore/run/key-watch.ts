@@ -1,11 +1,13 @@
 /** Sees what the nodes execute for each command, also inside scripts and transactions, and which keys it finds gone. */
 import type { Database } from '../../../server/keyspace/database.js';
+import type { StoredValue } from '../../../server/keyspace/values/stored-value.js';
 import type { CallObserver } from '../../../server/node/execution/execution.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { commandName } from '../../testkit/faults/command-call.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { PlannedFault } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
-import type { Exchange, MissingKey } from '../trace.js';
+import type { Exchange } from '../trace.js';
 import { wordText } from './command-facts.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { Stage } from './stage.js';
@@ -17,8 +19,20 @@ const RUNS_OTHERS = /^(?:EVAL|FCALL|EXEC$)/;
 /** Makes a key expire when a command is about to use it. */
 interface PlannedExpiry {
   readonly exchange: Exchange;
-  readonly nthKey: number;
+  readonly fault: PlannedFault;
   onExpired(): void;
+}
+
+/** How long a key is to live on if the command would find it gone. Undefined: it stays gone. */
+type LifeMsOf = (exchange: Exchange, key: ByteString) => number | undefined;
+
+/** The latest command of a client. */
+interface Running {
+  readonly exchange: Exchange;
+  /** The keys that it has used, by placeOf(). */
+  readonly seen: Set<string>;
+  /** The earliest deadline among the keys that its calls have used. */
+  earliestMs: number;
 }
 
 export class KeyWatch {
@@ -27,49 +41,72 @@ export class KeyWatch {
   plannedExpiry: PlannedExpiry | null = null;
   readonly #stage: Stage;
   readonly #secrets: Secrets;
-  /** By the address of the client: its latest command, and the keys with a TTL that it has used. */
-  readonly #running = new Map<string, { readonly exchange: Exchange; readonly seen: Set<string> }>();
+  /** By the address of the client. */
+  readonly #running = new Map<string, Running>();
   /** These three are by placeOf(). */
   readonly #deadlines = new Map<string, number>();
   readonly #expired = new Set<string>();
   readonly #lost = new Set<string>();
+  /** In an experiment, by placeOf(): what each key held when it was last seen, and how much of its TTL was left. */
+  readonly #values = new Map<string, { readonly value: StoredValue; readonly ttlMs: number | null }>();
+  #lifeMsOf: LifeMsOf | null = null;
 
   constructor(stage: Stage, secrets: Secrets) {
     this.#stage = stage;
     this.#secrets = secrets;
   }
 
+  /** Lets an experiment put keys back. */
+  keepValues(lifeMsOf: LifeMsOf): void {
+    this.#lifeMsOf = lifeMsOf;
+  }
+
   /** Learns the TTLs of the setup, which may have bypassed the clients. */
   start(): void {
-    for (const { database, key, atMs } of this.#stage.expiries())
+    for (const { database, key, atMs } of this.#stage.expiries()) {
       this.#deadlines.set(placeOf(database, key), atMs);
+      this.#remember(database, key);
+    }
   }
 
   /** Call it before the node gets the command. */
   follow({ node, address }: InterceptedConnection, exchange: Exchange): void {
     if (!node.isRunning || exchange.isOnSentinel) return;
-    this.#running.set(address, { exchange, seen: new Set() });
+    this.#running.set(address, { exchange, seen: new Set(), earliestMs: Number.POSITIVE_INFINITY });
     node.process.node.executor.observer = this.#observe;
   }
 
   /** Call it before the node loses its data. */
   expectLoss(node: TestNode): void {
     for (const database of node.process.node.keyspace.databases)
-      for (const key of database.keys()) this.#lost.add(placeOf(database, key));
+      for (const key of database.keys()) {
+        this.#lost.add(placeOf(database, key));
+        this.#remember(database, key);
+      }
   }
 
   readonly #observe: CallObserver = (client, database, { command, argv }) => {
     const running = this.#running.get(client.address);
     if (running === undefined || running.exchange.reply !== null) return undefined;
-    const { exchange, seen } = running;
+    const { exchange } = running;
+    this.#expireEarliest(exchange, database);
     const name = commandName(command, argv);
     const keys =
       name === 'EXEC'
         ? exchange.keys
         : command.keyPositions(argv).map((position) => argv[position] as ByteString);
-    if (!exchange.isOnReplica) for (const key of keys) this.#beforeUse(exchange, seen, database, key);
+    if (!exchange.isOnReplica) {
+      for (const key of keys) this.#offerExpiry(running, database, key);
+      for (const key of keys) this.#noteIfMissing(exchange, database, key);
+    }
     if (RUNS_OTHERS.test(name)) return undefined;
+    const noteDeadlines = (): void => {
+      for (const key of keys)
+        running.earliestMs = Math.min(running.earliestMs, database.expiresAtMs(key) ?? running.earliestMs);
+    };
+    noteDeadlines();
     return (hasChanged) => {
+      noteDeadlines();
       if (!exchange.isOnReplica) for (const key of keys) this.#afterUse(database, key);
       if (exchange.calls.length >= MAX_CALLS) return;
       const isPublish = name.endsWith('PUBLISH');
@@ -83,31 +120,81 @@ export class KeyWatch {
     };
   };
 
-  #beforeUse(exchange: Exchange, seen: Set<string>, database: Database, key: ByteString): void {
+  /** Notes that a fault could make the key expire here, and does so if that is the plan. */
+  #offerExpiry({ exchange, seen, earliestMs }: Running, database: Database, key: ByteString): void {
     const place = placeOf(database, key);
     if (seen.size >= MAX_CALLS || seen.has(place)) return;
     seen.add(place);
-    const miss = (reason: MissingKey['reason']): void => {
-      exchange.missing.push({ key, text: wordText(key, this.#secrets), reason });
-      this.#deadlines.delete(place);
-      if (reason === 'expired') this.#expired.add(place);
-    };
-    if (!database.isStored(key) || database.isExpired(key)) {
-      if (this.#lost.delete(place)) miss('restart');
-      else if ((this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs)
-        miss('expired');
-    } else if (database.expiresAtMs(key) !== null) {
-      const planned = this.plannedExpiry;
-      if (++exchange.keysWithTtl !== planned?.nthKey || exchange !== planned.exchange) return;
-      database.deleteExpired(key);
-      miss('expired');
-      planned.onExpired();
-    }
+    const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
+    if (atMs === null) return;
+    const nthKey = exchange.expirable.length + 1;
+    const countUntil = (): number => this.#stage.expiries().filter((one) => one.atMs <= atMs).length;
+    // Time stands still in a script. If it has already used a key that would have to go too, both must go before it begins.
+    exchange.expirable.push(earliestMs <= atMs ? { earliest: countUntil() } : { nthKey });
+    if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
+      this.#expireUntil(atMs, database);
+  }
+
+  #noteIfMissing(exchange: Exchange, database: Database, key: ByteString): void {
+    if (exchange.missing.length >= MAX_CALLS || (database.isStored(key) && !database.isExpired(key))) return;
+    const place = placeOf(database, key);
+    const isLost = this.#lost.delete(place);
+    const hasExpired = (this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs;
+    if (!(isLost || hasExpired) || this.#revive(exchange, database, key)) return;
+    exchange.missing.push({
+      key,
+      text: wordText(key, this.#secrets),
+      reason: isLost ? 'restart' : 'expired',
+    });
+    this.#deadlines.delete(place);
+    if (!isLost) this.#expired.add(place);
+  }
+
+  #remember(database: Database, key: ByteString): void {
+    const value = this.#lifeMsOf === null ? undefined : database.peekStored(key);
+    if (value === undefined) return;
+    const atMs = database.expiresAtMs(key);
+    const ttlMs = atMs === null ? null : atMs - this.#stage.nodesNowMs;
+    this.#values.set(placeOf(database, key), { value, ttlMs });
+  }
+
+  #revive(exchange: Exchange, database: Database, key: ByteString): boolean {
+    const kept = this.#values.get(placeOf(database, key));
+    const lifeMs = kept && this.#lifeMsOf?.(exchange, key);
+    if (kept === undefined || lifeMs === undefined) return false;
+    database.delete(key);
+    database.load(
+      key,
+      kept.value,
+      kept.ttlMs === null ? null : this.#stage.nodesNowMs + Math.ceil(Math.max(kept.ttlMs, lifeMs)),
+    );
+    return true;
+  }
+
+  #expireEarliest(exchange: Exchange, database: Database): void {
+    const count = this.plannedExpiry?.exchange === exchange ? this.plannedExpiry.fault.earliest : undefined;
+    if (count === undefined) return;
+    const deadlines = this.#stage
+      .expiries()
+      .map(({ atMs }) => atMs)
+      .sort((one, other) => one - other);
+    const last = deadlines.slice(0, count).at(-1);
+    if (last !== undefined) this.#expireUntil(last, database);
+  }
+
+  /** Keys expire in the order of their deadlines, so none goes alone. */
+  #expireUntil(deadlineMs: number, busy: Database): void {
+    for (const { database, key, atMs } of this.#stage.expiries())
+      if (atMs <= deadlineMs) this.#deadlines.set(placeOf(database, key), 0);
+    this.#stage.expireUntil(deadlineMs, busy);
+    this.plannedExpiry?.onExpired();
+    this.plannedExpiry = null;
   }
 
   #afterUse(database: Database, key: ByteString): void {
     const place = placeOf(database, key);
     const atMs = database.expiresAtMs(key);
+    this.#remember(database, key);
     if (atMs === null) this.#deadlines.delete(place);
     else this.#deadlines.set(place, atMs);
     if (atMs === null && this.#expired.has(place) && database.isStored(key)) this.keysWithoutTtl.add(key);
