@@ -115,9 +115,13 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'otherProgram')).result).toEqual([0]);
   });
 
-  it('does not jump while a script works beside its idle Node.js child', needs(program('mkfifo')), async () => {
-    expect((await project.run('clock.cjs', 'script')).result).toEqual([0]);
-  });
+  it(
+    'does not jump while a script works beside its idle Node.js child',
+    needs(program('mkfifo')),
+    async () => {
+      expect((await project.run('clock.cjs', 'script')).result).toEqual([0]);
+    },
+  );
 
   it('does not jump while the thread of module hooks loads a module', async () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0]);
@@ -181,10 +185,7 @@ describe('a test runner', LONG, () => {
       [node, project.path('mocha/bin/mocha.js'), '--exit', 'a.cjs'],
       { files },
     ).outcome;
-    expect([code, stdout]).toEqual([
-      1,
-      expect.stringMatching(/1 passing.*1 failing.*Timeout of 600000ms/s),
-    ]);
+    expect([code, stdout]).toEqual([1, expect.stringMatching(/1 passing.*1 failing.*Timeout of 600000ms/s)]);
   });
 
   it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {

@@ -1,5 +1,7 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
+import { hasRun, historyOf } from './diagnosis/history.js';
 import { FAULTS } from './faults.js';
+import { type CallSites, latePolls } from './polling.js';
 import {
   ALL_COMMANDS,
   type CommandId,
@@ -11,8 +13,6 @@ import type { ExploredTopology } from './topologies.js';
 import { type Exchange, isExchange, type Run } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
-/** A command that keeps getting the same reply without changing anything is polling. Its first rounds stand for the rest. */
-const POLLING_ROUNDS = 3;
 /** A held command waits as long as the other one took to arrive, plus twice this. */
 const WAIT_MARGIN_MS = 50;
 /** The margin grows with a longer wait, because in real time the rival's delays add up. */
@@ -52,7 +52,7 @@ export function commandCountOf(run: Run): number {
   return targetsOf(run).filter(({ role }) => role !== 'timer').length;
 }
 
-export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
+export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): Extensions {
   const { kinds } = choice;
   // Nothing of the application runs after its crash.
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
@@ -62,13 +62,14 @@ export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
   // Faults are added in the order of the run, so no set of faults is generated twice.
   const targets = all.slice(all.findLastIndex((target) => hit.has(target)) + 1);
   const traffic = new Traffic(targets);
-  const polls = latePolls(targets);
+  const polls = latePolls(targets, sites);
+  const isBeforeRetry = kinds.includes('key-expiry') ? untilRetries(run) : () => false;
   const extensions: Extension[] = [];
   let equivalent = 0;
   let dropped = 0;
   for (const target of targets)
     for (const kind of kinds) {
-      if (!canHit(kind, target, traffic)) continue;
+      if (!canHit(kind, target, traffic) || (kind === 'key-expiry' && isBeforeRetry(target))) continue;
       const isEquivalent = polls.has(target) || hasEquivalent(kind, target, kinds);
       const race = kind === 'reorder' ? traffic.rivalsOf(target) : null;
       const variants =
@@ -86,13 +87,13 @@ export function extensionsOf(run: Run, choice: FaultChoice): Extensions {
  * A slow task first waits for all that can overtake it. That run shows how many commands these are, and each smaller number is
  * another order.
  */
-export function shorterWaitsOf(run: Run): Extensions {
+export function shorterWaitsOf(run: Run, sites: CallSites): Extensions {
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
   if (last?.fault.kind !== 'slow-task' || wait?.commands !== ALL_COMMANDS)
     return { extensions: [], equivalent: 0, dropped: 0 };
   const { fault, exchange: target, overtakers } = last;
-  const polls = latePolls(overtakers);
+  const polls = latePolls(overtakers, sites);
   const extensions = overtakers
     .slice(0, -1)
     .flatMap((other, index) =>
@@ -105,20 +106,21 @@ export function shorterWaitsOf(run: Run): Extensions {
   };
 }
 
-/** Those beyond POLLING_ROUNDS. */
-function latePolls(tasks: readonly Exchange[]): Set<Exchange> {
-  const rounds = new Map<string, number>();
-  let writes = 0;
-  return new Set(
-    tasks.filter(({ fingerprint, name, reply, wrote, role }) => {
-      if (wrote) writes++;
-      // A timer has no reply that could show progress.
-      const poll = `${fingerprint} ${name} ${role === 'timer' ? writes : reply}`;
-      const round = wrote || name === 'MULTI' ? 1 : (rounds.get(poll) ?? 0) + 1;
-      rounds.set(poll, round);
-      return round > POLLING_ROUNDS;
-    }),
-  );
+/**
+ * A client repeats a command within moments, and no TTL of any length runs out in those.
+ * @returns whether a command comes after an attempt that ran, and not after its retry.
+ */
+function untilRetries(run: Run): (target: Exchange) => boolean {
+  const history = historyOf(run);
+  const spans = [...history.retries.keys()]
+    .filter(hasRun)
+    .map((first) =>
+      [first, history.attemptsAfter(first).find(hasRun) ?? first].map((one) => history.positionOf(one)),
+    );
+  return (target) => {
+    const position = history.positionOf(target);
+    return spans.some(([from = 0, to = 0]) => from < position && position <= to);
+  };
 }
 
 function hasEquivalent(
@@ -184,7 +186,7 @@ function variantsOf(
     case 'migration':
       return stagesFor(target, addsMasters).map((stage) => ({ stage }));
     case 'key-expiry':
-      return Array.from({ length: target.keysWithTtl }, (_, index) => ({ nthKey: index + 1 }));
+      return target.expirable;
     case 'out-of-memory': {
       // A script that has written may go on, whatever the memory.
       const writes = traffic.endOf(target).calls.filter(({ isWrite }) => isWrite);

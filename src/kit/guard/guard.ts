@@ -2,12 +2,13 @@
  * Stands between a thread and the addresses of Redis, from the first load of the setup entry until the thread ends. The package loads
  * this file outside the sandboxes of test runners, so it outlives their files and keeps none of them in memory.
  */
-import { getEnvironmentData, isMainThread } from 'node:worker_threads';
+import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { addressIn } from '../routing/connect.js';
 import { joinRouter } from '../routing/router.js';
+import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
 import { patchChildren } from './children.js';
 import { withAddressesReplaced } from './environment.js';
@@ -16,10 +17,11 @@ import {
   type Inheritance,
   type LauncherLink,
   type LinkSource,
+  parseInheritance,
   replacementOf,
 } from './inheritance.js';
 import { noteListeners } from './own-servers.js';
-import { PRELOAD, withPreload } from './preload.js';
+import { PRELOAD, withoutPreload, withPreload } from './preload.js';
 import { warnOfOpenSockets } from './too-late.js';
 import { type RefusalSource, UnlistedConnections } from './unlisted.js';
 import { patchWorkers } from './workers.js';
@@ -72,7 +74,7 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   if (state.membership !== null) return false;
   const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
   if (!text) return text === '' && !isMainThread ? 'missed' : false;
-  const inheritance = JSON.parse(text) as Inheritance;
+  const inheritance = parseInheritance(text);
   hideTraces(inheritance);
   if (inheritance.launcher !== undefined) join?.(inheritance.launcher);
   const { files, patches } = installed();
@@ -83,6 +85,9 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   const boundary = shared ?? new Boundary(process, inheritance);
   if (shared === undefined) files.add(globalThis, boundary);
   warnOfOpenSockets(boundary.book);
+  // The thread of module.register() is started without the class Worker, and runs the preload too.
+  const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
+  setEnvironmentData(INHERITED, launcher === undefined ? text : JSON.stringify({ ...inheritance, launcher }));
   patches.intercept('process.dlopen', (real, self, args) => {
     // valkey-glide connects in native code. An application reads its variables after it has imported the client.
     if (/valkey-glide/.test(String(args[1])) && (files.latest ?? shared) === boundary) {
@@ -103,11 +108,9 @@ function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
   // A shell in between may have changed it. A thread may lack the flags of the process.
   const present = env['NODE_OPTIONS'];
-  if (present === undefined || PRELOAD === null || !present.includes(JSON.stringify(PRELOAD))) return;
+  if (present === undefined || withoutPreload(present) === present) return;
   const isOurs = !isMainThread || present === withPreload(nodeOptions ?? undefined);
-  const given = isOurs
-    ? nodeOptions
-    : present.replaceAll(`--require ${JSON.stringify(PRELOAD)}`, '').trim() || null;
+  const given = isOurs ? nodeOptions : withoutPreload(present) || null;
   if (given === null) delete env['NODE_OPTIONS'];
   else env['NODE_OPTIONS'] = given;
 }
@@ -122,10 +125,12 @@ function installed(): Guard {
       files.ofCaller(args) ?? state.membership?.boundary;
     const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
     const unlisted = new UnlistedConnections(patches, (address) => state.membership?.refusalOf(address));
+    const routed = patchBackstop(patches, () => boundaryOf([])?.book);
     joinRouter({
       isLast: true,
       rulesFor: (args) => boundaryOf(args)?.rules ?? [],
       onRealConnection(socket, options, isRouted) {
+        routed.add(socket);
         const boundary = boundaryOf([options]);
         const address = addressIn(options);
         if (isRouted) boundary?.noteConnecting(socket);

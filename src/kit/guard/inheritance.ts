@@ -30,8 +30,8 @@ export interface Inheritance {
 /** How a child finds the launcher of its process tree. */
 export interface LauncherLink {
   readonly folder: string;
-  /** Names this start of a child, so that the launcher can tell when it has joined. */
-  readonly token: string;
+  /** Names this start of a child, so that the launcher can tell when it has joined. Null: the thread gets only the redirects. */
+  readonly token: string | null;
   /** False in the child of a test file that has nodes of its own. */
   readonly usesItsNodes: boolean;
   /** Variables that a program other than Node.js gets, because it has no redirects. Node.js descendants do not see them. */
@@ -88,4 +88,9 @@ export function isPlaceholder(name: string): boolean {
 function tlsOf({ deployments }: NodesData, port: number): TlsShortcut | undefined {
   const ca = deployments.find(({ ports }) => ports.includes(port))?.ca;
   return ca === undefined ? undefined : ca === null ? 'plain' : { ca };
+}
+
+/** @param text JSON, or in a shell command its Base64, which needs no quotes. */
+export function parseInheritance(text: string): Inheritance {
+  return JSON.parse(text.startsWith('{') ? text : Buffer.from(text, 'base64url').toString()) as Inheritance;
 }

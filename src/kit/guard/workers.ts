@@ -28,6 +28,7 @@ export function patchWorkers(
       nodeOptions: given['NODE_OPTIONS'] ?? null,
       launcher: link && { ...link, variables: {} },
     };
+    const usual = threads.getEnvironmentData(INHERITED);
     threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
     try {
       if (PRELOAD === null) return start({});
@@ -43,7 +44,7 @@ export function patchWorkers(
         start({ env: { ...given, NODE_OPTIONS: kept.join(' ') } }),
       );
     } finally {
-      threads.setEnvironmentData(INHERITED, '');
+      threads.setEnvironmentData(INHERITED, usual);
     }
   };
   patches.replace('worker_threads.Worker', {

@@ -36,11 +36,8 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   journal.append({ kind: 'joined' });
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
-  const line = new Line(
-    folder,
-    () => follower?.onQuestion(),
-    () => leave(offspring),
-  );
+  // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.
+  const line = token === null ? null : new Line(folder, () => follower?.onQuestion(), () => leave(offspring));
   const patches = guardThread({
     get boundary() {
       return redirects.boundary;
@@ -61,7 +58,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     onOtherProgram: (variables) => redirects.shareLogins(null, variables),
     whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
   });
-  const follower: Follower | null = services.skips
+  const follower: Follower | null = services.skips && line !== null
     ? new Follower(patches, { id, folder, line, journal, offspring, services })
     : null;
   patches.apply(() => watchSandboxes(patches, redirects, follower));
@@ -82,13 +79,12 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     addressOf: (kind) => (services.shared.find(([other]) => other === kind) ?? services.shared[0])?.[1],
     noteOwnNodes: () => journal.appendOnce({ kind: 'own-nodes', name }),
   });
-  line.send({
+  line?.send({
     kind: 'hello',
     id,
-    token,
+    token: token as string,
     pid,
     parentPid,
-    isThread: !isMainThread,
     name,
     doubt: follower?.doubt ?? null,
   });

@@ -22,9 +22,7 @@ export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
 export function programOf(options: SpawnOptions): Program {
   const variables = variablesOf(options);
   const command = commandOf(options.file, options.args, options.cwd ?? '');
-  const nameOf = ([program = '']: readonly string[]): string =>
-    // Only `env` leaves a flag in first place.
-    program.startsWith('-') ? `env ${program}` : nameOfProgram(program);
+  const nameOf = ([program = '']: readonly string[]): string => nameOfProgram(program);
   const others = command.steps.filter((words) => !runsOnlyNode({ ...command, steps: [words] }, variables));
   const script = options.args[command.scriptAt];
   const isSequential = script === undefined || !CONCURRENT.test(script);
@@ -39,7 +37,9 @@ export function programOf(options: SpawnOptions): Program {
   const staysShell =
     script !== undefined &&
     (process.platform === 'win32' ||
-      others.every((words) => (words === command.steps.at(-1) ? isTool(nameOf(words)) : !INCLUDES.test(words[0] ?? ''))));
+      others.every((words) =>
+        words === command.steps.at(-1) ? isTool(nameOf(words)) : !INCLUDES.test(words[0] ?? ''),
+      ));
   return {
     name: nameOf(others[0] ?? command.steps[0] ?? [options.file]),
     waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',

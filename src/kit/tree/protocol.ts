@@ -28,7 +28,6 @@ export interface Hello {
   readonly token: string;
   readonly pid: number;
   readonly parentPid: number;
-  readonly isThread: boolean;
   /** For the summary, such as "mocha". */
   readonly name: string;
   readonly doubt: 'unknown' | 'earlier' | null;

@@ -88,7 +88,11 @@ void main({
 
   /** The script's Node.js is idle, but the script goes on to something else. */
   async script() {
-    writeFileSync('job.sh', `#!/bin/sh\n"${process.execPath}" -e "setInterval(() => {}, 1e6); console.log()" > ready &\nread line < ready\nsleep 0.5\nkill $!\n`, { mode: 0o755 });
+    writeFileSync(
+      'job.sh',
+      `#!/bin/sh\n"${process.execPath}" -e "setInterval(() => {}, 1e6); console.log()" > ready &\nread line < ready\nsleep 0.5\nkill $!\n`,
+      { mode: 0o755 },
+    );
     execFileSync('mkfifo', ['ready']);
     return [await hoursDuring(() => once(spawn('exec ./job.sh', { shell: true }), 'exit'))];
   },

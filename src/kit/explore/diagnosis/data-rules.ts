@@ -2,14 +2,13 @@
 import { counted } from '../../../base/words.js';
 import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
-import { type Difference, difference, type Evidence, isUnfinished, keyGroupOf } from './evidence.js';
+import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
+import { withMessage, withoutEffect, withScripts } from './experiments.js';
 import { hasRun } from './history.js';
+import { missingKeys } from './missing-keys.js';
 import { REMEDIES } from './remedies.js';
 import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
-import { isRefused, signatureOf } from './retries.js';
-
-/** After a stall every key can be gone, and only the first ones can matter. */
-const MAX_MISSING = 64;
+import { isRefused } from './retries.js';
 
 type Rule = (evidence: Evidence) => Difference[];
 
@@ -23,8 +22,11 @@ export const DATA_RULES: readonly Rule[] = [
   lostWatches,
   missingKeys,
   interrupted,
+  (evidence) => abandonedWaits(evidence).flatMap((one) => withFalseStart(evidence, one)),
   (evidence) =>
-    [...abandonedWaits(evidence), ...unanswered(evidence)].flatMap((one) => withFalseStart(evidence, one)),
+    unanswered(evidence)
+      .flatMap((one) => withFalseStart(evidence, one))
+      .map(weak),
   finalErrors,
 ];
 
@@ -55,7 +57,10 @@ function lostWrites({ run, history }: Evidence): Difference[] {
       ),
     ),
     ...unreplicated.map((one) =>
-      difference('lost-write', one, `${one.text} was acknowledged and then lost`, REMEDIES.wait),
+      testedBy(
+        { removals: [{ kind: 'lost-write' }], condition: 'that write is replicated before the crash' },
+        difference('lost-write', one, `${one.text} was acknowledged and then lost`, REMEDIES.wait),
+      ),
     ),
   ];
 }
@@ -129,7 +134,7 @@ function lostMessages(evidence: Evidence): Difference[] {
       );
     }
   }
-  return found;
+  return found.map((one) => testedBy(withMessage(one.subject), one));
 }
 
 function lostWatches({ history }: Evidence): Difference[] {
@@ -169,55 +174,6 @@ function lostWatches({ history }: Evidence): Difference[] {
   return found;
 }
 
-function missingKeys({ run, history, failure, last, hit }: Evidence): Difference[] {
-  const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
-  const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
-  const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
-  // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
-  const isComparable = (one: Exchange): boolean => {
-    if (history.counterpartOf(one) !== undefined) return true;
-    if (failure.source === 'hang') return history.baseline === null && isOfTime;
-    return (
-      history.baseline === null || one.phase === 'after' || isRefused(one) || usualKinds.has(signatureOf(one))
-    );
-  };
-  return history.sent
-    .filter((one) => one.missing.length > 0 && isComparable(one))
-    .slice(0, MAX_MISSING)
-    .flatMap((one) =>
-      one.missing.flatMap(({ key, text, reason }) => {
-        const group = keyGroupOf(one, key);
-        const counterpart = history.counterpartOf(one);
-        if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
-        if (reason === 'restart') {
-          if (one.errorCode === 'NOGROUP') return errorReply(run, one);
-          return difference(
-            'lost-data',
-            one,
-            `${text} was lost in a restart before ${one.text}`,
-            REMEDIES.rebuild,
-            group,
-          );
-        }
-        // A key that two clients have claimed is a lease.
-        const claims = history.sent.filter(
-          ({ wrote, keys, text: command }) =>
-            wrote && keys.includes(key) && /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(command),
-        );
-        const remedy = run.keysWithoutTtl.has(key)
-          ? REMEDIES.renewTtl
-          : claims.length > 1
-            ? REMEDIES.checkLease
-            : REMEDIES.expectExpiry;
-        const title =
-          last.fault.kind === 'stall'
-            ? `Time passed before ${hit.text}, and ${text} expired`
-            : `${text} expired before ${one.text}`;
-        return difference('stalled', one, title, remedy, group);
-      }),
-    );
-}
-
 /** The application crashed with a part of its work done. */
 function interrupted({ history, last, hit }: Evidence): Difference[] {
   if (last.fault.kind !== 'app-crash') return [];
@@ -229,12 +185,14 @@ function interrupted({ history, last, hit }: Evidence): Difference[] {
       : lostResult(one, take, `${one.text} took data, and the application crashed before ${hit.text}`);
   });
   const done = writes.at(-1);
-  if (taken.length > 0 || done === undefined) return taken;
+  if (done === undefined) return [];
   const title = `The application crashed after ${done.text}, and before ${hit.text}`;
   // What was meant to follow is known only from the run without faults.
   const isWriteMissing =
     hit.mayWrite || (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
-  return isWriteMissing ? [difference('partial-update', done, title, REMEDIES.oneStep, '')] : [];
+  if (!isWriteMissing) return taken;
+  const experiment = withoutEffect(writes, 'the writes before the crash have no effect');
+  return [...taken, testedBy(experiment, difference('partial-update', done, title, REMEDIES.oneStep, ''))];
 }
 
 /** The client has reconnected, but no longer waits. */
@@ -298,7 +256,19 @@ function finalErrors(evidence: Evidence): Difference[] {
   );
   return lastAttempts(evidence)
     .filter((one) => isRefused(one) && one.lost === null && !usual.has(one.fingerprint))
-    .map((one) => errorReply(evidence.run, one));
+    .map((one) => weak(errorReply(evidence.run, one)))
+    .map((one) => (one.cause === 'missing-script' ? testedBy(withScripts(evidence.history), one) : one));
+}
+
+/** A script that a fault has taken away can be missed long after it, and the application can swallow the error. */
+export function missingScripts({ run, history }: Evidence): Difference[] {
+  const lacksScript = ({ errorCode, phase }: Exchange): boolean =>
+    errorCode === 'NOSCRIPT' && phase !== 'before';
+  const usual = new Set(history.baseline?.sent.filter(lacksScript).map(({ script }) => script));
+  const refused = history.sent.find(
+    (one) => lacksScript(one) && !usual.has(one.script) && !history.retries.has(one),
+  );
+  return refused === undefined ? [] : [testedBy(withScripts(history), errorReply(run, refused))];
 }
 
 function unanswered(evidence: Evidence): Difference[] {
