@@ -97,7 +97,8 @@ function firstLineOf(path: string): string {
   try {
     const file = openSync(path, 'r');
     try {
-      return start.toString('latin1', 0, readSync(file, start)).split('\n')[0] as string;
+      // graceful-fs, which npm loads, reads nothing without all arguments.
+      return start.toString('latin1', 0, readSync(file, start, 0, start.length, 0)).split('\n')[0] as string;
     } finally {
       closeSync(file);
     }
