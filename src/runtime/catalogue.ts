@@ -232,6 +232,7 @@ export const CATALOGUE = [
       'WebAssembly.instantiate',
       'WebAssembly.instantiateStreaming',
       'SubtleCrypto.*',
+      'Atomics.notify',
       'Atomics.wait',
       'Atomics.waitAsync',
       'process.dlopen',

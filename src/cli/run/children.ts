@@ -57,9 +57,10 @@ export class Children implements MemberListener {
 }
 
 function holdOf({ token, pid, name, waitsFor }: Child, members: readonly Member[]): Hold | null {
+  // After process.execve(), the child has another token.
   const isAwaited = (member: Member): boolean =>
-    member.token === token &&
-    (waitsFor === 'any' || member.pid === pid || (waitsFor === 'child' && member.parentPid === pid));
+    member.pid === pid ||
+    (member.token === token && (waitsFor === 'any' || (waitsFor === 'child' && member.parentPid === pid)));
   if (members.some(isAwaited)) return null;
   if (waitsFor === 'any') return { kind: 'starting', what: name };
   const working = pid === null ? name : workingIn(pid, members);

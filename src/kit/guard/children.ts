@@ -66,7 +66,7 @@ export function patchChildren(
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     // Nodes that run in this process end with it, as they would wait for a synchronous child.
-    const options = guarded({ file, args: given, envPairs }, boundary, true);
+    const options = guarded({ file, args: given, envPairs }, boundary, true, linkOf);
     return real.call(self, file, options.args, variablesOf(options));
   });
 

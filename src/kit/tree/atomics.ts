@@ -1,10 +1,19 @@
 /** Puts the waits of Atomics on the common clock. They have timers of their own, and end without a callback. */
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { Patches } from '../../runtime/patches.js';
 import { startClientTimer } from '../../server/io/natives.js';
 
 /** A slice is short after a question, because the next one follows at once, and grows while the launcher is silent. */
 const FIRST_SLICE_MS = 0.2;
 const LONGEST_SLICE_MS = 16;
+
+/** Real time for which a changed value waits for its notification. That of WebAssembly is not counted, and may have been missed. */
+const NOTIFICATION_MS = 100;
+const NOTIFICATIONS = 'redis-test-cluster.notifications';
+
+/** The number of calls of Atomics.notify() in all threads of the process. */
+const notifications = (getEnvironmentData(NOTIFICATIONS) ?? new Int32Array(new SharedArrayBuffer(4))) as Int32Array;
+setEnvironmentData(NOTIFICATIONS, notifications);
 
 export interface Waiter {
   /** On the common clock. */
@@ -20,6 +29,7 @@ export interface Waiter {
 export function patchWait(patches: Patches, waiter: Waiter): void {
   patches.intercept('Atomics.wait', (real, self, [array, index, value, timeout]) => {
     const wait = (ms: number): unknown => real.call(self, array, index, value, ms);
+    const count = Atomics.load(notifications, 0);
     const first = wait(0);
     const timeoutMs = Number.isNaN(Number(timeout)) ? Number.POSITIVE_INFINITY : Number(timeout);
     if (first !== 'timed-out' || timeoutMs <= 0) return first;
@@ -28,6 +38,9 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
       // The value is looked at after the question, so that the answer covers every change before it.
       const isAsked = waiter.isAsked();
       const result = wait(isAsked ? 0 : Math.min(sliceMs, endMs - waiter.nowMs));
+      // A store alone wakes nobody. A thread that went on now would take the notification that follows for the next one.
+      for (let ms = 0; result === 'not-equal' && ms < NOTIFICATION_MS && Atomics.load(notifications, 0) === count; ms++)
+        if (real.call(self, array, index, Atomics.load(array as Int32Array, index as number), 1) === 'ok') break;
       if (result !== 'timed-out' || waiter.nowMs >= endMs) {
         waiter.onWake();
         // A value that has changed between two slices stands for the notification that was missed.
@@ -40,7 +53,12 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
 }
 
 /** @param atomics those of the thread or of a sandbox. */
-export function patchWaitAsync(patches: Patches, onWake: () => void, atomics: object): void {
+export function patchNotifications(patches: Patches, onWake: () => void, atomics: object): void {
+  patches.intercept('Atomics.notify', (real, self, args) => {
+      const woken = real.apply(self, args);
+      Atomics.add(notifications, 0, 1);
+      return woken;
+  }, atomics);
   patches.intercept(
     'Atomics.waitAsync',
     (real, self, args) => {

@@ -9,7 +9,7 @@ import { Patches } from '../../runtime/patches.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { Databases } from '../virtual-time/databases/databases.js';
 import { Activity } from './activity.js';
-import { patchWait, patchWaitAsync, type Waiter } from './atomics.js';
+import { patchNotifications, patchWait, type Waiter } from './atomics.js';
 import type { Journal } from './journal.js';
 import type { Line } from './line.js';
 import { OffsetFile } from './offset-file.js';
@@ -64,7 +64,7 @@ export class Follower implements Waiter {
     this.sockets = new SocketEnds(parts.id, this.#databases);
     patchTlsUpgrades(patches);
     patchHiddenWork(patches, () => activity);
-    patchWaitAsync(patches, () => activity.note(), Atomics);
+    patchNotifications(patches, () => activity.note(), Atomics);
     if (parts.line.worksWhileBlocked) patchWait(patches, this);
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       this.#hasPrinted ||= isStdio(self as Socket);
@@ -82,7 +82,7 @@ export class Follower implements Waiter {
     const patches = new Patches();
     shiftDate(realm, this.#offset);
     patchCompilation(patches, () => this.#activity, realm);
-    patchWaitAsync(patches, () => this.#activity.note(), realm.Atomics ?? {});
+    patchNotifications(patches, () => this.#activity.note(), realm.Atomics ?? {});
   }
 
   /** Answers after the event loop has read whatever was sent to this thread before the question, and has run the timers that are due. */

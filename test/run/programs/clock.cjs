@@ -1,3 +1,4 @@
+// @ts-nocheck: it runs in a project that has the installed package.
 // Scenarios for the common clock. Their sleeps take hours, so a test ends in time only if they are skipped.
 const { execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');

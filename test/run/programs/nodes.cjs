@@ -1,3 +1,4 @@
+// @ts-nocheck: it runs in a project that has the installed package.
 // Scenarios for the launcher's nodes, and for the addresses that lead to them.
 const { execSync, spawn } = require('node:child_process');
 const { once } = require('node:events');

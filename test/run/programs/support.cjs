@@ -1,3 +1,4 @@
+// @ts-nocheck: it runs in a project that has the installed package.
 // What the programs of these tests share. Their Redis is at a name that never resolves, so only a redirect can reach anything.
 const { execFile } = require('node:child_process');
 const { promisify } = require('node:util');
