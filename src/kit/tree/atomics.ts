@@ -11,8 +11,11 @@ const LONGEST_SLICE_MS = 16;
 const NOTIFICATION_MS = 100;
 const NOTIFICATIONS = 'redis-test-cluster.notifications';
 
-/** The number of calls of Atomics.notify() in all threads of the process. */
-const notifications = (getEnvironmentData(NOTIFICATIONS) ?? new Int32Array(new SharedArrayBuffer(4))) as Int32Array;
+const [BEGUN, ENDED] = [0, 1];
+
+/** How many calls of Atomics.notify() have begun and ended in all threads of the process. */
+const notifications = (getEnvironmentData(NOTIFICATIONS) ??
+  new Int32Array(new SharedArrayBuffer(8))) as Int32Array;
 setEnvironmentData(NOTIFICATIONS, notifications);
 
 export interface Waiter {
@@ -29,7 +32,7 @@ export interface Waiter {
 export function patchWait(patches: Patches, waiter: Waiter): void {
   patches.intercept('Atomics.wait', (real, self, [array, index, value, timeout]) => {
     const wait = (ms: number): unknown => real.call(self, array, index, value, ms);
-    const count = Atomics.load(notifications, 0);
+    const begun = Atomics.load(notifications, BEGUN);
     const first = wait(0);
     const timeoutMs = Number.isNaN(Number(timeout)) ? Number.POSITIVE_INFINITY : Number(timeout);
     if (first !== 'timed-out' || timeoutMs <= 0) return first;
@@ -39,8 +42,10 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
       const isAsked = waiter.isAsked();
       const result = wait(isAsked ? 0 : Math.min(sliceMs, endMs - waiter.nowMs));
       // A store alone wakes nobody. A thread that went on now would take the notification that follows for the next one.
-      for (let ms = 0; result === 'not-equal' && ms < NOTIFICATION_MS && Atomics.load(notifications, 0) === count; ms++)
-        if (real.call(self, array, index, Atomics.load(array as Int32Array, index as number), 1) === 'ok') break;
+      for (let ms = 0; result === 'not-equal' && ms < NOTIFICATION_MS && !hasNotifiedSince(begun); ms++) {
+        const present = Atomics.load(array as Int32Array, index as number);
+        if (real.call(self, array, index, present, 1) === 'ok') break;
+      }
       if (result !== 'timed-out' || waiter.nowMs >= endMs) {
         waiter.onWake();
         // A value that has changed between two slices stands for the notification that was missed.
@@ -52,13 +57,25 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
   });
 }
 
+function hasNotifiedSince(begun: number): boolean {
+  const ended = Atomics.load(notifications, ENDED);
+  return ended !== begun && ended === Atomics.load(notifications, BEGUN);
+}
+
 /** @param atomics those of the thread or of a sandbox. */
 export function patchNotifications(patches: Patches, onWake: () => void, atomics: object): void {
-  patches.intercept('Atomics.notify', (real, self, args) => {
-      const woken = real.apply(self, args);
-      Atomics.add(notifications, 0, 1);
-      return woken;
-  }, atomics);
+  patches.intercept(
+    'Atomics.notify',
+    (real, self, args) => {
+      Atomics.add(notifications, BEGUN, 1);
+      try {
+        return real.apply(self, args);
+      } finally {
+        Atomics.add(notifications, ENDED, 1);
+      }
+    },
+    atomics,
+  );
   patches.intercept(
     'Atomics.waitAsync',
     (real, self, args) => {

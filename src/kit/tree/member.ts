@@ -37,7 +37,14 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
   // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.
-  const line = token === null ? null : new Line(folder, () => follower?.onQuestion(), () => leave(offspring));
+  const line =
+    token === null
+      ? null
+      : new Line(
+          folder,
+          () => follower?.onQuestion(),
+          () => leave(offspring),
+        );
   const patches = guardThread({
     get boundary() {
       return redirects.boundary;
@@ -58,9 +65,10 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     onOtherProgram: (variables) => redirects.shareLogins(null, variables),
     whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
   });
-  const follower: Follower | null = services.skips && line !== null
-    ? new Follower(patches, { id, folder, line, journal, offspring, services })
-    : null;
+  const follower: Follower | null =
+    services.skips && line !== null
+      ? new Follower(patches, { id, folder, line, journal, offspring, services })
+      : null;
   patches.apply(() => watchSandboxes(patches, redirects, follower));
   if (follower !== null)
     joinRouter({
