@@ -52,6 +52,7 @@ export const vitest: RunnerAdapter = {
       file,
       endsWithFile: config.isolate !== false || ctx.pool.startsWith('vm'),
       configFiles: /^vite(st)?\.(config|workspace)\.(json|[cm]?[jt]s)$/,
+      hidesFlags: true,
       isFirstWorker: (ctx.workerId ?? 0) <= 1,
       warning: warningAboutVitest(),
     };

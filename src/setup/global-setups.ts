@@ -6,10 +6,13 @@ import { isLocalPortInUse } from '../kit/guard/own-servers.js';
 import { REDIS_PORT } from '../kit/guard/urls.js';
 import { USE_RUN, warnOnce } from '../kit/guard/warnings.js';
 import type { Runner } from '../runners/adapter.js';
+import { threadGlobals } from '../runtime/thread.js';
 import type { Installation } from './installation.js';
+import { ENTRY } from './options.js';
 
 const SETTING = /\bglobal(?:Setup|Teardown)["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)/g;
 const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
+const OTHER_CONFIG = /(^vitest|config).*\.[cm]?[jt]s$/;
 const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', '/index.js'];
 /** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
 const MAX_FILES = 50;
@@ -32,7 +35,7 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
 }
 
 /** A configuration that computes the path stands for the file itself. */
-function globalSetupsOf({ folders, configFiles }: Runner): string[] {
+function globalSetupsOf({ folders, configFiles, hidesFlags }: Runner): string[] {
   const words = commandLineOfRunner(configFiles !== undefined);
   const flagged = (names: RegExp): string[] =>
     words.flatMap((word, index) => {
@@ -44,7 +47,13 @@ function globalSetupsOf({ folders, configFiles }: Runner): string[] {
   const chosen = flagged(/^(-c|--config)$/);
   const usual = (folder: string): string[] =>
     namesIn(folder)
-      .filter((name) => configFiles.test(name))
+
+      // vitest overwrites its command line, so any file that names the entry may be the one of its flag --config.
+      .filter(
+        (name) =>
+          configFiles.test(name) ||
+          (hidesFlags && OTHER_CONFIG.test(name) && codeOf(join(folder, name)).includes(ENTRY)),
+      )
       .map((name) => join(folder, name));
   // The projects of a workspace have files of their own.
   const folderList = [...new Set(folders.flatMap(upToPackage))].filter(
@@ -65,8 +74,10 @@ function globalSetupsOf({ folders, configFiles }: Runner): string[] {
 
 /** @param hasWorkers this may be a worker, whose parent has the flags. Only Linux shows those of another process. */
 function commandLineOfRunner(hasWorkers: boolean): string[] {
-  const own = [...process.execArgv, ...process.argv];
-  if (!hasWorkers || (isMainThread && process.send === undefined)) return own;
+  // Jest's copy of `process` always has send().
+  const { execArgv, argv, send } = threadGlobals.process;
+  const own = [...execArgv, ...argv];
+  if (!hasWorkers || (isMainThread && send === undefined)) return own;
   const words = codeOf(`/proc/${isMainThread ? process.ppid : process.pid}/cmdline`).split('\0');
   return [...own, ...words];
 }

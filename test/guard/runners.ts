@@ -180,6 +180,15 @@ export const guardedProjects: readonly Runner[] = [
     VITEST,
     /does not cover the global setup in global\.mjs.*redis-test-cluster run/,
   ),
+  jest(
+    'a global setup of Jest',
+    { ...WITH_ENTRY, globalSetup: '<rootDir>/global' },
+    {
+      'global.js': "require('ioredis'); module.exports = async () => {};",
+      'a.test.js': "it('runs', () => {});",
+    },
+    /does not cover the global setup in global\./,
+  ),
   project(
     'a runner with worker threads',
     {
