@@ -161,11 +161,12 @@ export const guardedProjects: readonly Runner[] = [
   project(
     'a client that connects before the setup entry',
     {
-      'early.cjs': "globalThis.socket = require('node:net').connect(process.env.PORT);",
+      'early.mjs': `import { once } from 'node:events'; import { connect } from 'node:net';
+        await once((globalThis.socket = connect(process.env.PORT)), 'connect');`,
       'a.cjs':
         "require('node:test')('runs', (_, done) => socket.on('close', () => done()).resume().end('PING\\r\\n'));",
     },
-    ['--require', './early.cjs', '--import', ENTRY, 'a.cjs'],
+    ['--import', './early.mjs', '--import', ENTRY, 'a.cjs'],
     /connected to the real server at localhost:\d+ before the setup entry.*redis-test-cluster run/,
     { NAMED: '1' },
   ),

@@ -6,7 +6,7 @@ import type { Patches } from '../../runtime/patches.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
 import { renewRouter } from '../routing/router.js';
 import type { AddressBook } from './address-book.js';
-import { warnOnce } from './warnings.js';
+import { USE_RUN, warnOnce } from './warnings.js';
 
 /** @returns the set to which the router adds each socket that it lets through. */
 export function patchBackstop(patches: Patches, bookOf: () => AddressBook | undefined): WeakSet<Socket> {
@@ -30,7 +30,7 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
       // A socket from before the guard has missed it too, and proves nothing about the wrapper.
       renewRouter(created.has(socket));
       warnOnce(
-        `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file.`,
+        `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN}`,
       );
       const errors = builtin('node:util').getSystemErrorMap();
       return [...errors].find(([, [name]]) => name === 'ECONNREFUSED')?.[0];
