@@ -165,6 +165,10 @@ describe('the search in statements', () => {
     'SELECT TIMESTAMPDIFF(SECOND, created, NOW())',
     'SELECT extract(epoch from clock_timestamp())',
     '$$NOW',
+    "SELECT 1 WHERE expires_at > timezone('utc', now())",
+    "SELECT date_trunc('day', coalesce(paid_at, now())) - interval '1 day'",
+    'SELECT * FROM t WHERE cast(CURRENT_TIMESTAMP AS date) >= due',
+    "DELETE FROM t WHERE at < pg_catalog.timezone(lower('UTC'), (now()))",
   ])('finds the clock in %s', (statement) => {
     expect(useOfClock(statement)).not.toBeNull();
   });
@@ -173,6 +177,8 @@ describe('the search in statements', () => {
     'UPDATE t SET at = now() -- touch',
     'CREATE TABLE t (at timestamp DEFAULT CURRENT_TIMESTAMP)',
     'WHERE a < snow()',
+    "CREATE TABLE t (at timestamp DEFAULT timezone('utc', now()), n int CHECK (n > 0))",
+    "INSERT INTO t VALUES (n + 1, date_trunc('day', now()))",
   ])('finds no calculation in %s', (statement) => {
     expect(useOfClock(statement)).toBeNull();
   });
@@ -187,7 +193,28 @@ describe('the search in statements', () => {
     ['SET idle_in_transaction_session_timeout = 0', undefined],
     ['SET innodb_lock_wait_timeout = 5', undefined],
     ["INSERT INTO t VALUES ('to kill a mockingbird', 'listen up')", undefined],
-  ])('tells which connections %s affects', ([statement = '', reach]) => {
+    ["INSERT INTO runs VALUES ('checkout_transaction_timeout')", undefined],
+    ["INSERT INTO log VALUES ('done; SET wait_timeout = 5;\nkill 3; pg_terminate_backend(4)')", undefined],
+    ['UPDATE settings\nSET transaction_timeout = 5, wait_timeout = 6', undefined],
+    ['SELECT id,\nlisten ,\nkill , session_timeout FROM t', undefined],
+    ['INSERT INTO t (name, force) VALUES (1, 2) -- ; LISTEN jobs', undefined],
+    ["SELECT 'C:\\'; LISTEN jobs", 'own'],
+    ["-- it's a comment\nLISTEN jobs", 'own'],
+    ['DO $$ BEGIN LISTEN jobs; END $$', 'own'],
+    ["SET sql_mode = 'ANSI', @@session.wait_timeout = 5", 'all'],
+    ['/*!40101 SET wait_timeout = 5 */', 'all'],
+    ["ALTER ROLE app SET transaction_timeout = '5s'", 'all'],
+    ["SELECT set_config('idle_session_timeout', '5s', false)", 'all'],
+    ["SELECT set_config('idle_session_timeout', '0', false)", undefined],
+    ['user\0app\0options\0-c idle_session_timeout=500\0', 'all'],
+    ['user\0app\0idle_in_transaction_session_timeout\x00500\0', 'all'],
+    ['user\0app\0database\0wait_timeout_tests\0', undefined],
+  ])('tells which connections %j affects', ([statement = '', reach]) => {
     expect(invitationIn(statement)?.reach).toBe(reach);
+  });
+
+  it('reads the strings of MySQL with their escapes', () => {
+    expect(invitationIn(String.raw`SELECT 'it\'s; KILL 1', "a; KILL 2"`, true)).toBeNull();
+    expect(invitationIn(String.raw`SELECT 'it\'s'; KILL 1`, true)?.reach).toBe('open');
   });
 });

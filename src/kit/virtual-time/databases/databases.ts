@@ -76,7 +76,7 @@ export class Databases {
 
   #onStatement(connection: Connection, statement: string): void {
     const { product } = connection.conversation;
-    const invitation = invitationIn(statement);
+    const invitation = invitationIn(statement, product === 'MySQL');
     if (invitation?.reach === 'own') connection.invitation = invitation;
     else if (invitation !== null && this.#invitations.get(product)?.reach !== 'all') {
       const upTo = invitation.reach === 'all' ? Number.POSITIVE_INFINITY : this.#opened;

@@ -1,4 +1,4 @@
-/** Finds the statements after which the clock must not jump. It searches text and does not parse, so a literal can match too. */
+/** Finds the statements after which the clock must not jump. It searches text and does not parse SQL. */
 
 const CLOCK = String.raw`(?:\b(?:now|(?:clock|statement|transaction|utc|unix)_timestamp|sysdate)\(\d?\)|\b(?:current_timestamp|localtimestamp)\b(?:\(\d?\))?)`;
 const DATE_FUNCTION = String.raw`\b(?:age|adddate|subdate|date_add|date_sub|(?:date|time|timestamp)diff|timestampadd)\s*\(`;
@@ -7,22 +7,53 @@ const AFTER_CLOCK = String.raw`(?:::\w+| at time zone '[^']{1,40}')?[\s)]{0,80}(
 const USES_CLOCK = new RegExp(String.raw`(?:${BEFORE_CLOCK})${CLOCK}|${CLOCK}${AFTER_CLOCK}|\$\$NOW`, 'i');
 /** Much faster, and false for most statements. */
 const NAMES_CLOCK = /now|timestamp|sysdate/i;
+const CLOCKS = new RegExp(CLOCK, 'gi');
+const ENDS_WITH_OPERATOR = new RegExp(`(?:${BEFORE_CLOCK})$`, 'i');
+const STARTS_WITH_OPERATOR = new RegExp(`^${AFTER_CLOCK}`, 'i');
+/** Words before a parenthesis that begins a list or a query, and no call. */
+const KEYWORD = /^(?:values?|in|as|from|join|exists|table|row)$/i;
+/** How many characters to each side of the clock are searched for the functions around it. */
+const CALL_REACH = 300;
+/** A bulk insert can name the clock in each of its rows, which are all alike. */
+const MAX_CLOCKS = 100;
 
 /** NUL follows the name of a prepared statement in PostgreSQL, and 1 the query attributes in MySQL. */
-const START = String.raw`(?:^|[\0\x01;\n]|\*/|\bbegin)\s{0,80}`;
-const NOT_ZERO = String.raw`\b(?![\s\0]*(?:=|to\b)?\s*'?0\b)`;
+const START = String.raw`(?:^|[\0\x01;]|/\*!\d*|\b(?:begin|then|else|loop)\s)\s*`;
+const TIMEOUT = String.raw`\b(?:idle_|idle_in_transaction_)?(session_timeout|transaction_timeout|wait_timeout)\b`;
+const NOT_ZERO = String.raw`(?![\s\0"']*(?::?=|to\b|,)?\s*'?0\b)`;
+const SET = String.raw`${START}(?:alter\s+(?:role|user|database|system)\b[^;]{0,200}?\s)?set\s`;
+/** The first variable of a SET, or a further one after a comma. */
+const VARIABLE = String.raw`(?:[^;]{0,1000}?,)?\s*(?:(?:session|local|global|persist)\s+|@@(?:\w+\.)?)?"?`;
 
 const INVITATIONS = [
   {
     reach: 'all',
-    pattern: new RegExp(String.raw`(session_timeout|transaction_timeout|\bwait_timeout)${NOT_ZERO}`, 'i'),
+    pattern: new RegExp(String.raw`(?:${SET}${VARIABLE}|\bset_config\s*\(\s*')${TIMEOUT}${NOT_ZERO}`, 'i'),
   },
   {
     reach: 'open',
-    pattern: new RegExp(String.raw`(pg_terminate_backend)|${START}(kill)\s|\b(force)\s*\)`, 'i'),
+    pattern: new RegExp(
+      String.raw`\b(pg_terminate_backend)\s*\(|${START}(?:(kill)\s|drop\s+database\b[^;]{0,200}?\b(force)\s*\))`,
+      'i',
+    ),
   },
   { reach: 'own', pattern: new RegExp(String.raw`${START}(listen)[\s"]`, 'i') },
 ] as const;
+const NAMES_INVITATION = /_timeout|pg_terminate_backend|kill|force|listen/i;
+/** The parameters with which a connection to PostgreSQL starts are names and values between NULs. */
+const STARTUP = /(?:^|\0)user\0/;
+const STARTUP_TIMEOUT = new RegExp(String.raw`(?:^|\0|-c\s*|--)${TIMEOUT}(?=[\0=])${NOT_ZERO}`, 'i');
+
+/** MySQL runs what is in a comment that begins with an exclamation mark. */
+const COMMENT = String.raw`--[^\n\0]*|/\*(?!!)[^]*?(?:\*/|$)`;
+const ESCAPED_TEXT = String.raw`'[^'\\]*(?:\\[^][^'\\]*)*(?:'|$)`;
+const NO_CODE = new RegExp(String.raw`${COMMENT}|\be${ESCAPED_TEXT}|'[^']*(?:'|$)`, 'gi');
+const NO_CODE_OF_MYSQL = new RegExp(
+  `${COMMENT}|#[^\\n]*|${ESCAPED_TEXT}|${ESCAPED_TEXT.replaceAll("'", '"')}`,
+  'g',
+);
+/** A value such as '0' or the name of a setting. No pattern finds a statement in it. */
+const ONE_WORD = /^'\w{1,60}'$/;
 
 /** After this statement the server may send without being asked. */
 export interface Invitation {
@@ -33,12 +64,57 @@ export interface Invitation {
 
 /** @returns the text that compares or calculates with the database's clock. Storing a time stamp does not count. */
 export function useOfClock(statement: string): string | null {
-  return (NAMES_CLOCK.test(statement) && USES_CLOCK.exec(statement)?.[0].replace(/\s+/g, ' ')) || null;
+  if (!NAMES_CLOCK.test(statement)) return null;
+  return (USES_CLOCK.exec(statement)?.[0] ?? useInsideFunctions(statement))?.replace(/\s+/g, ' ') ?? null;
 }
 
-export function invitationIn(statement: string): Invitation | null {
+/** Finds a comparison or a calculation with the result of a function that has the clock among its arguments, at any depth. */
+function useInsideFunctions(statement: string): string | null {
+  let count = 0;
+  for (const { 0: clock, index } of statement.matchAll(CLOCKS)) {
+    if (++count > MAX_CLOCKS) break;
+    const from = Math.max(0, index - CALL_REACH);
+    const text = statement.slice(from, index + clock.length + CALL_REACH);
+    let call = callAround(text, index - from, index - from + clock.length);
+    for (; call !== null; call = callAround(text, ...call)) {
+      const [start, end] = call;
+      const before = ENDS_WITH_OPERATOR.exec(text.slice(0, start))?.[0] ?? '';
+      const after = STARTS_WITH_OPERATOR.exec(text.slice(end))?.[0] ?? '';
+      if (before + after !== '') return before + text.slice(start, end) + after;
+    }
+  }
+  return null;
+}
+
+/** @returns the start and the end of the innermost call or parenthesis around a part of the text. */
+function callAround(text: string, start: number, end: number): [start: number, end: number] | null {
+  const [open, close] = [unmatched(text, start - 1, -1), unmatched(text, end, 1)];
+  if (open < 0 || close < 0) return null;
+  const [call = '', name = ''] = /([\w.]*)\s?$/.exec(text.slice(Math.max(0, open - 64), open)) ?? [];
+  return KEYWORD.test(name) ? null : [open - call.length, close + 1];
+}
+
+/** @returns the position of the first parenthesis in that direction whose partner lies behind `from`; -1 if there is none. */
+function unmatched(text: string, from: number, step: 1 | -1): number {
+  let depth = 0;
+  for (let at = from; at >= 0 && at < text.length; at += step) {
+    if (text[at] === '(') depth += step;
+    if (text[at] === ')') depth -= step;
+    if (depth < 0) return at;
+  }
+  return -1;
+}
+
+/** @param isMySql its strings have escapes and may be in double quotes. */
+export function invitationIn(statement: string, isMySql = false): Invitation | null {
+  if (!NAMES_INVITATION.test(statement)) return null;
+  const parameter = STARTUP.test(statement) ? STARTUP_TIMEOUT.exec(statement)?.[1] : undefined;
+  if (parameter !== undefined) return { word: parameter, reach: 'all' };
+  const code = statement.replace(isMySql ? NO_CODE_OF_MYSQL : NO_CODE, (text) =>
+    ONE_WORD.test(text) ? text : /^[-/#]/.test(text) ? ' ' : "''",
+  );
   for (const { reach, pattern } of INVITATIONS) {
-    const word = pattern.exec(statement)?.slice(1).find(Boolean);
+    const word = pattern.exec(code)?.slice(1).find(Boolean);
     if (word !== undefined) return { word, reach };
   }
   return null;
