@@ -14,7 +14,9 @@ export interface SessionOptions {
   readonly aroundTests?: () => () => Promise<void>;
 }
 
-type Handle = WithCalls & { readonly parts: { readonly isStopped?: boolean } };
+type Handle = WithCalls & {
+  readonly parts: { readonly isStopped?: boolean; readonly life?: { endUse(): void } };
+};
 
 export class Session {
   readonly #handles: readonly Handle[];
@@ -59,6 +61,11 @@ export class Session {
   /** The clock runs at real speed again. */
   endTests(): void {
     this.#options.time?.endTests();
+  }
+
+  /** No further test of this file uses the nodes, which may keep running for its clients. */
+  endUse(): void {
+    for (const { parts } of this.#handles) parts.life?.endUse();
   }
 
   /** Timers are real again. The nodes keep running. */

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { needs, redisServer } from '../support/needs.js';
+import { client } from '../virtual-time/helpers.js';
 import { openFile, seenAfter } from './kept-clients.js';
 import { seenAfterAbandoning } from './kept-clients-abandoned.js';
 
@@ -32,6 +33,22 @@ it('scripts, caches and stalled connections work after reset() on an engine', ne
     ).toEqual([null, [[null, 2]], 4, '4']);
   }
 });
+
+it(
+  'a held command is answered before reset() stops real servers whose roles have changed',
+  needs(real),
+  async () => {
+    await using server = await startServer({ engine: real.path, replicas: 1 });
+    const redis = client(server);
+    await redis.ping();
+    const fault = server.inject({ hold: 'command' }, { command: 'INCR' });
+    const held = redis.incr('visits');
+    await fault.whenHit();
+    await server.nodes[1].kill();
+    await server.reset();
+    expect([await held, await redis.incr('visits')]).toEqual([1, 1]);
+  },
+);
 
 it('a rewind on an engine takes back skipped time, and the backlog shrinks', needs(real), async () => {
   await using server = await startServer({ engine: real.path, replicas: 1 });

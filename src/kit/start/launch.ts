@@ -103,13 +103,13 @@ const LONG_RUN_MS = 60_000;
 /** Saves the code cache at the end, with what the deployment was used for. */
 function keepCompiledCode({ life, log, pump }: Kit): void {
   const { traffic } = pump;
-  life.onStop(() => {
+  life.onLastUse(() => {
     if (pump.traffic !== traffic) noteCodeUse('clients');
     if (pump.clock.runMs > LONG_RUN_MS) noteCodeUse('advance');
     if (log.entries.some(({ event }) => event.kind === 'promoted')) noteCodeUse('failover');
     if (log.entries.some(({ event }) => event.kind === 'sentinel' && event.event === '+switch-master'))
       noteCodeUse('sentinel');
-    return Promise.resolve(saveCodeCache());
+    saveCodeCache();
   });
   saveCodeCacheOnExit();
 }

@@ -20,6 +20,12 @@ export async function repairConnections(kit: Core & { readonly time: Time }): Pr
   forEachClient(kit, (session) => session.endFaults());
 }
 
+/** Real servers answer the commands that faults have just released. If they were stopped first, clients would send those again. */
+export async function awaitReleasedCommands(kit: Core & { readonly time: Time }): Promise<void> {
+  const owesReply = ({ state, instance }: TestNode): boolean => state === 'running' && !instance.hasAnswered;
+  for (let poll = 0; poll < MAX_POLLS && kit.members.some(owesReply); poll++) await kit.time.settle();
+}
+
 export function markScriptsLost(kit: Core): void {
   forEachClient(kit, (session) => session.sentScripts?.markLost());
 }

@@ -13,7 +13,7 @@ import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
 import { FormerPorts } from './former-ports.js';
-import { markScriptsLost, repairConnections } from './kept-clients.js';
+import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kept-clients.js';
 
 type Parts = Core & {
   readonly time: Time;
@@ -34,6 +34,7 @@ export class Lifecycle {
   #rewinds = false;
   #resets = 0;
   #baseline: Baseline | null = null;
+  readonly #afterUse: (() => void)[] = [];
   readonly #endings: (() => Promise<void>)[] = [];
 
   constructor(kit: Parts) {
@@ -87,6 +88,7 @@ export class Lifecycle {
     const unwinding = this.#kit.calls.unwinding();
     if (unwinding !== null) await unwinding;
     this.#kit.faults.disposeAll();
+    if (this.#kit.backend.kind !== 'built-in') await awaitReleasedCommands(this.#kit);
     const forwardFormerPorts = this.formerPorts.beforeReset();
     this.#kit.hostnames.clear();
     if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
@@ -126,11 +128,23 @@ export class Lifecycle {
     this.#endings.push(ending);
   }
 
+  /** What runs when it stops, or when it is left running for clients that stay open. */
+  onLastUse(run: () => void): void {
+    this.#afterUse.push(run);
+  }
+
+  /** Its tests have ended. A runner may end the process without an 'exit' event. */
+  endUse(): void {
+    for (const run of this.#afterUse) run();
+  }
+
   async #stop(): Promise<void> {
     this.#kit.isStopped = true;
     this.#kit.time.endWaits();
     this.formerPorts.close();
-    await Promise.all([this.#kit.backend.close(), ...this.#endings.map((end) => end())]);
+    const closing = Promise.all([this.#kit.backend.close(), ...this.#endings.map((end) => end())]);
+    this.endUse();
+    await closing;
     for (let turn = 0; turn < CLOSE_TURNS; turn++) await nextLoopTurn();
   }
 }
