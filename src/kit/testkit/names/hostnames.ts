@@ -40,7 +40,7 @@ export class Hostnames implements Resolver {
   readonly #entries = new Map<string, Entry>();
   readonly #addresses: NodeAddresses;
   /** The delayed ones. */
-  readonly #moves = new Map<Timer, Entry>();
+  readonly #moves = new Map<Timer, { readonly entry: Entry; apply(): void }>();
   #failureCount = 0;
 
   constructor(kit: Parts) {
@@ -107,6 +107,19 @@ export class Hostnames implements Resolver {
     for (const entry of this.#entries.values()) this.#remove(entry);
     this.#addresses.clear();
     this.#kit.backend.certify?.([]);
+  }
+
+  /** @returns what makes the moves that are delayed from now on happen at once. */
+  watchMoves(): () => void {
+    const earlier = new Set(this.#moves.keys());
+    return () => {
+      for (const [timer, { apply }] of this.#moves) {
+        if (earlier.has(timer)) continue;
+        this.#moves.delete(timer);
+        timer.cancel();
+        this.#kit.pump.input(apply);
+      }
+    };
   }
 
   /** The node that has, or had, this made-up IP address. */
@@ -222,7 +235,7 @@ export class Hostnames implements Resolver {
       this.#moves.delete(timer);
       apply();
     });
-    this.#moves.set(timer, entry);
+    this.#moves.set(timer, { entry, apply });
   }
 
   #followPrimary(): void {
@@ -234,7 +247,7 @@ export class Hostnames implements Resolver {
 
   #cancelMoves(entry: Entry): void {
     for (const [timer, moved] of this.#moves)
-      if (moved === entry && this.#moves.delete(timer)) timer.cancel();
+      if (moved.entry === entry && this.#moves.delete(timer)) timer.cancel();
     entry.follows = null;
   }
 }
