@@ -1,17 +1,30 @@
-/** Undoes what a test has done to a deployment's network and processes, and keeps the data. */
+/** Undoes what a test has done to a deployment's network, processes and clocks, and keeps the data. */
 import type { Deployment } from '../index.js';
+import type { Kit } from '../kit/testkit/kit.js';
+import { watchMigrations } from './unfinished-migrations.js';
 
 /** Longer than a failover with the default timeouts, which a restart may have to wait for. */
 const MAX_RECOVERY = '5m';
 
-/** @returns what undoes the faults that begin from now on, and starts the nodes that are stopped or paused from now on. */
+/** @returns what ends everything that begins from now on: faults, stopped, paused and loading nodes, skews, migrations and moves of names. */
 export function repairerOf(handle: Deployment): () => Promise<void> {
   const { parts } = handle;
   const faults = new Set(parts.faults.active);
   const down = new Set(parts.members.filter(({ state }) => state !== 'running'));
+  const members = new Set(parts.members);
   const wasHealthy = !parts.isStopped && parts.topology.problem('ok') === null;
+  const events = parts.log.total;
   const moves = (): number => parts.builtIn.reduce((count, { machine }) => count + machine, 0);
   const movesBefore = moves();
+  const repairProcesses = watchProcesses(parts);
+  const completeMoves = parts.hostnames.watchMoves();
+  const endMigrations = watchMigrations(parts);
+  const recover = async (): Promise<void> => {
+    // A test may have changed roles or slots for good, so this is no error.
+    if (wasHealthy) await handle.runUntil('ok', { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' });
+    // A name that follows the primary may have begun to move meanwhile.
+    completeMoves();
+  };
   return async () => {
     if (parts.isStopped) return;
     // Connections to the old address of a rescheduled node would stay silent in the next test.
@@ -21,11 +34,50 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
       });
     const added = parts.faults.active.filter((fault) => !faults.has(fault));
     const nodes = parts.members.filter((node) => node.state !== 'running' && !down.has(node));
-    if (added.length + nodes.length === 0) return;
     for (const fault of added.toReversed()) fault.dispose();
+    completeMoves();
     for (const node of nodes) node.resumeNow();
+    const hasRepaired = repairProcesses();
     for (const node of nodes) if (!node.isRunning) await node.restart({ data: 'kept' });
-    // A test may have changed roles or slots for good, so this is no error.
-    if (wasHealthy) await handle.runUntil('ok', { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' });
+    const isUnsettled = parts.log.total !== events && parts.topology.problem('ok') !== null;
+    if (added.length + nodes.length > 0 || hasRepaired || isUnsettled) await recover();
+    if (await endMigrations()) await recover();
+    if (await attachStrays(parts, members)) await recover();
+  };
+}
+
+/**
+ * Sentinels never find a replica that was added to a primary during its failover, so it would follow a replica for good.
+ * @returns whether there was one.
+ */
+async function attachStrays({ topology, pump }: Kit, earlier: ReadonlySet<object>): Promise<boolean> {
+  const strays = topology.dataNodes.filter(
+    (node) => !earlier.has(node) && node.state === 'running' && node.master?.role === 'replica',
+  );
+  if (topology.endpoint === null || strays.length === 0) return false;
+  const { runOn } = await import('../kit/testkit/nodes/operator.js');
+  const { ip, port } = topology.endpoint.primary.instance.addressForNodes;
+  for (const node of strays) await runOn(node, pump, 'REPLICAOF', ip, port);
+  return true;
+}
+
+/** @returns what ends the skews and the loading that begin from now on, and tells whether there were any. */
+function watchProcesses(kit: Kit): () => boolean {
+  const skews = new Map(kit.builtIn.map((process) => [process, process.skewMs]));
+  const loading = (): Kit['builtIn'] => kit.builtIn.filter((one) => one.isRunning && one.node.isStarting);
+  const earlier = new Set(loading());
+  return () => {
+    const skewed = kit.builtIn.filter((process) => process.skewMs !== (skews.get(process) ?? 0));
+    const late = loading().filter((process) => !earlier.has(process));
+    if (skewed.length + late.length === 0) return false;
+    kit.pump.input(() => {
+      for (const process of skewed) {
+        const skewMs = skews.get(process) ?? 0;
+        kit.record(process.name, { kind: 'clock-jumped', byMs: skewMs - process.skewMs });
+        process.restoreSkew(skewMs);
+      }
+      for (const process of late) process.deliver(() => process.node.finishLoading());
+    });
+    return true;
   };
 }

@@ -51,7 +51,8 @@ export interface SetupOptions extends FileTimeOptions {
    */
   readonly passThrough?: readonly string[];
   /**
-   * `'repair'` (default) keeps the data, and after each test ends its faults and starts the nodes that it has stopped or paused.
+   * `'repair'` (default) keeps the data, and after each test ends its faults, clock skews and slot migrations, and starts
+   * the nodes that it has stopped or paused.
    * `'flush'` also deletes the data before each test but the first, and `'reset'` calls reset() then. `'nothing'` does none of it.
    */
   readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'nothing';

@@ -320,6 +320,11 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return !this.#start.isOver;
   }
 
+  /** Ends the time for which the node replies LOADING after its start. */
+  finishLoading(): void {
+    this.#start.finishLoading();
+  }
+
   adoptReplicationPoint(point: ReplicationPoint): void {
     this.#start.adoptReplicationPoint(point);
   }

@@ -143,6 +143,22 @@ export class NodeProcess implements NodeHost {
     this.#clock.jump(byMs);
   }
 
+  /** How far jumpClock() has set it ahead. */
+  get skewMs(): number {
+    return this.#clockAheadMs;
+  }
+
+  /** Returns to an earlier skew. Going back, its timestamps move along, since those in the future would keep its timeouts from firing. */
+  restoreSkew(skewMs: number): void {
+    const byMs = skewMs - this.#clockAheadMs;
+    if (byMs > 0) this.jumpClock(byMs);
+    if (byMs >= 0) return;
+    this.network.onChanged();
+    this.#clockAheadMs = skewMs;
+    this.#clock.slew(byMs);
+    this.shiftTime(byMs);
+  }
+
   /** The cluster's clock was shifted. Unlike after jumpClock(), no timeout notices. */
   shiftTime(byMs: number): void {
     this.#clock.onShifted(byMs);

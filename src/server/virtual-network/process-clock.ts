@@ -44,6 +44,11 @@ export class ProcessClock implements Clock {
       timer.waitFor(this.#clock.schedule(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
+  /** Shows another time, and leaves its timers as they are. Call onShifted() too. */
+  slew(byMs: number): void {
+    this.#aheadMs += byMs;
+  }
+
   /** The cluster's clock was shifted, together with its timers. */
   onShifted(byMs: number): void {
     if (this.#latestMs !== 0) this.#latestMs += byMs;

@@ -60,7 +60,7 @@ export class NodeStart {
 
   begin(): void {
     const node = this.#node;
-    if (node.loading) node.scheduleAfter(this.#loadingMs, () => this.#finishLoading());
+    if (node.loading) node.scheduleAfter(this.#loadingMs, () => this.finishLoading());
     else this.#begin();
   }
 
@@ -79,8 +79,10 @@ export class NodeStart {
     throw new StartError(problem);
   }
 
-  #finishLoading(): void {
+  /** It has no effect once the node has begun. */
+  finishLoading(): void {
     const node = this.#node;
+    if (this.#begun) return;
     node.loading = false;
     try {
       node.persistence.open();

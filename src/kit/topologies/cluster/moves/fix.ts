@@ -1,0 +1,59 @@
+/** Ends unfinished slot migrations by the state of the nodes, as redis-cli --cluster fix does. */
+
+import { RedisTestClusterError } from '../../../../base/error.js';
+import { inValkey } from '../../../../server/releases/since.js';
+import type { Kit } from '../../../testkit/kit.js';
+import { runOn } from '../../../testkit/nodes/operator.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { untilSettled } from './calm.js';
+import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+
+/** Keys that one MIGRATE takes. */
+const BATCH = 100;
+/** Virtual time in which both ends notice the end of an atomic migration. */
+const LIMIT_MS = 60_000;
+
+/** @param nodes running built-in nodes. */
+export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[]): Promise<void> {
+  if (nodes.length === 0) return;
+  for (const node of nodes) {
+    const cancel = inValkey(node.version) ? ['CANCELSLOTMIGRATIONS'] : ['MIGRATION', 'CANCEL', 'ALL'];
+    await runOn(node, kit.pump, 'CLUSTER', ...cancel).catch(unlessRefused);
+  }
+  const migrations = nodes.flatMap(({ process }) => process.node.slotMigrations ?? []);
+  kit.pump.input(() => {
+    for (const { holds } of migrations) holds.release();
+  });
+  await kit.time.runUntil(() => migrations.every(({ isActive }) => !isActive), { timeout: LIMIT_MS });
+}
+
+/** Each slot stays with its present owner, which gets the keys that other masters have of it. */
+export async function closeSlots(kit: Kit, slots: readonly number[]): Promise<void> {
+  if (slots.length === 0) return;
+  // A target that has taken a slot may not have told the others yet.
+  await untilSettled(kit);
+  for (const slot of slots) await closeSlot(kit, slot).catch(unlessRefused);
+  await kit.time.advance(0);
+}
+
+async function closeSlot({ members, pump, topology }: Kit, slot: number): Promise<void> {
+  const masters = members.filter(({ state, role }) => state === 'running' && role === 'master');
+  const epochOf = (node: TestNode): number => topology.epochOfClaim(node, slot) ?? -1;
+  const [owner] = masters.toSorted((one, other) => epochOf(other) - epochOf(one));
+  if (owner === undefined || epochOf(owner) < 0) return;
+  // First the owner, which otherwise sends the keys that come back away again.
+  await setSlots(pump, owner, [slot], 'STABLE');
+  for (const node of masters.filter((master) => master !== owner)) {
+    let keys = keysOfSlot(node, slot, BATCH);
+    // MIGRATE runs only on the owner, or where the slot is open.
+    if (keys.length > 0 && epochOf(node) < 0) await setSlots(pump, node, [slot], 'IMPORTING', owner.id);
+    for (; keys.length > 0; keys = keysOfSlot(node, slot, BATCH))
+      await migrateKeys(pump, node, owner, keys, 'REPLACE');
+    await setSlots(pump, node, [slot], 'STABLE');
+  }
+}
+
+/** A node that has become a replica refuses, and so does one that the test has configured to. The rest is still repaired. */
+function unlessRefused(error: unknown): void {
+  if (!(error instanceof RedisTestClusterError && error.code === 'COMMAND_FAILED')) throw error;
+}

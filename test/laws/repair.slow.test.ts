@@ -1,0 +1,141 @@
+/** Whatever a test is doing when the runner gives up on it, the next test finds healthy nodes and the data. */
+import { describe, expect, it } from 'vitest';
+import { startCluster, startSentinel, startServer } from '../../src/index.js';
+import { RunningTest } from '../../src/runners/running-test.js';
+import { Random } from '../../src/server/time/random.js';
+import { repairerOf } from '../../src/session/repair.js';
+import { CALLS } from './kept-clients-abandoned.js';
+
+const KEYS = ['{a}1', '{a}2', '{a}3', 'b', 'c'];
+const NAME = 'cache.shop.test';
+/** Set it to try other seeds. */
+const FIRST_SEED = Number(process.env['REPAIR_SEED'] ?? 1);
+
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+const ownerOf = (handle, key = 'a') => handle.primary ?? handle.nodeForKey(key);
+const otherMaster = (handle) => handle.masters.find((node) => node !== ownerOf(handle));
+const paused =
+  (pauseAt, more = {}) =>
+  (handle) =>
+    handle.migrateSlot({ key: 'a', to: otherMaster(handle), pauseAt, ...more });
+
+/** What stays in place after its call has returned. */
+const COMMON_FAULTS = {
+  none: () => undefined,
+  inject: (handle) => handle.inject({ error: 'LOADING' }),
+  refuseConnections: (handle) => ownerOf(handle).refuseConnections(),
+  blackhole: (handle) => ownerOf(handle).blackhole(),
+  isolate: (handle) => handle.isolate(ownerOf(handle)),
+  delayMessages: (handle) => handle.delayMessages('2s'),
+  holdMessages: (handle) => handle.holdMessages({ to: ownerOf(handle) }),
+  lag: (handle) => ownerOf(handle).replicas[0].lag('1m'),
+  pauseReplication: (handle) => ownerOf(handle).replicas[0].pauseReplication(),
+  pause: (handle) => ownerOf(handle).pause(),
+  kill: (handle) => ownerOf(handle).kill(),
+  loading: (handle) => ownerOf(handle).restart({ data: 'kept', loadingFor: '1d' }),
+  'clock ahead': (handle) => ownerOf(handle).jumpClock('1d'),
+  'clock behind': (handle) => ownerOf(handle).jumpClock('-1d'),
+  failHostname: (handle) => handle.failHostname(NAME),
+  pointHostname: (handle) => handle.pointHostname(NAME, ownerOf(handle).replicas[0], { delay: '1d' }),
+  reschedule: (handle) => handle.reschedule(ownerOf(handle), { data: 'kept', delay: '1d' }),
+};
+
+const CLUSTER_FAULTS = {
+  ...COMMON_FAULTS,
+  dropMessages: (handle) => handle.dropMessages({ from: ownerOf(handle) }),
+  staleView: (handle) => handle.staleView(otherMaster(handle)),
+  ...Object.fromEntries(
+    ['importing', 'migrating', { keys: 1 }, 'node-dst', 'node-src'].map((point) => [
+      `migration at ${JSON.stringify(point)}`,
+      paused(point),
+    ]),
+  ),
+  'atomic migration': (handle) =>
+    paused(handle.nodes[0].version.startsWith('valkey') ? 'failover-paused' : 'handoff', { how: 'atomic' })(
+      handle,
+    ),
+};
+
+/** With these calls a test deletes the data on purpose, and the calls of the second list are made to keep it. */
+const DELETING = ['flush', 'reset', 'restore'];
+const KEEPING = {
+  'node.restart': (handle) => ownerOf(handle).restart({ data: 'kept' }),
+  reschedule: (handle) => handle.reschedule(ownerOf(handle), { data: 'kept', delay: '5s' }),
+};
+
+const TOPOLOGIES = {
+  standalone: { start: (options) => startServer({ ...options, replicas: 1 }), faults: COMMON_FAULTS },
+  sentinel: { start: (options) => startSentinel({ ...options, downAfter: '3s' }), faults: COMMON_FAULTS },
+  cluster: {
+    start: (options) => startCluster({ ...options, masters: 3, replicas: 1, nodeTimeout: '3s' }),
+    faults: CLUSTER_FAULTS,
+  },
+};
+
+/** @param turns of the event loop, after which the runner gives up. */
+async function abandon(handle, fault, call, turns: number): Promise<void> {
+  const repair = repairerOf(handle);
+  const test = new RunningTest();
+  await test.use(handle);
+  test.afterEnd(repair);
+  await test.run(() => fault(handle));
+  // A call may not fit the fault, and the cancelled one fails too.
+  const calling = test.run(async () => await call(handle)).catch(() => undefined);
+  for (let count = 0; count < turns; count++) await turn();
+  test.fail(true);
+  await test.end();
+  await calling;
+}
+
+async function expectHealthy(handle, keepsData: boolean): Promise<void> {
+  expect(handle.problem('ok')).toBeNull();
+  expect(handle.faults).toEqual([]);
+  expect(handle.parts.hostnames.isUnsettled).toBe(false);
+  for (const node of handle.nodes) {
+    expect([node.state, node.process.clock.nowMs()]).toEqual(['running', handle.now()]);
+    expect(await node.command('INFO', 'persistence')).toMatch(/^loading:0/m);
+    if (handle.primary === undefined && node.role === 'master')
+      expect(await node.command('CLUSTER', 'NODES')).not.toMatch(/\[\d+-[<>]-/);
+  }
+  if (keepsData) for (const key of KEYS) expect(await ownerOf(handle, key).command('GET', key)).toBe(key);
+  expect(await ownerOf(handle).command('MSET', '{a}1', 'new', '{a}2', 'new')).toBe('OK');
+}
+
+describe.for(Object.keys(TOPOLOGIES))("betweenTests: 'repair' on a %s", (topology) => {
+  const { start, faults } = TOPOLOGIES[topology];
+  const calls = { ...CALLS[topology], ...KEEPING };
+  const random = new Random(FIRST_SEED);
+  const draw = (count: number): number => random.nextUint32() % count;
+  const pick = (all: object): string => Object.keys(all)[draw(Object.keys(all).length)];
+  const pairs = [
+    ...Object.keys(faults).map((fault) => [fault, pick(calls)]),
+    ...Object.keys(calls).map((call) => [pick(faults), call]),
+  ].map(([fault, call]) => ({ fault, call, turns: draw(2 ** draw(7)), seed: draw(1000) }));
+
+  it.for(pairs)(
+    'follows the fault $fault and $call, abandoned after $turns turns',
+    async ({ fault, call, turns, seed }) => {
+      const version = seed % 2 === 0 ? '8.6' : 'valkey-9.1';
+      await using handle = await start({ seed, version, clock: 'manual' });
+      handle.pointHostname(NAME, ownerOf(handle));
+      for (const key of KEYS) await ownerOf(handle, key).command('SET', key, key);
+      await handle.waitFor('in-sync');
+      await abandon(handle, faults[fault], calls[call], turns);
+      await expectHealthy(handle, !DELETING.includes(call));
+    },
+  );
+});
+
+it('leaves what was in place before the test', async () => {
+  await using cluster = await startCluster({ replicas: 0, seed: 1, clock: 'manual' });
+  await ownerOf(cluster).command('MSET', '{a}1', 'x', '{a}2', 'y');
+  const migration = await paused({ keys: 1 })(cluster);
+  cluster.nodes[0].jumpClock('1s');
+  await abandon(
+    cluster,
+    (handle) => handle.nodes[0].jumpClock('1h'),
+    () => undefined,
+    0,
+  );
+  expect([migration.left, cluster.nodes[0].process.clock.nowMs() - cluster.now()]).toEqual([1, 1000]);
+});
