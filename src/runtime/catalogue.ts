@@ -1,5 +1,6 @@
 /** Everything of Node.js that this package replaces. Nothing else can be patched, and docs/replaced.md is generated from it. */
 import { createRequire } from 'node:module';
+import { threadGlobals } from './thread.js';
 
 /**
  * When a group is in place.
@@ -80,6 +81,19 @@ export const CATALOGUE = [
     ],
   },
   {
+    purpose: 'Dates are virtual again after the fake timers of vitest.',
+    periods: ['virtual time'],
+    targets: ['__vitest_index__.vi.useRealTimers'],
+    only: 'in vitest',
+  },
+  {
+    purpose:
+      'Fake timers and a simulated browser, which run outside the sandbox of the test file, see its clock.',
+    periods: ['virtual time'],
+    targets: ['thread.Date', 'thread.Date.now', 'thread.performance.now'],
+    only: "in Jest and in vitest's vm pools",
+  },
+  {
     purpose: 'The Date header of HTTP/2 is virtual.',
     periods: ['virtual time'],
     targets: ['ServerHttp2Stream.respond'],
@@ -153,7 +167,13 @@ export const CATALOGUE = [
       'worker_threads.MessagePort.prototype.postMessage',
       'child_process.ChildProcess.prototype.ref',
       'child_process.ChildProcess.prototype.kill',
+      'Atomics.wait',
     ],
+  },
+  {
+    purpose: 'The clock waits for the reply to a UDP datagram.',
+    periods: ['virtual time'],
+    targets: ['dgram.Socket.prototype.send', 'dgram.Socket.prototype.emit'],
   },
   {
     purpose: 'The clock waits for calls to the main process of vitest.',
@@ -175,13 +195,15 @@ export const CATALOGUE = [
 
 export type Target = (typeof CATALOGUE)[number]['targets'][number];
 
-const MODULES = /^(async_hooks|child_process|crypto|dns|http|net|tls|vm|worker_threads)$/;
+const MODULES = /^(async_hooks|child_process|crypto|dgram|dns|http|net|tls|vm|worker_threads)$/;
 
 const ROOTS: Readonly<Record<string, () => unknown>> = {
   // lib/dns.js calls `getaddrinfo(request, hostname, family, ...)` on it, 20 to 26.
   cares_wrap: () => binding('cares_wrap'),
   // spawnSync(), execSync() and execFileSync() end in its `spawn(options)`: lib/internal/child_process.js, 20 to 26.
   spawn_sync: () => binding('spawn_sync'),
+  // The globals outside a test runner's sandbox.
+  thread: () => threadGlobals,
   SubtleCrypto: () => Object.getPrototypeOf(builtin('node:crypto').subtle),
 };
 

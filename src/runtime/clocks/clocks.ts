@@ -5,7 +5,8 @@ import { addDateHeader } from '../internals/http.js';
 import { isSpy, type Patches, type Source, type Substitute, substituting } from '../patches.js';
 import type { Handler } from '../registry.js';
 import type { Clock } from './clock.js';
-import { patchDate } from './date.js';
+import { engineDateOf, patchDate } from './date.js';
+import { hasBrowserPerformance, patchOutsideSandbox } from './outside-sandbox.js';
 
 /** The zero of process.hrtime() if it must be the same in every run: 31 years ago, which is before any machine was started. */
 const FIXED_HRTIME_ORIGIN_MS = 1e12;
@@ -13,20 +14,25 @@ const FIXED_HRTIME_ORIGIN_MS = 1e12;
 export function patchClocks(patches: Patches, clockOf: Source<Clock>): void {
   const wrap = (target: Target, substitute: Substitute<Clock>): void =>
     patches.interceptUnlessSpied(target, substituting(clockOf, substitute));
-  const RealDate = Date;
-  const realDateMs = (): number => new RealDate().getTime();
-  patches.intercept(
-    'Date.now',
-    nowOf(RealDate, realDateMs, clockOf, (clock) => clock.readDateMs()),
-  );
-  patches.intercept(
-    'performance.now',
-    nowOf(performance, realMonotonicMs, clockOf, (clock) => clock.readMonotonicMs()),
-  );
+  const EngineDate = engineDateOf(Date);
+  const realDateMs = (): number => new EngineDate().getTime();
+  for (const owner of new Set([EngineDate, Date]))
+    patches.intercept(
+      'Date.now',
+      nowOf(owner, realDateMs, clockOf, (clock) => clock.readDateMs()),
+      owner,
+    );
   patchDate(patches, clockOf);
+  patchOutsideSandbox(patches, clockOf);
 
-  const { timeOrigin } = performance;
-  patches.replace('performance.timeOrigin', { get: () => clockOf()?.originMs ?? timeOrigin });
+  if (!hasBrowserPerformance()) {
+    const { timeOrigin } = performance;
+    patches.intercept(
+      'performance.now',
+      nowOf(performance, realMonotonicMs, clockOf, (clock) => clock.readMonotonicMs()),
+    );
+    patches.replace('performance.timeOrigin', { get: () => clockOf()?.originMs ?? timeOrigin });
+  }
   wrap('performance.mark', (clock, [name, options], real) =>
     real(name, { startTime: clock.readMonotonicMs(), ...Object(options) }),
   );

@@ -4,38 +4,75 @@ import type { Patches, Source } from '../patches.js';
 import type { Clock } from './clock.js';
 
 /** One for all calls, so that what a module has saved in one call is still `Date` in the next. */
-const virtualDates = new WeakMap<DateConstructor, DateConstructor>();
+const virtualDates = new WeakMap<object, DateConstructor>();
+/** The reverse. */
+const realDates = new WeakMap<object, DateConstructor>();
 
 /** The global is not left to the registry, because test runners assign it, and what they assign has to be translated. */
 export function patchDate(patches: Patches, clockOf: Source<Clock>): void {
-  const RealDate = Date;
-  const VirtualDate = virtualDates.get(RealDate) ?? virtualDateOf(RealDate, clockOf);
-  virtualDates.set(RealDate, VirtualDate).set(VirtualDate, VirtualDate);
+  const found = realOf(Date) as DateConstructor;
+  /** That of the engine too, which comes back when a mock from before the call ends. */
+  const known = new Set<unknown>([found, engineDateOf(found)]);
   let isOn = true;
+  // vitest saves Date when it starts, and vi.useRealTimers() puts that back. The others save it when they replace it.
+  const canFollowVitest = locate('__vitest_index__.vi.useRealTimers').names.length > 0;
+  const needsSetter = !canFollowVitest && locate('__vitest_worker__.rpc').names.length > 0;
   // Fake timers and spies put back what they found, which may be from before the call, or from a call that has ended.
   const assign = (given: unknown): void => {
-    const isOurs = given === RealDate || given === VirtualDate;
-    const get = (): unknown => (isOurs ? (isOn ? VirtualDate : RealDate) : given);
-    // vitest saves Date when it starts. The others save it when they replace it.
-    const isWatched = isOn ? locate('__vitest_worker__.rpc').names.length > 0 : !isOurs;
+    const real = realOf(given);
+    const isOurs = known.has(real);
+    const get = (): unknown => (isOurs ? (isOn ? virtualOf(real as DateConstructor, clockOf) : real) : given);
+    // Stubbing libraries replace only a plain property.
+    const isWatched = isOn ? needsSetter : !isOurs;
     const property = isWatched ? { get, set: assign } : { value: get(), writable: true };
     Object.defineProperty(globalThis, 'Date', { ...property, configurable: true });
   };
-  assign(VirtualDate);
+  assign(found);
+  patches.intercept('__vitest_index__.vi.useRealTimers', (real, self, args) => {
+    const result = real.apply(self, args);
+    if (isOn) assign(globalThis.Date);
+    return result;
+  });
   patches.onUndo(() => {
     isOn = false;
     assign(globalThis.Date);
   });
-  patches.replace('Date.prototype.constructor', { value: VirtualDate, writable: true });
+  patches.replace('Date.prototype.constructor', { value: virtualOf(found, clockOf), writable: true });
 }
 
-function virtualDateOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConstructor {
+function realOf(given: unknown): unknown {
+  return realDates.get(Object(given)) ?? given;
+}
+
+/** The mock of vi.setSystemTime() is a subclass of it. */
+export function engineDateOf(given: DateConstructor): DateConstructor {
+  const parent = realOf(Object.getPrototypeOf(given)) as Partial<DateConstructor>;
+  return typeof parent.now === 'function'
+    ? engineDateOf(parent as DateConstructor)
+    : (realOf(given) as DateConstructor);
+}
+
+function virtualOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConstructor {
+  const VirtualDate = virtualDates.get(RealDate) ?? virtualDateOf(RealDate, clockOf);
+  virtualDates.set(RealDate, VirtualDate);
+  realDates.set(VirtualDate, RealDate);
+  return VirtualDate;
+}
+
+/** A mock from before the call answers inside too, unless it shows the real time. */
+export function virtualDateOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConstructor {
+  const EngineDate = engineDateOf(RealDate);
+  const showsRealTime = (): boolean => {
+    const [before, shown, after] = [new EngineDate(), new RealDate(), new EngineDate()];
+    return before <= shown && shown <= after;
+  };
   const VirtualDate: DateConstructor = new Proxy(RealDate, {
     construct(real, args, target) {
       const clock = args.length === 0 ? clockOf() : undefined;
+      const isVirtual = clock !== undefined && (real === EngineDate || showsRealTime());
       return Reflect.construct(
         real,
-        clock ? [clock.readDateMs()] : args,
+        isVirtual ? [clock.readDateMs()] : args,
         target === VirtualDate ? real : target,
       );
     },

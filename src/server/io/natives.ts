@@ -1,6 +1,6 @@
 /** Timers and clocks of the runtime, taken by value when this file is loaded, so that a test's fake timers do not stop the nodes. */
 import * as timers from 'node:timers';
-import { originalOf, perThread } from '../../runtime/thread.js';
+import { originalOf, perThread, threadGlobals } from '../../runtime/thread.js';
 
 /** The clock object that fake-timers (sinon, Jest, vitest) attaches to the functions it replaces. */
 interface FakeClock {
@@ -28,7 +28,9 @@ const usualSetImmediate = fake?._setImmediate ?? globalThis.setImmediate;
 const NativeDate = fake?._Date ?? globalThis.Date;
 const nativeNextTick =
   (process.nextTick as typeof process.nextTick & MaybeFaked).clock?._nextTick ?? process.nextTick;
-const nativeNow = originalOf(performance.now).bind(performance);
+/** That of a simulated browser follows virtual time. */
+const nativePerformance = 'document' in globalThis ? threadGlobals.performance : performance;
+const nativeNow = originalOf(nativePerformance.now).bind(nativePerformance);
 /** Not Date.now(), which a test may replace, even with the cluster's own now(). */
 const wallClockMs = (): number => new NativeDate().getTime();
 /** Unix milliseconds at the zero of the monotonic clock. */
