@@ -45,6 +45,8 @@ interface Scheduler {
 
 export class Connections {
   readonly transit: Transit;
+  /** Counts the calls of connect(). */
+  attempts = 0;
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
   /** The ends that have something to receive, and when the first of it was sent. What follows travels with it. */
@@ -80,12 +82,24 @@ export class Connections {
     return this.#open.size;
   }
 
+  /** Whether one of those leads to this port. */
+  leadsTo(port: number): boolean {
+    return [...this.#open].some(({ localPort }) => localPort === port);
+  }
+
   /** Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn. */
   connect(socket: Socket, destination: Destination): void {
     const client = new End(socket, this.#nextId++, this.#scheduler);
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
-    client.beforeData = () => this.#shakeHands(client, destination);
+    const shakeHands = (): void => this.#shakeHands(client, destination);
+    // Where bytes take time, the node's answer takes as long as the request.
+    client.beforeData = () => {
+      if (this.transit.roundTripMs === 0) return shakeHands();
+      client.beforeData = shakeHands;
+      this.#scheduler.onReady(client);
+    };
+    this.attempts++;
     this.#scheduler.onReady(client);
   }
 
@@ -102,6 +116,9 @@ export class Connections {
       ends.push(end);
     }
     if (inFixedOrder) ends.sort((one, other) => one.id - other.id);
+    // A real client looks up the name before it connects, so a reply that was asked for at the same moment comes first.
+    if (this.transit.roundTripMs > 0)
+      ends.sort((one, other) => Number(one.beforeData !== null) - Number(other.beforeData !== null));
     for (const end of ends) end.deliver();
   }
 
