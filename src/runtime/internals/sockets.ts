@@ -17,6 +17,8 @@ interface StreamHandle {
 interface SocketFields extends Socket {
   _handle: StreamHandle | null;
   readonly _isStdio?: boolean;
+  /** Only `process.stdin`, `stdout` and `stderr` have it, and the first lacks `_isStdio`. */
+  readonly fd?: number;
   _unrefTimer(): void;
   _undestroy(): void;
 }
@@ -52,9 +54,9 @@ export interface WireState {
 
 /** @returns null for a closed socket, for stdio, and for TLS over a stream in memory. */
 export function wireStateOf(socket: Socket): WireState | null {
-  const { _handle: top, _isStdio } = socket as SocketFields;
+  const { _handle: top, _isStdio, fd } = socket as SocketFields;
   const handle = top?._parent ?? top;
-  if (handle?.hasRef === undefined || _isStdio === true) return null;
+  if (handle?.hasRef === undefined || _isStdio === true || fd === 0) return null;
   const { bytesRead, bytesWritten } = handle;
   return { bytesRead, bytesWritten, isReading: top?.reading === true, hasRef: handle.hasRef() };
 }
@@ -116,11 +118,26 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
     ref: () => hold(true),
     unref: () => hold(false),
   };
-  Object.defineProperties(Object.assign(socket, methods), {
-    pending: { configurable: true, get: () => socket.connecting },
-    bytesRead: { configurable: true, get: () => driver.bytesRead },
-    bytesWritten: { configurable: true, get: () => driver.bytesWritten },
-  });
+  drivers.set(socket, driver);
+  Object.defineProperties(Object.assign(socket, methods), DRIVEN_GETTERS);
+}
+
+const drivers = new WeakMap<Socket, SocketDriver>();
+
+/** They are shared, because V8 makes a dictionary of a socket with getters of its own, which slows down all stream code. */
+const DRIVEN_GETTERS: PropertyDescriptorMap = {
+  pending: sharedGetter((socket) => socket.connecting),
+  bytesRead: sharedGetter((socket) => drivers.get(socket)?.bytesRead),
+  bytesWritten: sharedGetter((socket) => drivers.get(socket)?.bytesWritten),
+};
+
+function sharedGetter(read: (socket: Socket) => unknown): PropertyDescriptor {
+  return {
+    configurable: true,
+    get(this: Socket) {
+      return read(this);
+    },
+  };
 }
 
 /** Makes a destroyed socket usable again, as its connect() does. */
