@@ -5,7 +5,7 @@
  * dependencies load this way. A package of the user, such as testcontainers, is left to Node.js, and so are those of our
  * files that outlive the sandbox.
  */
-import { runInThisContext } from 'node:vm';
+import { type Context, isContext, runInThisContext, type Script } from 'node:vm';
 
 type Wrapper = (
   exports: unknown,
@@ -16,11 +16,18 @@ type Wrapper = (
 ) => void;
 type GetBuiltin = NodeJS.Process['getBuiltinModule'];
 
-// biome-ignore lint/security/noGlobalEval: node:vm cannot compile for the context that its caller runs in.
+// biome-ignore lint/security/noGlobalEval: node:vm cannot compile for the context of its caller, unless ownContext() finds that.
 const evaluate: (code: string) => unknown = globalThis.eval;
 
 /** These create values that reach the user's assertions. They are plain CommonJS. */
 const DEPENDENCIES = /^(redis-parser|redis-errors|wasmoon-lua5\.1)(\/|$)/;
+
+/**
+ * In a sandbox, each use of a global calls into Node.js, which takes many times as long as a variable. So a file gets these as
+ * variables. Tests and fake timers do not replace them.
+ */
+const BUILT_INS =
+  'Array, BigInt, Boolean, Float64Array, Infinity, Int32Array, JSON, Map, Math, NaN, Number, Object, Reflect, RegExp, Set, String, Symbol, Uint8Array, Uint16Array, Uint32Array, WeakMap, WeakSet';
 
 export function isSandbox(): boolean {
   return runInThisContext('Object') !== Object;
@@ -30,6 +37,7 @@ export class SandboxLoader {
   readonly #entries: string;
   readonly #builtin: GetBuiltin;
   readonly #modules = new Map<string, { exports: unknown }>();
+  readonly #context = ownContext();
 
   private constructor(entries: string, builtin: GetBuiltin) {
     this.#entries = entries;
@@ -77,13 +85,36 @@ export class SandboxLoader {
   }
 
   #compile(filename: string): Wrapper {
-    const source = this.#builtin('node:fs').readFileSync(filename, 'utf8');
+    const wrapped = (): string =>
+      `((${BUILT_INS}) => function (exports, require, module, __filename, __dirname) {${this.#builtin('node:fs').readFileSync(filename, 'utf8')}\n})(${BUILT_INS})`;
+    if (this.#context !== null) {
+      const scripts = scriptsOfThread();
+      const script = scripts.get(filename) ?? new (this.#builtin('node:vm').Script)(wrapped(), filename);
+      scripts.set(filename, script);
+      return script.runInContext(this.#context) as Wrapper;
+    }
     // V8 ignores a name that has spaces or quotes.
     const url = this.#builtin('node:url').pathToFileURL(filename).href.replaceAll("'", '%27');
-    return evaluate(
-      `(function (exports, require, module, __filename, __dirname) {${source}\n})\n//# sourceURL=${url}`,
-    ) as Wrapper;
+    return evaluate(`${wrapped()}\n//# sourceURL=${url}`) as Wrapper;
   }
+}
+
+/** A script belongs to no sandbox, and keeps the functions that it has compiled, so later test files need not compile them again. */
+function scriptsOfThread(): Map<string, Script> {
+  return runInThisContext("globalThis[Symbol.for('redis-test-cluster.scripts')] ??= new Map()");
+}
+
+/** What node:vm needs to run a script in this sandbox. Node.js calls a getter of the globals with that object as `this`. */
+function ownContext(): Context | null {
+  const key = 'redis-test-cluster.context';
+  const get = function (this: object): object[] {
+    // Node.js would replace the object itself by the globals.
+    return [this];
+  };
+  if (!Reflect.defineProperty(globalThis, key, { get, configurable: true })) return null;
+  const [found = {}] = (Reflect.get(globalThis, key) ?? []) as object[];
+  Reflect.deleteProperty(globalThis, key);
+  return isContext(found) ? found : null;
 }
 
 /** Jest gives a test file a copy of `process.env`, which a package outside the sandbox does not see. */
