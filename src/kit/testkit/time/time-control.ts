@@ -26,6 +26,8 @@ const ASK_MS = 100;
 const BLIND_STEPS = 1000;
 /** The last moment that a Date can be, in the year 275760. */
 const LAST_MS = 8.64e15;
+/** Awaiting `undefined` creates one more promise, and before Node.js 24 each one runs the async hooks that track pending calls. */
+const RESOLVED = Promise.resolve();
 
 /** Something else that moves the clock, and wakes a wait once the clients have reacted: see inVirtualTime(). */
 export interface ClockOwner {
@@ -244,9 +246,9 @@ export class TimeControl implements BackendTime {
   }
 
   /** Lets clients react if the instant sent them anything. @param traffic the pump's count before it. */
-  #afterInstant(traffic: number): Promise<void> | undefined {
+  #afterInstant(traffic: number): Promise<void> {
     if (this.#pump.traffic !== traffic) return this.settle();
-    if (++this.#sinceTurn < INSTANTS_PER_TURN) return undefined;
+    if (++this.#sinceTurn < INSTANTS_PER_TURN) return RESOLVED;
     this.#sinceTurn = 0;
     return nextLoopTurn();
   }
