@@ -20,7 +20,7 @@ export class RunningTest {
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];
   readonly #notes = new Set<() => string>();
-  #hasFailed = false;
+  #outcome: 'passing' | 'failed' | 'timed out' = 'passing';
 
   constructor(identity?: unknown) {
     this.identity = identity ?? this;
@@ -29,6 +29,11 @@ export class RunningTest {
   /** From now on, its calls of this handle end with it. Resolves when those of earlier tests have taken their last steps. */
   async use({ parts }: WithCalls): Promise<void> {
     if (this.willEnd) await this.#owner.use(parts.calls);
+  }
+
+  /** What the runner has reported so far. */
+  get outcome(): 'passing' | 'failed' | 'timed out' {
+    return this.#outcome;
   }
 
   onEnd(callback: () => void): void {
@@ -54,8 +59,8 @@ export class RunningTest {
 
   /** Call it as early as possible: after a timeout it ends the calls. @returns text for the error; only the first time. */
   fail(isTimeout: boolean): string {
-    if (this.#hasFailed) return '';
-    this.#hasFailed = true;
+    if (this.#outcome !== 'passing') return '';
+    this.#outcome = isTimeout ? 'timed out' : 'failed';
     const waiting = isTimeout ? this.#owner.describe() : '';
     const notes = [...this.#notes].map((note) => note());
     if (isTimeout) this.#owner.timeOut();
@@ -72,7 +77,7 @@ export class RunningTest {
   /** Call it after the test's hooks. It can be called more than once. */
   async end(): Promise<void> {
     this.release();
-    await this.#owner.end(this.#hasFailed);
+    await this.#owner.end(this.#outcome !== 'passing');
     for (const cleanUp of this.#cleanUps.splice(0)) await cleanUp();
   }
 }

@@ -7,12 +7,14 @@ import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { TimeoutNotes } from './timeout-notes.js';
 
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
   /**
    * With `'real'` (default) the runner's timeouts count real time, so a test may take any virtual time. With `'both'` they also
-   * fire when that much virtual time has passed, as they would with a real server.
+   * fire when that much virtual time has passed, as they would with a real server. While this option is not set, a test that
+   * passes after more virtual time than its timeout gets a warning.
    */
   readonly timeouts?: 'real' | 'both';
   /** Virtual time from a command to its reply. Default 1 ms. */
@@ -38,6 +40,7 @@ export const fileTimeOptions = () => ({
 export class FileTime {
   readonly #options: FileTimeOptions;
   #scope: FileScope | null = null;
+  #notes: TimeoutNotes | undefined;
 
   /** @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError INVALID_ARGUMENT */
   static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
@@ -64,6 +67,7 @@ export class FileTime {
       kits,
       Object.fromEntries(given.filter(([, value]) => value !== undefined)),
     );
+    this.#notes = new TimeoutNotes(this.#scope, timeouts === undefined);
   }
 
   /** Call it from a hook of the runner, before any `await`. */
@@ -74,10 +78,12 @@ export class FileTime {
   beginTest(test: RunningTest): void {
     const scope = this.#scope;
     scope?.beginTest(test.name);
+    this.#notes?.beginTest(test);
     test.noteOnFailure(() => scope?.noteOnFailure() ?? '');
   }
 
   endTests(): void {
+    this.#notes?.reportHooks();
     this.#scope?.endTests();
   }
 

@@ -3,6 +3,7 @@
 import { lifeCycle } from '../package/life-cycle-runners.js';
 import { body, cjs, esm, type Runner, runners, VITEST } from '../package/runners.js';
 import { leastIsolated, otherModes, runnerSpecific, SCENARIO_FILES } from '../package/scenario-runners.js';
+import { clockInJsdom } from '../setup/clock-runners.js';
 import { inVirtualTime, refusesVirtualTime, VIRTUAL_TIME_PACKAGES } from './virtual-time.js';
 
 /** Packages that are installed together, beside ours, and what is run with them. */
@@ -133,7 +134,7 @@ export const rows: readonly Row[] = [
   {
     name: 'Jest 30',
     packages: ['jest@30', 'jest-environment-jsdom@30'],
-    runners: [...usual('jest'), jsdom],
+    runners: [...usual('jest'), jsdom, clockInJsdom],
   },
   {
     name: 'Jest 29',

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Runner, runProject } from '../package/runners.js';
+import { clockOfEntryInOtherModes } from '../setup/clock-runners.js';
 import {
   APPLICATION_PACKAGES,
   bookings,
@@ -73,6 +74,8 @@ export function describeSetupEntry(packed: () => string): void {
 
     it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
 
-    it.each(setupEntryInOtherModes)('runs $name', (runner) => passes(runner, NEWEST));
+    it.each([...setupEntryInOtherModes, ...clockOfEntryInOtherModes])('runs $name', (runner) =>
+      passes(runner, NEWEST),
+    );
   });
 }

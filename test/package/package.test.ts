@@ -19,6 +19,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
+import { clockOfEntry } from '../setup/clock-runners.js';
 import { setupEntry } from '../setup/runners.js';
 import { needs, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
@@ -545,17 +546,20 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 });
 
-describe.each([...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle, ...setupEntry])(
-  'a project tested by $name',
-  withRegistry,
-  (runner) => {
-    it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
-      const { status, stdout, stderr } = runProject(runner, project, root);
-      expect(stdout + stderr).toMatch(runner.success);
-      expect(status).toBe(runner.status ?? 0);
-    });
-  },
-);
+describe.each([
+  ...runners,
+  ...leastIsolated,
+  ...runnerSpecific,
+  ...lifeCycle,
+  ...setupEntry,
+  ...clockOfEntry,
+])('a project tested by $name', withRegistry, (runner) => {
+  it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
+    const { status, stdout, stderr } = runProject(runner, project, root);
+    expect(stdout + stderr).toMatch(runner.success);
+    expect(status).toBe(runner.status ?? 0);
+  });
+});
 
 function npm(cwd: string, ...args: string[]): string {
   const result = spawnSync('npm', args, { cwd, encoding: 'utf8' });

@@ -1,9 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { Redis } from 'ioredis';
+import { connect } from 'node:net';
+import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { client, server, sleep, timed } from './helpers.js';
+import { SLOW } from '../support/slow.js';
+import { client, cluster, server, sleep, timed } from './helpers.js';
 
 describe('a client from an earlier call of inVirtualTime()', () => {
   it('works in the next call after it has reconnected in between', async () => {
@@ -41,6 +43,19 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     expect(await redis.inVirtualTime(() => timed(() => app.ping()))).toBe(600_000);
   });
 
+  it('works in the next call after a hook has made it connect to another master', async () => {
+    const nodes = await cluster({ replicas: 0 });
+    const app = await nodes.inVirtualTime(async () => {
+      const created = new Cluster(nodes.seeds).on('error', () => undefined);
+      await created.get('a');
+      return created;
+    });
+    onTestFinished(() => app.disconnect());
+    for (const master of app.nodes('master')) await master.flushall();
+    const write = () => Promise.all(['a', 'b', 'c'].map((key) => app.set(key, 1)));
+    expect(await nodes.inVirtualTime(write)).toEqual(['OK', 'OK', 'OK']);
+  });
+
   it('finds the Date that it has saved', async () => {
     const redis = await server();
     const saved = await redis.inVirtualTime(() => Date);
@@ -55,6 +70,50 @@ it('takes in a client from before the call that has lazyConnect', async () => {
   expect(await redis.inVirtualTime(() => timed(() => app.blpop('jobs', 600)))).toBeGreaterThanOrEqual(
     600_000,
   );
+});
+
+it('waits for a consumer from before the call that code inside has woken', async () => {
+  const redis = await server();
+  const consumer = client(redis);
+  const consumed = consumer.blpop('jobs', 0).then(async (popped) => {
+    await sleep(20);
+    await consumer.rpush('results', String(popped?.[1]));
+  });
+  await redis.whenBlocked('jobs');
+  const result = await redis.inVirtualTime(async () => {
+    const app = client(redis);
+    await app.rpush('jobs', 'mail');
+    const popped = await app.blpop('results', 30);
+    await sleep(3_600_000);
+    return popped;
+  });
+  await consumed;
+  expect(result).toEqual(['results', 'mail']);
+});
+
+it('shows the date of vi.setSystemTime() from before the call, and the virtual one after it', async () => {
+  const redis = await server({ startTime: 1_000_000_000_000, clock: 'manual' });
+  const RealDate = Date;
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(5000);
+  const dates = () => [Date.now(), Date.parse(new Date().toISOString())];
+  const seen = await redis.inVirtualTime(() => [...dates(), ...(vi.useRealTimers() && dates())]);
+  expect(seen).toEqual([5000, 5000, redis.now(), redis.now()]);
+  expect(Date).toBe(RealDate);
+});
+
+it('lets time pass for each attempt of a client that reconnects without a pause', SLOW, async () => {
+  const redis = await server();
+  await redis.primary.kill();
+  const attempts = await redis.inVirtualTime(async () => {
+    const endMs = Date.now() + 5000;
+    let count = 0;
+    for (; Date.now() < endMs; count++) await once(connect(redis.port, '127.0.0.1'), 'error');
+    return count;
+  });
+  // The first ones are free, and each of the others takes 10 ms.
+  expect(attempts).toBeGreaterThan(500);
+  expect(attempts).toBeLessThan(3000);
 });
 
 describe('random values without the option seed', () => {

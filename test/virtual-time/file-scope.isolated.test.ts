@@ -1,9 +1,12 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { promisify } from 'node:util';
+import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
@@ -106,6 +109,111 @@ describe('a whole file in virtual time', () => {
     expect(await Promise.race([child.then(() => 'child'), sleep(HOUR, 'timeout', { ref: false })])).toBe(
       'child',
     );
+  });
+
+  it('jumps after a synchronous call to an unref()ed worker', async () => {
+    const { port1, port2 } = new MessageChannel();
+    const code = `const { parentPort, workerData: port } = require('node:worker_threads');
+      parentPort.on('message', (flag) => { port.postMessage('code'); Atomics.store(flag, 0, 1); Atomics.notify(flag, 0); });`;
+    const worker = new Worker(code, { eval: true, workerData: port2, transferList: [port2] });
+    onTestFinished(async () => void (await worker.terminate()));
+    worker.unref();
+    const flag = new Int32Array(new SharedArrayBuffer(4));
+    worker.postMessage(flag);
+    Atomics.wait(flag, 0, 0);
+    expect(receiveMessageOnPort(port1)).toEqual({ message: 'code' });
+    expect(await timed(() => sleep(HOUR))).toBeGreaterThanOrEqual(HOUR);
+  });
+
+  it('jumps beside an unref()ed child, but not while that is connected to the nodes', async () => {
+    const code = `process.stdin.once('data', () => require('node:net').connect(${first.port}, '127.0.0.1').write('RPUSH started child\\r\\n'))`;
+    const child = spawn(process.execPath, ['-e', code], { stdio: ['pipe', 'ignore', 'ignore'] });
+    const kill = () => once(child, child.kill() ? 'close' : 'error');
+    child.stdin.write('connect');
+    child.stdin.unref();
+    await redis.blpop('started', 0);
+    child.unref();
+    const pending = first.parts.calls.describe();
+    await kill();
+    expect(pending).toContain(
+      'real work:\n  a child process or a worker thread that is connected to the nodes\n',
+    );
+
+    const idle = spawn(process.execPath, ['-e', 'process.stdin.resume()'], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    onTestFinished(() => void idle.kill());
+    idle.stdin.write('a line for its log');
+    for (const one of [idle, idle.stdin]) one.unref();
+    expect(await timed(() => sleep(HOUR))).toBeGreaterThanOrEqual(HOUR);
+  });
+
+  it('jumps beside idle UDP sockets, and waits for the reply to a datagram', async () => {
+    const [metrics, collector] = [createSocket('udp4'), createSocket('udp4')];
+    onTestFinished(() => void [metrics.close(), collector.close()]);
+    await once(collector.bind(0, '127.0.0.1'), 'listening');
+    const send = (text: string) => metrics.send(text, collector.address().port, '127.0.0.1');
+    const received: string[] = [];
+    collector.on('message', (text, { port }) => {
+      received.push(String(text));
+      if (received.length > 1) collector.send('pong', port, '127.0.0.1');
+    });
+    send('visits:1|c');
+    await sleep(HOUR);
+    expect(received).toEqual(['visits:1|c']);
+
+    const reply = once(metrics, 'message');
+    send('ping');
+    expect(first.parts.calls.describe()).toContain('a reply on a UDP socket');
+    await reply;
+    expect(first.parts.calls.describe()).toContain('real work: none');
+  });
+
+  it('takes a whole round trip to connect, and delivers a reply of the same moment first', async () => {
+    const order: string[] = [];
+    const connectAndPing = async () => {
+      const socket = connect(first.port, '127.0.0.1');
+      const connected = once(socket, 'connect').then(() => order.push('connect'));
+      await Promise.all([connected, redis.ping().then(() => order.push('reply'))]);
+      socket.destroy();
+    };
+    const alone = () =>
+      new Promise<void>((end) => {
+        const socket = connect(first.port, '127.0.0.1', () => end(void socket.destroy()));
+      });
+    expect(await first.inVirtualTime(() => timed(alone), { roundTrip: 40 })).toBe(40);
+    await sleep(100);
+    await connectAndPing();
+    expect(order).toEqual(['reply', 'connect']);
+  });
+
+  it('keeps Date a plain property, which stubbing libraries can replace', () => {
+    vi.setSystemTime(0);
+    vi.useRealTimers();
+    expect(Object.getOwnPropertyDescriptor(globalThis, 'Date')).toMatchObject({
+      value: columns.paidAt,
+      writable: true,
+    });
+  });
+
+  it('names roundTrip only if a key has expired during a round trip', async () => {
+    await redis.set('lock', 'held', 'PX', 50);
+    await sleep(60);
+    await redis.get('lock');
+    expect(file.noteOnFailure()).not.toContain('roundTrip');
+    await redis.set('lock', 'held', 'PX', 50);
+    for (let count = 0; count < 60; count++) await redis.ping();
+    expect(file.noteOnFailure()).toMatch(/^Keys expired .* took 63 ms .* the option roundTrip/);
+  });
+
+  it('still fires and lists a timer whose callback has been set very often', async () => {
+    let fired = 0;
+    const guard = () => setTimeout(() => fired++, 5000);
+    for (let count = 0; count < 150; count++) clearTimeout(guard());
+    guard();
+    expect(first.parts.calls.describe()).toMatch(/timeout of 5000 ms\), set at guard .*file-scope\.isolated/);
+    await sleep(5000);
+    expect(fired).toBe(1);
   });
 
   it('runs at real speed while another clock is in use', async () => {

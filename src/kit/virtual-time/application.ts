@@ -18,8 +18,10 @@ import {
   current,
   enterCallback,
   inside,
+  present,
   trackAsyncResources,
 } from './context.js';
+import { patchDatagrams } from './datagrams.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
 import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
@@ -29,6 +31,7 @@ import { patchSockets } from './sockets.js';
 import { patchThreads, patchVitest } from './threads.js';
 import { Timers } from './timers.js';
 import { Transit } from './transit.js';
+import { WokenClients } from './woken-clients.js';
 
 /** The scope that an application is in. */
 export interface ScopePort {
@@ -50,7 +53,6 @@ export interface ScopePort {
 const patches = new Patches();
 /** While one is active or lingers: the async context, and what connects a client. */
 const lastingPatches = new Patches();
-const present = new Set<Application>();
 
 export class Application implements ApplicationParts {
   readonly policy: Policy;
@@ -61,6 +63,7 @@ export class Application implements ApplicationParts {
   readonly clock = new ApplicationClock();
   readonly timers = new Timers(this.clock, (run) => this.#inside(run));
   readonly work = new RealWork(() => enterCallback(this));
+  readonly wokenClients = new WokenClients(this.work);
   readonly sockets: RealSockets = new RealSockets(this);
   readonly connections = new Connections(
     (run) => this.#inside(run),
@@ -219,5 +222,6 @@ function install(): void {
   patchHiddenWork(patches, () => current()?.work);
   patchServers(patches);
   patchThreads(patches);
+  patchDatagrams(patches);
   patchVitest(patches);
 }

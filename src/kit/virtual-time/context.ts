@@ -13,6 +13,7 @@ import type { RealWork } from './real-work.js';
 import { SavedContext } from './saved-context.js';
 import type { SeededRandomness } from './seeded-randomness.js';
 import type { Timers } from './timers.js';
+import type { WokenClients } from './woken-clients.js';
 
 /** What the hooks and the replaced functions need from an Application. */
 export interface ApplicationParts {
@@ -26,6 +27,7 @@ export interface ApplicationParts {
   readonly work: RealWork;
   readonly sockets: RealSockets;
   readonly connections: Connections;
+  readonly wokenClients: WokenClients;
   readonly rules: readonly Rule[];
   destinationAt(port: number | undefined): Destination | null;
   onRealWrite(socket: Socket): void;
@@ -40,6 +42,8 @@ const storage = new AsyncLocalStorage<ApplicationParts | null>();
 export const ambients: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */
 export const active = new Set<ApplicationParts>();
+/** Those, and the ones that linger between two scopes. */
+export const present = new Set<ApplicationParts>();
 /** The ports of channels that were created inside. A listener ref()s its port, which says nothing about another thread. */
 export const ownPorts = new WeakSet<object>();
 /** The application that called AsyncResource.runInAsyncScope(), for the duration of that call. */
@@ -55,6 +59,11 @@ export function current(): ApplicationParts | undefined {
 export function lingering(): ApplicationParts | undefined {
   const application = storage.getStore();
   return application?.isLingering === true ? application : undefined;
+}
+
+/** Whether the running code was started neither by an application nor by this package, as a hook of the runner is. */
+export function hasNoContext(): boolean {
+  return storage.getStore() === undefined && ambients.length === 0;
 }
 
 /** Puts the rest of the running callback inside. */
@@ -88,7 +97,9 @@ function onInit(id: number, type: string, _trigger: number, resource: object): v
   if (type === 'PROMISE' || type === 'TickObject') return;
   const application = type === 'Timeout' ? (caller ?? current()) : current();
   if (application === undefined) {
-    if (type === 'Timeout') lingering()?.timers.adoptLater(resource, onInit);
+    if (type !== 'Timeout') return;
+    lingering()?.timers.adoptLater(resource, onInit);
+    if (hasNoContext()) for (const { wokenClients } of active) wokenClients.onOutsideTimer(resource, onInit);
     return;
   }
   if (type === 'Timeout' || type === 'Immediate') application.activity++;

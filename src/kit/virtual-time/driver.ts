@@ -8,7 +8,7 @@ import type { Application } from './application.js';
 import { inside } from './context.js';
 import type { DriverOptions } from './driver-options.js';
 import type { NodeClocks } from './node-clocks.js';
-import type { Work } from './real-work.js';
+import { OPEN_PIPE, type Work } from './real-work.js';
 
 /**
  * Turns of the event loop without a new callback before the clock moves. The second one runs the callbacks of closed handles: with
@@ -30,6 +30,13 @@ const FREE_ROUNDS = 2000;
  * real time. With double, a loop that polls for a second costs twice the CPU.
  */
 const ROUNDS_PER_MS = 20;
+/**
+ * After the free rounds, an attempt to connect takes this long, since it costs a client about a millisecond of CPU. With half, an
+ * outage beside a client that reconnects without a pause costs twice the CPU. With double, that client is back twice as late.
+ */
+const RECONNECT_MS = 10;
+/** Rounds with such an attempt before that applies, so that a busy test which opens a few connections keeps its times. */
+const FREE_ATTEMPTS = 200;
 /**
  * The test's waits end after this many rounds beside such code. With half, advance() returns in the middle of a reaction of 50
  * round trips, such as a cluster client reconnecting. With double, each step of waitFor() beside a busy client costs twice the CPU.
@@ -58,8 +65,21 @@ export interface DriverHost {
   /** Called when all is quiet, before the clock moves. @returns true if it has ended an action. */
   check(): boolean;
   onAdvanced(durationMs: number): void;
+  /** The clock is about to move because bytes are on their way between clients and nodes. */
+  beforeTransit(durationMs: number): void;
   onStuck(): void;
   onRealSpeed(reason: string, realMs: number): void;
+}
+
+/** What to blame for real speed. A child's pipes are named only if the child itself is unref()ed. */
+function causeOf(
+  holding: readonly Work[],
+  work: readonly Work[],
+  peers: readonly string[],
+): string | undefined {
+  const unintended = work.filter(({ isIntended }) => isIntended !== true);
+  const program = unintended.find(({ what }) => what !== OPEN_PIPE);
+  return holding[0]?.what ?? program?.what ?? peers[0] ?? unintended[0]?.what;
 }
 
 export class Driver {
@@ -68,9 +88,14 @@ export class Driver {
   readonly #host: DriverHost;
   /** Since the application was last quiet. */
   #rounds = 0;
+  /** The rounds among them in which a connection was attempted. */
+  #connectingRounds = 0;
+  #seenAttempts = 0;
   /** In real time. */
   #heldSinceMs: number | null = null;
   #stuckSinceMs: number | null = null;
+  /** In real time: since when the clock has run at real speed although the test has not asked for that. */
+  #slowSinceMs: number | null = null;
   #flow: { readonly realMs: number; readonly steadyMs: number } | null = null;
   #probeMs = FIRST_PROBE_MS;
   /** The latest line for NODE_DEBUG, which is not repeated in every round. */
@@ -144,7 +169,7 @@ export class Driver {
     const isHeld = !wantsRealSpeed && this.#holds(holding);
     if (wantsRealSpeed) this.#heldSinceMs = null;
     if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
-    else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : (holding[0]?.what ?? peers[0]));
+    else this.#flowAtRealSpeed(wantsRealSpeed ? undefined : causeOf(holding, work, peers));
     if (debug.enabled) this.#explain(isHeld, work[0] && (holding[0] ?? work[0]).what, peers[0]);
     if (isHeld && holding.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
 
@@ -158,6 +183,7 @@ export class Driver {
     }
     if (quiet < QUIET_TURNS) return 'again';
     this.#rounds = 0;
+    this.#connectingRounds = 0;
     if (this.#nodes.endDueWaits() || this.#host.check()) return 'acted';
     return isHeld ? 'sleep' : this.#jump();
   }
@@ -178,7 +204,9 @@ export class Driver {
     const takesTime = roundTripMs > 0 && this.#flow === null && clock.isRunning && this.#msToLimit() > 0;
     connections.transit.roundTripMs = takesTime ? roundTripMs : 0;
     const durationMs = takesTime ? Math.min(connections.msToNextArrival, this.#allowedMs()) : 0;
-    if (durationMs > 0) this.#advance(durationMs);
+    if (durationMs <= 0) return;
+    this.#host.beforeTransit(durationMs);
+    this.#advance(durationMs);
   }
 
   /** @returns whether bytes were delivered or are still on their way. */
@@ -205,10 +233,12 @@ export class Driver {
     if (this.#host.options.isWholeFile && !clock.followsRealTime) this.#flow = null;
     this.#flow ??= { realMs: realNowMs(), steadyMs: this.#nodes.steadyMs };
     if (this.#host.options.isWholeFile) clock.followRealTime();
-    if (reason !== undefined) this.#host.onRealSpeed(reason, realNowMs() - this.#flow.realMs);
+    this.#slowSinceMs = reason === undefined ? null : (this.#slowSinceMs ?? realNowMs());
+    if (reason !== undefined) this.#host.onRealSpeed(reason, realNowMs() - (this.#slowSinceMs ?? 0));
   }
 
   #endFlow(): void {
+    this.#slowSinceMs = null;
     this.#flow = null;
     this.#application.clock.leaveRealTime();
   }
@@ -217,10 +247,14 @@ export class Driver {
     this.#probeMs = FIRST_PROBE_MS;
     const rounds = ++this.#rounds;
     const isPolling = rounds > FREE_ROUNDS;
-    if (rounds % (isPolling ? ROUNDS_PER_MS : RESTLESS_ROUNDS) !== 0) return;
+    const { attempts } = this.#application.connections;
+    const isReconnecting =
+      attempts > this.#seenAttempts && isPolling && ++this.#connectingRounds > FREE_ATTEMPTS;
+    this.#seenAttempts = attempts;
+    if (!isReconnecting && rounds % (isPolling ? ROUNDS_PER_MS : RESTLESS_ROUNDS) !== 0) return;
     if (this.#nodes.endDueWaits() || this.#host.check() || isHeld) return;
     if (this.#flow !== null) this.#advance(this.#allowedMs());
-    else if (isPolling) this.#advance(Math.min(1, this.#allowedMs()));
+    else if (isPolling) this.#advance(Math.min(isReconnecting ? RECONNECT_MS : 1, this.#allowedMs()));
   }
 
   #jump(): 'acted' | 'sleep' {

@@ -5,10 +5,12 @@ import { RedisTestClusterError } from '../../base/error.js';
 import type { RunnerTimer } from '../../runners/adapter.js';
 import { assertCalledByRunner } from '../../runners/runners.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
-import { nextTurn, realMonotonicMs } from '../../server/io/natives.js';
+import { realMonotonicMs } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
+import { KnownCallbacks } from './known-callbacks.js';
+import { type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
 
@@ -29,15 +31,12 @@ export interface LentClock extends ScopeOptions {
   end(): Promise<void>;
 }
 
-interface Deadline {
-  readonly timeout: RunningTimeout;
-  /** Of #passedMs. */
-  readonly dueAtMs: number;
-}
-
 export class FileScope implements FileClockPolicy {
   readonly application = new Application('file');
+  /** Called before the runner's timeout of a test or a hook fires, with a list of what the code was waiting for. */
+  onTimeout: ((waiting: string) => void) | undefined;
   readonly #kit: Kit;
+  readonly #kits: readonly Kit[];
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
   #scope: Scope | undefined;
@@ -46,8 +45,10 @@ export class FileScope implements FileClockPolicy {
   /** The time that has passed without the test asking for it with advance(), waitFor() or inVirtualTime(). */
   #passedMs = 0;
   #testStartMs = 0;
-  /** The runner's timeouts, with `timeouts: 'both'`. */
-  #deadlines: Deadline[] = [];
+  /** They are compared with #passedMs. */
+  readonly #timeouts = new RunnerTimeouts();
+  /** The round trips of the present test: their time, and whether a key has expired during one. */
+  #transit = { tookMs: 0, hasExpiredKey: false };
   /** How long the present test had waited when its time was up. The hooks list what it was waiting for. */
   #hang: string | null = null;
   /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
@@ -79,6 +80,7 @@ export class FileScope implements FileClockPolicy {
     const { timeout, timeouts, roundTrip = ROUND_TRIP_MS } = options;
     this.#scopeOptions = { ...options, roundTrip, application: this.application, others, background: this };
     this.#kit = kit;
+    this.#kits = [kit, ...others];
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
     this.application.timers.onRunnerTimer = (resource, kind) => this.#onRunnerTimer(resource, kind);
@@ -104,6 +106,7 @@ export class FileScope implements FileClockPolicy {
       seedOfText(`${this.#kit.foundation.seed} ${attempt} ${name}`),
     );
     this.#hang = null;
+    this.#transit = { tookMs: 0, hasExpiredKey: false };
     this.#restartBudget();
   }
 
@@ -117,9 +120,14 @@ export class FileScope implements FileClockPolicy {
     const { seed, isSeedGiven } = this.#kit.foundation;
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
     const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
-    return [this.#hang, this.application.sockets.noteOnFailure(), repeat]
+    return [this.#hang, this.#noteOnRoundTrips(), this.application.sockets.noteOnFailure(), repeat]
       .filter((line) => line !== null)
       .join('\n');
+  }
+
+  /** The tests and hooks that have ended since the last call, and that their timeouts would have ended in real time. */
+  takeOverruns(): Overrun[] {
+    return this.#timeouts.takeOverruns();
   }
 
   /**
@@ -131,9 +139,10 @@ export class FileScope implements FileClockPolicy {
     if (scope?.isOutermostCall !== true) return null;
     const { application } = this;
     const { random } = application;
-    const { others = [], maxHold, outsidePeers } = this.#scopeOptions;
-    const kits = [this.#kit, ...others];
+    const { maxHold, outsidePeers } = this.#scopeOptions;
+    const kits = this.#kits;
     const kept = application.keep();
+    application.timers.known = null;
     this.#scope = undefined;
     scope.close();
     return {
@@ -178,26 +187,27 @@ export class FileScope implements FileClockPolicy {
 
   get msToLimit(): number {
     const budgetMs = this.wantsRealSpeed ? Number.POSITIVE_INFINITY : this.#budgetLeftMs;
-    const dueAtMs = this.#nextDeadline()?.dueAtMs ?? Number.POSITIVE_INFINITY;
+    const dueAtMs = this.#firesTimeouts ? this.#timeouts.nextDueAtMs : Number.POSITIVE_INFINITY;
     return Math.max(0, Math.min(budgetMs, dueAtMs - this.#passedMs));
   }
 
   onAdvanced(durationMs: number): void {
     this.#passedMs += durationMs;
+    this.#timeouts.onAdvanced(this.#passedMs);
+  }
+
+  beforeTransit(durationMs: number): void {
+    this.#transit.tookMs += durationMs;
+    this.#transit.hasExpiredKey ||= this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs));
   }
 
   check(): boolean {
     if (this.#areTestsRunning && this.#budgetLeftMs <= 0) this.#onHang();
-    const deadline = this.#nextDeadline();
-    if (deadline === undefined || deadline.dueAtMs > this.#passedMs) return false;
-    this.#fire(deadline);
-    return true;
+    return this.#firesTimeouts && this.#timeouts.nextDueAtMs <= this.#passedMs && this.#timeouts.fireNext();
   }
 
   onStuck(): void {
-    const deadline = this.#nextDeadline();
-    if (deadline === undefined) this.#onHang();
-    else this.#fire(deadline);
+    if (!(this.#firesTimeouts && this.#timeouts.fireNext())) this.#onHang();
   }
 
   get #budgetLeftMs(): number {
@@ -209,6 +219,7 @@ export class FileScope implements FileClockPolicy {
     this.#testStartMs = this.#passedMs;
     this.#hangsSinceMs = null;
     this.application.timers.longestMs = 0;
+    if (this.#scope !== undefined) this.application.timers.known = new KnownCallbacks();
   }
 
   #onRunnerTimer(resource: object, kind: RunnerTimer): void {
@@ -221,23 +232,17 @@ export class FileScope implements FileClockPolicy {
     }
     timeout.beforeFiring(() => {
       this.#hang ??= this.#explain();
+      this.onTimeout?.(this.#scope?.describePending() ?? '');
       // The hooks that clean up need the clock.
       this.#restartBudget();
     });
-    if (this.#firesTimeouts) this.#deadlines.push({ timeout, dueAtMs: this.#passedMs + timeout.delayMs });
+    this.#timeouts.add(timeout, this.#passedMs);
   }
 
-  #nextDeadline(): Deadline | undefined {
-    if (this.#deadlines.some(({ timeout }) => !timeout.isPending))
-      this.#deadlines = this.#deadlines.filter(({ timeout }) => timeout.isPending);
-    let next: Deadline | undefined;
-    for (const one of this.#deadlines) if (next === undefined || one.dueAtMs < next.dueAtMs) next = one;
-    return next;
-  }
-
-  #fire(deadline: Deadline): void {
-    this.#deadlines = this.#deadlines.filter((one) => one !== deadline);
-    nextTurn(() => deadline.timeout.fire());
+  #noteOnRoundTrips(): string | null {
+    const { tookMs, hasExpiredKey } = this.#transit;
+    if (!hasExpiredKey) return null;
+    return `Keys expired while commands were on their way, which took ${tookMs} ms of virtual time in this test. A local server answers sooner. If the test depends on that, lower the option roundTrip, for example to 0.1 (milliseconds).`;
   }
 
   #onHang(): void {
@@ -258,4 +263,14 @@ export class FileScope implements FileClockPolicy {
         : '';
     return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}`;
   }
+}
+
+/** Whether the next key or hash field of a node expires within that time. It is gone one millisecond after its deadline. */
+function hasKeyThatExpires({ members }: Kit, withinMs: number): boolean {
+  return members.some(({ instance: { builtIn } }) => {
+    const dueAtMs = builtIn?.isRunning === true ? builtIn.node.keyspace.nextExpiryAtMs : null;
+    if (builtIn === null || dueAtMs === null) return false;
+    const leftMs = dueAtMs - builtIn.clock.nowMs();
+    return leftMs >= 0 && leftMs <= withinMs;
+  });
 }

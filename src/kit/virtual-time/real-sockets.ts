@@ -6,6 +6,7 @@ import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
 import { Databases, type DatabaseUser } from './databases/databases.js';
 import type { Work } from './real-work.js';
+import { RemoteClients } from './remote-clients.js';
 
 interface Tracked {
   /** Its server listens inside. */
@@ -28,6 +29,7 @@ export interface SocketWork {
 }
 
 const IN_FLIGHT: Work = { what: 'bytes on a socket', isSelfContained: true };
+const REMOTE_CLIENT = 'a child process or a worker thread that is connected to the nodes';
 const CONNECTING: Work = { what: 'a connection attempt', isSelfContained: false };
 
 /** @param active the applications that are on a virtual clock, at any later time. */
@@ -47,6 +49,7 @@ export class RealSockets {
   rule: OutsidePeers = 'real-time';
   readonly #sockets = new Map<Socket, Tracked>();
   readonly #databases: Databases;
+  readonly remoteClients = new RemoteClients();
   #testNumber: number | null = null;
 
   constructor(application: DatabaseUser) {
@@ -102,6 +105,7 @@ export class RealSockets {
     const result: SocketWork = { work: [], peers: [] };
     const { clockInUse } = this.#databases;
     if (this.rule === 'databases' && clockInUse !== null) result.peers.push(clockInUse);
+    if (this.remoteClients.areConnected) result.peers.push(REMOTE_CLIENT);
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {
       const [one] = ends as [End];
@@ -178,7 +182,7 @@ function nameOf({ remoteAddress, remotePort }: Socket): string {
   return remotePort === undefined ? 'a pipe' : `${remoteAddress}:${remotePort}`;
 }
 
-/** An unref()ed socket is idle in a pool, as those of fetch() are. */
+/** An unref()ed socket is idle in a pool, as those of fetch() are. No reply can come on the stdin of a child, which is not readable. */
 function addOutsidePeer(
   { work, peers }: SocketWork,
   { socket, tracked, state }: End,
@@ -186,6 +190,6 @@ function addOutsidePeer(
 ): void {
   const name = nameOf(socket);
   if (state.hasRef && rule !== 'replies-only') peers.push(`an open connection to ${name}`);
-  else if (!tracked.isAccepted && tracked.readAtLastWrite === state.bytesRead)
+  else if (!tracked.isAccepted && tracked.readAtLastWrite === state.bytesRead && socket.readable)
     work.push({ what: `a reply from ${name}`, isSelfContained: false });
 }

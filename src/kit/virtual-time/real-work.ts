@@ -19,6 +19,8 @@ export interface Work {
   readonly isSelfContained: boolean;
   /** It is a process or a thread, with timers of its own. */
   readonly hasOwnClock?: boolean;
+  /** The test has asked for it, so its real speed deserves no warning. */
+  readonly isIntended?: boolean;
 }
 
 interface Tracked extends Work {
@@ -43,12 +45,12 @@ interface HandleKind extends Work {
   isOpen(handle: object): boolean;
 }
 
+export const OPEN_PIPE = 'an open pipe';
 const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
 const HANDLES: Readonly<Record<string, HandleKind>> = {
   // threads.ts sees a later ref().
   PROCESSWRAP: { what: 'a child process', ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
-  PIPEWRAP: { what: 'an open pipe', ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
-  UDPWRAP: { what: 'a UDP socket', ...REFERENCED, isOpen: always },
+  PIPEWRAP: { what: OPEN_PIPE, ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
   ZLIB: { what: 'compression', isSelfContained: true, isBusy: isCompressing, isOpen: isZlibOpen },
 };
 /** The types of Node.js itself. Any other comes from a native addon. */
@@ -111,7 +113,7 @@ export class RealWork {
 
   /** Like hold(), but the clock of a whole file runs at real speed meanwhile. */
   waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
-    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true });
+    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true, isIntended: true });
   }
 
   #during<Result>(promise: Result, work: Work): Promise<Awaited<Result>> {

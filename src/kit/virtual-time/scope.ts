@@ -29,6 +29,7 @@ export interface FileClockPolicy {
   readonly whyRealSpeed: string;
   readonly msToLimit: number;
   onAdvanced(durationMs: number): void;
+  beforeTransit(durationMs: number): void;
   /** Called when all is quiet. @returns true if it has ended a test. */
   check(): boolean;
   onStuck(): void;
@@ -53,7 +54,8 @@ interface Action {
 
 const applications = new WeakMap<Kit, Application>();
 const scopes = new WeakMap<Kit, Scope>();
-let hasWarned = false;
+/** The causes of real speed that have been reported, without their ports. */
+const warnedOf = new Set<string>();
 
 export async function inVirtualTime<Result>(
   kit: Kit,
@@ -295,6 +297,10 @@ export class Scope implements DriverHost {
     this.#ruler?.onAdvanced(durationMs);
   }
 
+  beforeTransit(durationMs: number): void {
+    this.#ruler?.beforeTransit(durationMs);
+  }
+
   onStuck(): void {
     if (this.#ruler !== undefined) {
       this.#ruler.onStuck();
@@ -308,8 +314,10 @@ export class Scope implements DriverHost {
   }
 
   onRealSpeed(reason: string, realMs: number): void {
-    if (hasWarned || realMs < WARN_AFTER_MS) return;
-    hasWarned = true;
+    if (realMs < WARN_AFTER_MS) return;
+    const cause = reason.replace(/\d+/g, '');
+    if (warnedOf.has(cause)) return;
+    warnedOf.add(cause);
     const forDatabases =
       this.options.outsidePeers === 'databases'
         ? ''

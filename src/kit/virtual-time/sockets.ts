@@ -3,13 +3,23 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction, type Socket } from 'node:net';
 import { builtin } from '../../runtime/catalogue.js';
+import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import type { Patches } from '../../runtime/patches.js';
 import { reaches } from '../routing/hosts.js';
 import type { Carrier, ConnectOptions, Participant } from '../routing/participant.js';
 import { joinRouter } from '../routing/router.js';
 import type { Destination } from './connections.js';
-import { type ApplicationParts, active, current, inside, lingering } from './context.js';
+import {
+  type ApplicationParts,
+  active,
+  ambients,
+  current,
+  hasNoContext,
+  inside,
+  lingering,
+  present,
+} from './context.js';
 import { emitInside } from './own-servers.js';
 
 interface Target {
@@ -27,7 +37,10 @@ export function patchSockets(patches: Patches): void {
   patches.onUndo(joinRouter(inVirtualTime));
 
   patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
-    current()?.onRealWrite(self as Socket);
+    const application = current();
+    application?.onRealWrite(self as Socket);
+    if (application?.policy.refusesEarlierClients === true && application.belongsToNodes(self as Socket))
+      application.wokenClients.onMessage(bytesOfWrite(args));
     return real.apply(self, args);
   });
 
@@ -55,6 +68,7 @@ function carrierFor(options: ConnectOptions): Carrier | null {
 
 function onAccepted(message: unknown): void {
   const { socket } = message as { readonly socket: Socket };
+  for (const file of ambients) if (file.belongsToNodes(socket)) file.sockets.remoteClients.onAccepted(socket);
   const application = current();
   if (application === undefined || application.belongsToNodes(socket)) return;
   application.sockets.add(socket, true);
@@ -68,7 +82,7 @@ function targetOf({ host, port, path }: ConnectOptions): Target | null {
   const own = current();
   const adopters =
     own?.policy.ownsThread === false ? [] : [...active].filter(({ policy }) => policy.adoptsConnections);
-  for (const application of [own, lingering(), ...adopters]) {
+  for (const application of [own, lingering(), ...adopters, ...keepersOf(Number(port))]) {
     if (application === undefined) continue;
     const destination = application.destinationAt(Number(port));
     const name = String(host || 'localhost');
@@ -76,6 +90,17 @@ function targetOf({ host, port, path }: ConnectOptions): Target | null {
       return { application, destination };
   }
   return null;
+}
+
+/**
+ * A cluster client that is kept between two calls connects to a further node when a hook needs that one. A socket does not tell
+ * its client, so such a connection is taken for one of the application that is connected to other nodes, and not to this one.
+ */
+function keepersOf(port: number): ApplicationParts[] {
+  if (!hasNoContext()) return [];
+  return [...present].filter(
+    ({ isLingering, connections }) => isLingering && connections.count > 0 && !connections.leadsTo(port),
+  );
 }
 
 function connectByName(

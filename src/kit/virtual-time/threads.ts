@@ -1,5 +1,6 @@
 /** Notes when code inside virtual time waits for another thread or process, also one that was started outside. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { EventEmitter } from 'node:events';
 import { vitestWorker } from '../../runners/vitest-worker.js';
 import type { Target } from '../../runtime/catalogue.js';
 import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
@@ -21,7 +22,11 @@ export function patchThreads(patches: Patches): void {
     holdWhileReferenced(`child_process.ChildProcess.prototype.${method}`, 'a child process');
   countReplies(patches);
   subscribe('worker_threads', onWorkerStarted);
-  patches.onUndo(() => unsubscribe('worker_threads', onWorkerStarted));
+  subscribe('child_process', onChildStarted);
+  patches.onUndo(() => {
+    unsubscribe('worker_threads', onWorkerStarted);
+    unsubscribe('child_process', onChildStarted);
+  });
 
   // Within one thread a message arrives in the next turn of the event loop, like the callback of setImmediate().
   patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
@@ -36,18 +41,31 @@ function holdUntilUnref(target: object, what: string): void {
 }
 
 function onWorkerStarted(message: unknown): void {
-  holdUntilUnref((message as { readonly worker: object }).worker, WORKER);
+  const { worker } = message as { readonly worker: EventEmitter };
+  holdUntilUnref(worker, WORKER);
+  current()?.sockets.remoteClients.onStarted(worker);
+}
+
+function onChildStarted(message: unknown): void {
+  current()?.sockets.remoteClients.onStarted((message as { readonly process: EventEmitter }).process);
 }
 
 /** Each message to a worker is taken for a request, until the worker has answered, has ended or is unref()ed. */
 function countReplies(patches: Patches): void {
   const awaited = new Map<unknown, { count: number }>();
+  /** The worker that the running code has just asked. */
+  let latest: unknown;
+  const forgetLatest = (): void => {
+    latest = undefined;
+  };
   patches.intercept('worker_threads.Worker.prototype.postMessage', (real, self, args) => {
     const result = real.apply(self, args);
     const [application, worker] = [current(), self as { readonly threadId: number }];
     if (application === undefined || isLoaderThread(worker)) return result;
     const replies = awaited.get(worker) ?? { count: 0 };
     replies.count++;
+    if (latest === undefined) void Promise.resolve().then(forgetLatest);
+    latest = worker;
     awaited.set(worker, replies);
     application.work.holdWhile(
       replies,
@@ -64,6 +82,14 @@ function countReplies(patches: Patches): void {
   patches.intercept('worker_threads.Worker.prototype.emit', (real, self, args) => {
     if (args[0] === 'message') reduce(self, 1);
     return real.apply(self, args);
+  });
+  // A synchronous call, such as esbuild's transformSync(), blocks until the worker has answered on a port of its own.
+  patches.intercept('Atomics.wait', (real, self, args) => {
+    const outcome = real.apply(self, args);
+    if (outcome === 'timed-out') return outcome;
+    reduce(latest, 1);
+    forgetLatest();
+    return outcome;
   });
   patches.intercept('worker_threads.Worker.prototype.unref', (real, self, args) => {
     reduce(self, Number.POSITIVE_INFINITY);

@@ -10,6 +10,7 @@ import { DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.
 import { nextTurn } from '../../server/io/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
+import type { KnownCallbacks } from './known-callbacks.js';
 import { SavedContext } from './saved-context.js';
 
 /** Frames to keep: enough to get from a client's internals to its caller. */
@@ -49,6 +50,8 @@ export class Timers {
   delayer:
     | ((timer: { resource: object; delayMs: number; site: string }, fire: () => void) => boolean)
     | null = null;
+  /** Null: every timer keeps its whole stack, which an exploration needs for its story. */
+  known: KnownCallbacks | null = null;
   readonly #clock: ApplicationClock;
   readonly #inside: (run: () => void) => void;
   readonly #entries = new Map<object, Entry>();
@@ -87,8 +90,12 @@ export class Timers {
   #originOf(resource: object, hook: Hook): Origin | null {
     // An action that goes on after its test has ended must not slow down the clock of the next one.
     if (!DetachedTimeout.canDetach(resource) || isCancelled()) return null;
+    const source = this.known === null ? '' : DetachedTimeout.sourceOf(resource);
+    const known = this.known?.sitesOf(source);
+    if (known !== undefined) return { context: new SavedContext(), sites: known };
     const sites = captureCallSites(hook, STACK_FRAMES);
     const kind = runnerTimerOf(sites);
+    this.known?.add(source, sites, kind !== null);
     if (kind === null) return { context: new SavedContext(), sites };
     this.onRunnerTimer?.(resource, kind);
     return null;

@@ -61,7 +61,7 @@ export function collectGarbage(): void {
   gc();
 }
 
-/** For the async resource of a child process, a pipe, a worker thread or a UDP socket: it is open, not unref()ed, and not stdio. */
+/** For the async resource of a child process, a pipe or a worker thread: it is open, not unref()ed, and not stdio. */
 export function keepsProcessAlive(handle: object): boolean {
   const fields = handle as { readonly fd?: number; hasRef?(): boolean };
   return fields.hasRef?.() === true && (fields.fd ?? 3) > 2;

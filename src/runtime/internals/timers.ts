@@ -42,6 +42,11 @@ export class DetachedTimeout {
     return !(delayMs === 499 && callback.name === 'onTick');
   }
 
+  /** The text of its callback. */
+  static sourceOf(resource: object): string {
+    return Function.prototype.toString.call((resource as TimeoutFields)._onTimeout);
+  }
+
   get isCleared(): boolean {
     return this.#timeout._destroyed;
   }
@@ -95,6 +100,10 @@ export class RunningTimeout {
   /** It has not fired or been cleared, and no application has taken it over. */
   get isPending(): boolean {
     return !this.#timeout._destroyed && !Object.hasOwn(this.#timeout, 'refresh');
+  }
+
+  get repeats(): boolean {
+    return this.#timeout._repeat !== null;
   }
 
   beforeFiring(run: () => void): void {

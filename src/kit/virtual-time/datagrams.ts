@@ -1,0 +1,38 @@
+/** Notes when code inside virtual time waits for a UDP datagram. A socket that only sends, or only listens, holds nothing. */
+import type { Socket } from 'node:dgram';
+import type { Patches } from '../../runtime/patches.js';
+import { realMonotonicMs } from '../../server/io/natives.js';
+import { current } from './context.js';
+
+/** Real time for which a reply is awaited. UDP does not tell whether one will come. */
+const REPLY_MS = 1000;
+
+export function patchDatagrams(patches: Patches): void {
+  const awaiting = new WeakSet<Socket>();
+  /** The socket whose listeners are handling a datagram. What it sends meanwhile is an answer. */
+  let answering: unknown;
+  patches.intercept('dgram.Socket.prototype.send', (real, self, args) => {
+    const [socket, application] = [self as Socket, current()];
+    const result = real.apply(self, args);
+    if (application === undefined) return result;
+    // A receiver in this thread reads it in the next turn of the event loop.
+    application.activity++;
+    if (socket === answering) return result;
+    const endMs = realMonotonicMs() + REPLY_MS;
+    const isAwaited = (): boolean =>
+      awaiting.has(socket) && socket.listenerCount('message') > 0 && realMonotonicMs() < endMs;
+    awaiting.add(socket);
+    application.work.holdWhile(socket, 'a reply on a UDP socket', isAwaited, true);
+    return result;
+  });
+  patches.intercept('dgram.Socket.prototype.emit', (real, self, args) => {
+    if (args[0] !== 'message' && args[0] !== 'close') return real.apply(self, args);
+    // A client that has got its reply may ask again at once.
+    answering = awaiting.delete(self as Socket) ? undefined : self;
+    try {
+      return real.apply(self, args);
+    } finally {
+      answering = undefined;
+    }
+  });
+}

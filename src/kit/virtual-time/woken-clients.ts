@@ -1,0 +1,44 @@
+/**
+ * A consumer that was blocked or subscribed before the call handles what code inside sends it outside, with real timers. The clock
+ * waits for the timers that it sets meanwhile. Nothing ties a timer to a client, so these are all that have no context.
+ */
+import { runnerTimerOf } from '../../runners/runners.js';
+import { captureCallSites } from '../../runtime/call-sites.js';
+import { RunningTimeout } from '../../runtime/internals/timers.js';
+import { isOwnTimer, realMonotonicMs } from '../../server/io/natives.js';
+import type { RealWork } from './real-work.js';
+
+/** Real time that a consumer gets for one message. Without a limit, the timers of an idle worker would end all jumps. */
+const REACTION_MS = 2000;
+/** Enough to tell the timers of a test runner. */
+const FRAMES = 8;
+/** The replies of a blocking command that has timed out, in RESP2 and RESP3. */
+const NOTHING = /^([*$]-1|_)\r\n$/;
+
+export class WokenClients {
+  readonly #work: RealWork;
+  #reactsUntilMs = 0;
+
+  constructor(work: RealWork) {
+    this.#work = work;
+  }
+
+  /** A node sends this to a client outside because of something that happened inside. */
+  onMessage([first]: readonly Buffer[]): void {
+    if (!NOTHING.test(first?.toString('latin1', 0, 8) ?? ''))
+      this.#reactsUntilMs = realMonotonicMs() + REACTION_MS;
+  }
+
+  /** @param hook the async hook that has seen the timer. */
+  onOutsideTimer(resource: object, hook: (...args: never[]) => void): void {
+    const timeout = new RunningTimeout(resource);
+    const untilMs = this.#reactsUntilMs;
+    if (realMonotonicMs() + timeout.delayMs > untilMs || timeout.repeats) return;
+    if (runnerTimerOf(captureCallSites(hook, FRAMES)) !== null) return;
+    this.#work.holdWhile(
+      resource,
+      'a timer of a client that connected before the call',
+      () => timeout.isPending && !isOwnTimer(resource) && realMonotonicMs() < untilMs,
+    );
+  }
+}

@@ -1,0 +1,58 @@
+/** Warns of what the runner does not report about its timeouts: a test that outlasted one in virtual time, and a hook that hung. */
+import { escaped } from '../base/arguments.js';
+import type { FileScope } from '../kit/virtual-time/file-scope.js';
+import type { RunningTest } from '../runners/running-test.js';
+
+export class TimeoutNotes {
+  readonly #scope: FileScope;
+  readonly #reportsOverruns: boolean;
+  readonly #running = new Set<RunningTest>();
+  /** What the code was waiting for at each timeout since the running tests began. */
+  readonly #waits: string[] = [];
+
+  constructor(scope: FileScope, reportsOverruns: boolean) {
+    this.#scope = scope;
+    this.#reportsOverruns = reportsOverruns;
+    scope.onTimeout = (waiting) => {
+      this.#waits.push(waiting);
+      if (this.#running.size === 0) this.#reportWaits();
+    };
+  }
+
+  beginTest(test: RunningTest): void {
+    if (!test.willEnd || this.#running.has(test)) return;
+    if (this.#running.size === 0) this.reportHooks();
+    this.#running.add(test);
+    test.onEnd(() => {
+      this.#running.delete(test);
+      // The error of a test that has timed out has the list already.
+      if (test.outcome === 'timed out') this.#waits.shift();
+      const name = `"${escaped(test.name.replace(/^ > /, ''))}"`;
+      this.#reportOverrun(test.outcome === 'passing' ? name : null);
+      if (this.#running.size === 0) this.#reportWaits();
+    });
+  }
+
+  /** Reports on the hooks that have run outside the tests. */
+  reportHooks(): void {
+    this.#reportOverrun('A hook');
+    this.#reportWaits();
+  }
+
+  /** @param subject null if it has failed anyway. */
+  #reportOverrun(subject: string | null): void {
+    const overrun = this.#scope.takeOverruns().at(-1);
+    if (overrun === undefined || subject === null || !this.#reportsOverruns) return;
+    warn(
+      `${subject} passed after ${overrun.tookMs} ms of virtual time, and would have exceeded its timeout of ${overrun.timeoutMs} ms in real time. Set the option timeouts to 'both' to make it fail, or to 'real' to accept this.`,
+    );
+  }
+
+  #reportWaits(): void {
+    for (const waiting of this.#waits.splice(0)) warn(`When a hook timed out, it had\n${waiting}`);
+  }
+}
+
+function warn(message: string): void {
+  process.emitWarning(message, 'RedisTestClusterWarning');
+}

@@ -1,0 +1,99 @@
+/** Projects that show what the clock of the setup entry says about itself, and who else sees it. */
+import type { Runner } from '../package/runners.js';
+import { failing, jest, nodeTest, vitest } from './runners.js';
+
+const HEAD = `
+  const assert = require('node:assert/strict');
+  const { Redis } = require('ioredis');
+  const runner = 'it' in globalThis ? globalThis : require('node:test');
+  const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;
+  const within = (ms) => ('it' in globalThis ? ms : { timeout: ms });
+  const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));`;
+
+function project(name: string, code: string, passes: number, options: object = {}) {
+  const env = { REDIS_TEST_CLUSTER_SETUP: JSON.stringify(options) };
+  return { name, files: { 'a.cjs': HEAD + code }, tests: ['a.cjs'], passes, env };
+}
+
+function printing(runner: Runner, text: string): Runner {
+  return { ...runner, success: new RegExp(`^(?=${text})(?=${runner.success.source})`) };
+}
+
+/** The timeout of the runners is 30 s. */
+const SLEEPS = `
+  it('is quick', () => sleep(29_000));
+  it('waits for a lock', () => sleep(90_000));`;
+
+const OVERRUN = `(?![^]*is quick" passed)[^]*waits for a lock" passed after 90000 ms of virtual time, .* timeout of 30000 ms .* option timeouts`;
+
+const hangingHook = project(
+  'a hook that times out',
+  `const redis = new Redis();
+  afterAll(() => redis.disconnect());
+  describe('an application', () => {
+    beforeAll(() => redis.blpop('never-filled', 0), within(20_000));
+    it('is not reached', () => {});
+  });`,
+  0,
+  { timeouts: 'both' },
+);
+const LISTS_BLPOP = /When a hook timed out, it had.*blocked commands:.*BLPOP never-filled/is;
+
+const idleWorker = project(
+  'an idle worker',
+  `const worker = new (require('node:worker_threads').Worker)('setInterval(() => {}, 1000)', { eval: true });
+  it('is told why its clock is slow', async () => {
+    const [warning] = await require('node:events').once(process, 'warning');
+    assert.match(warning.message, /at real speed because of a worker thread/);
+    await worker.terminate();
+  });`,
+  1,
+);
+
+const fakesOfJest = project(
+  "the fake timers of Jest after a jump of the file's clock",
+  `it('start at its date', async () => {
+    await sleep(20_000);
+    const startMs = Date.now();
+    jest.useFakeTimers();
+    assert.equal(Date.now(), startMs);
+  });`,
+  1,
+);
+
+export const clockOfEntry: readonly Runner[] = [
+  printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
+  failing(nodeTest(hangingHook), LISTS_BLPOP),
+  jest(fakesOfJest),
+];
+
+export const clockOfEntryInOtherModes: readonly Runner[] = [
+  printing(jest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
+  printing(vitest(project("timeouts: 'real'", SLEEPS, 2, { timeouts: 'real' })), '(?![^]*passed after)'),
+  ...[vitest, jest].map((run) => failing(run(hangingHook), LISTS_BLPOP)),
+  nodeTest(idleWorker),
+];
+
+/** It needs jest-environment-jsdom. */
+export const clockInJsdom: Runner = jest(
+  project(
+    "the file's clock in jsdom",
+    `it('ends cookies, and shows in events and frames', async () => {
+      document.cookie = 'session=open; max-age=10';
+      const startMs = performance.now();
+      await sleep(9000);
+      assert.equal(document.cookie, 'session=open');
+      await sleep(2000);
+      assert.equal(document.cookie, '');
+      assert.equal(Math.round(performance.now() - startMs), 11_000);
+      assert.equal(new File([], 'a').lastModified, Date.now());
+      assert.ok(Math.abs(new Event('click').timeStamp - Date.now()) < 1);
+      const frame = () => new Promise(requestAnimationFrame);
+      const firstMs = await frame();
+      await sleep(5000);
+      assert.ok(Math.abs((await frame()) - firstMs - 5000) < 50);
+    });`,
+    1,
+  ),
+  '--env=jsdom',
+);
