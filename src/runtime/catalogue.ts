@@ -88,7 +88,7 @@ export const CATALOGUE = [
   },
   {
     purpose:
-      'Fake timers and a simulated browser, which run outside the sandbox of the test file, see its clock.',
+      'Fake timers and a simulated browser see the clock of the test file. `thread` stands for the globals outside its sandbox.',
     periods: ['virtual time'],
     targets: ['thread.Date', 'thread.Date.now', 'thread.performance.now'],
     only: "in Jest and in vitest's vm pools",

@@ -79,7 +79,7 @@ export const clockInJsdom: Runner = jest(
   project(
     "the file's clock in jsdom",
     `it('ends cookies, and shows in events and frames', async () => {
-      document.cookie = 'session=open; max-age=10';
+      document.cookie = 'session=open; expires=' + new Date(Date.now() + 10_500).toUTCString();
       const startMs = performance.now();
       await sleep(9000);
       assert.equal(document.cookie, 'session=open');

@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
@@ -130,7 +130,7 @@ describe('a whole file in virtual time', () => {
     const child = spawn(process.execPath, ['-e', code], { stdio: ['pipe', 'ignore', 'ignore'] });
     const kill = () => once(child, child.kill() ? 'close' : 'error');
     child.stdin.write('connect');
-    child.stdin.unref();
+    (child.stdin as Socket).unref();
     await redis.blpop('started', 0);
     child.unref();
     const pending = first.parts.calls.describe();
@@ -144,7 +144,7 @@ describe('a whole file in virtual time', () => {
     });
     onTestFinished(() => void idle.kill());
     idle.stdin.write('a line for its log');
-    for (const one of [idle, idle.stdin]) one.unref();
+    for (const one of [idle, idle.stdin as Socket]) one.unref();
     expect(await timed(() => sleep(HOUR))).toBeGreaterThanOrEqual(HOUR);
   });
 
