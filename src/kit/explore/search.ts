@@ -1,6 +1,7 @@
 /** Runs schedules breadth first, the most promising first, and counts what was covered. */
 import { Random } from '../../server/time/random.js';
 import { type Extensions, extensionsOf, type FaultChoice, shorterWaitsOf, targetsOf } from './generate.js';
+import type { CallSites } from './polling.js';
 import { ranked } from './priority.js';
 import { type ExploreFaultKind, idText, type PlannedFault, type Schedule } from './schedule.js';
 import type { Run } from './trace.js';
@@ -13,9 +14,10 @@ export interface SearchLimits extends FaultChoice {
 }
 
 export interface SearchHost {
+  readonly sites: CallSites;
   run(schedule: Schedule): Promise<Run>;
   mayContinue(): boolean;
-  onFailure(run: Run): void;
+  onFailure(run: Run): Promise<void>;
 }
 
 export class Tally {
@@ -120,10 +122,10 @@ export async function search(
       to.add({ rank, lot, schedule: { ...parent, faults: [...parent.faults, fault] } });
   };
   const seen = new Set<string>();
-  const keyOf = ({ kind, at, stage, nthKey, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage ?? nthKey} ${wait?.commands}`;
+  const keyOf = ({ kind, at, stage, nthKey, earliest, wait }: PlannedFault): string =>
+    `${kind} ${idText(at)} ${stage ?? nthKey} ${earliest} ${wait?.commands}`;
   for (const [index, run] of baselines.entries()) {
-    const all = extensionsOf(run, limits);
+    const all = extensionsOf(run, limits, host.sites);
     const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));
     add(
       sample,
@@ -137,14 +139,19 @@ export async function search(
     const deeper = new Sample(limits.maxRuns);
     const tryOne = async ({ lot, schedule }: Candidate): Promise<void> => {
       const run = await host.run(schedule);
-      if (run.failure !== null) host.onFailure(run);
+      if (run.failure !== null) await host.onFailure(run);
       if (hadNoRival(schedule, run)) {
         tally.schedules--;
         tally.equivalent++;
       } else if (tally.count(schedule, run)) {
-        add(sample, { ...schedule, faults: schedule.faults.slice(0, -1) }, lot + 1, shorterWaitsOf(run));
+        add(
+          sample,
+          { ...schedule, faults: schedule.faults.slice(0, -1) },
+          lot + 1,
+          shorterWaitsOf(run, host.sites),
+        );
         if (run.failure === null && depth < limits.depth)
-          add(deeper, run.schedule, lot, extensionsOf(run, limits));
+          add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites));
       }
     };
     for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {

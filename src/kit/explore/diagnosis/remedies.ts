@@ -36,12 +36,20 @@ export const REMEDIES = {
     'The write that arrives last wins. Store a version with the value and compare it in a script, or let one task wait for the other.',
   fixOrder:
     'The outcome depends on which command runs first. Put steps that must not be separated into one transaction or script, or let one task wait for the other.',
+  listenFirst:
+    'Other tasks can run before the code that follows an await. Start listening before you check the state, or let one task wait for the other.',
   checkLease:
     'A key can expire between any two commands. Check that you still hold a lease in the same script as the write or the release.',
+  noticeLoss:
+    'A lease can end while its holder still works. Treat a renewal that finds the key gone or taken as the loss of the lease, and let the guarded resource refuse a former holder.',
   renewTtl:
     'A write creates an expired key again, without a TTL. Set the TTL in the same transaction or script as every write.',
   expectExpiry:
     'A key can expire between any two commands. Handle the missing key, or check and use it in one script.',
+  handleMissing:
+    'This step is already atomic, but its key can be gone before it begins. Handle the missing key, or give the key a longer TTL.',
+  outlastRepeats:
+    'The key remembers the first call only until its TTL ends. Make the TTL longer than any delay of a repeat, or keep the record without a TTL. If it is long enough, accept this finding.',
   rebuild:
     'A node can return empty. Create what is missing again when it is not found, or keep the source of truth elsewhere.',
   createGroup:
