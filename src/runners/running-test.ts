@@ -50,6 +50,11 @@ export class RunningTest {
     this.#notes.add(note);
   }
 
+  /** What would be added to its error now. */
+  get notes(): string[] {
+    return [...this.#notes].map((note) => note()).filter((text) => text !== '');
+  }
+
   // For the runners
 
   /** Runs the test's own function. */
@@ -62,7 +67,7 @@ export class RunningTest {
     if (this.#outcome !== 'passing') return '';
     this.#outcome = isTimeout ? 'timed out' : 'failed';
     const waiting = isTimeout ? this.#owner.describe() : '';
-    const notes = [...this.#notes].map((note) => note());
+    const { notes } = this;
     if (isTimeout) this.#owner.timeOut();
     return [waiting && `redis-test-cluster: when the test timed out, it had\n${waiting}`, ...notes]
       .filter((text) => text !== '')

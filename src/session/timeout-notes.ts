@@ -1,4 +1,4 @@
-/** Warns of what the runner does not report about its timeouts: a test that outlasted one in virtual time, and a hook that hung. */
+/** Warns of what the runner does not report about its timeouts: a test that outlasted one in virtual time, and a hook or test that hangs. */
 import { escaped } from '../base/arguments.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
 import type { RunningTest } from '../runners/running-test.js';
@@ -17,6 +17,9 @@ export class TimeoutNotes {
       this.#waits.push(waiting);
       if (this.#running.size === 0) this.#reportWaits();
     };
+    // Without a timeout the test never fails, so this warning is the only place for its notes.
+    scope.onHang = (text) =>
+      warn([text, ...new Set([...this.#running].flatMap((test) => test.notes))].join('\n'));
   }
 
   beginTest(test: RunningTest): void {

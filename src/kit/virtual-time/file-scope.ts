@@ -35,6 +35,8 @@ export class FileScope implements FileClockPolicy {
   readonly application = new Application('file');
   /** Called before the runner's timeout of a test or a hook fires, with a list of what the code was waiting for. */
   onTimeout: ((waiting: string) => void) | undefined;
+  /** Called once for a test that hangs, with an explanation. */
+  onHang: ((text: string) => void) | undefined;
   readonly #kit: Kit;
   readonly #kits: readonly Kit[];
   readonly #budgetMs: number | undefined;
@@ -202,12 +204,12 @@ export class FileScope implements FileClockPolicy {
   }
 
   check(): boolean {
-    if (this.#areTestsRunning && this.#budgetLeftMs <= 0) this.#onHang();
+    if (this.#areTestsRunning && this.#budgetLeftMs <= 0) this.#reportHang();
     return this.#firesTimeouts && this.#timeouts.nextDueAtMs <= this.#passedMs && this.#timeouts.fireNext();
   }
 
   onStuck(): void {
-    if (!(this.#firesTimeouts && this.#timeouts.fireNext())) this.#onHang();
+    if (!(this.#firesTimeouts && this.#timeouts.fireNext())) this.#reportHang();
   }
 
   get #budgetLeftMs(): number {
@@ -245,14 +247,11 @@ export class FileScope implements FileClockPolicy {
     return `Keys expired while commands were on their way, which took ${tookMs} ms of virtual time in this test. A local server answers sooner. If the test depends on that, lower the option roundTrip, for example to 0.1 (milliseconds).`;
   }
 
-  #onHang(): void {
+  #reportHang(): void {
     this.#hangsSinceMs ??= realMonotonicMs();
     if (realMonotonicMs() - this.#hangsSinceMs < WARN_AFTER_MS) return;
     this.#hangsSinceMs = Number.POSITIVE_INFINITY;
-    process.emitWarning(
-      `${this.#explain()}\n${this.#scope?.describePending() ?? ''}`,
-      'RedisTestClusterWarning',
-    );
+    this.onHang?.(`${this.#explain()}\n${this.#scope?.describePending() ?? ''}`);
   }
 
   #explain(): string {
