@@ -231,7 +231,13 @@ export const CLIENT_METHODS = {
           v.object({
             ...commandFields(),
             lostAtMs: v.number(),
-            reason: oneOf('not-replicated', 'replica-not-in-sync', 'stale-master', 'restarted-empty'),
+            reason: oneOf(
+              'not-replicated',
+              'replica-not-in-sync',
+              'stale-master',
+              'restarted-empty',
+              'stranded',
+            ),
             why: text(),
           }),
         ),

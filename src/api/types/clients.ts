@@ -127,7 +127,9 @@ export type LossReason =
   /** A master on the minority side of a partition accepted it after it had been replaced, or a master lost its slot in a dispute. */
   | 'stale-master'
   /** The master restarted without its data, or with older data, before a replica was promoted. */
-  | 'restarted-empty';
+  | 'restarted-empty'
+  /** Its key is on the target of a slot migration that a failover has interrupted, and no client is sent there. Since 0.4.0. */
+  | 'stranded';
 
 /** A write that was executed and whose effect is gone. Long `args` are truncated. */
 export interface LostWriteOf<Node> extends CommandCallOf<Node> {

@@ -13,6 +13,7 @@ import type { Write } from './recorded-write.js';
 interface Origin extends Place {
   readonly session: Session;
   readonly replyAt: number;
+  readonly isStillLost: (() => boolean) | undefined;
 }
 
 export class LostList {
@@ -28,19 +29,24 @@ export class LostList {
   get acknowledged(): LostWrite[] {
     const origins = this.#currentOrigins();
     return this.#log.entries.filter((_, index) => {
-      const { session, replyAt } = origins[index] as Origin;
-      return session.hasDelivered?.(replyAt) === true;
+      const { session, replyAt, isStillLost } = origins[index] as Origin;
+      return session.hasDelivered?.(replyAt) === true && isStillLost?.() !== false;
     });
   }
 
-  add(write: Write, lostAtMs: number, reason: LossReason, why: string): void {
+  /** @param isStillLost for a write that can come back without a promotion or a restart. */
+  add(write: Write, lostAtMs: number, reason: LossReason, why: string, isStillLost?: () => boolean): void {
     const { node, session, command, argv, line, offset, sequence, atMs, replyAt } = write;
     this.#log.add({ ...callOf(node, session, command, argv, atMs), lostAtMs, reason, why });
-    this.#origins.push({ line, offset, sequence, session, replyAt });
+    this.#origins.push({ line, offset, sequence, session, replyAt, isStillLost });
   }
 
   unlisted(writes: readonly Write[]): Write[] {
-    const listed = new Set(this.#currentOrigins().map(({ sequence }) => sequence));
+    const listed = new Set(
+      this.#currentOrigins().flatMap(({ sequence, isStillLost }) =>
+        isStillLost?.() === false ? [] : sequence,
+      ),
+    );
     return writes.filter(({ sequence }) => !listed.has(sequence));
   }
 

@@ -24,6 +24,7 @@ import { contains, exceeds, type Lineage, NO_WRITES, union } from './lineage.js'
 import { LostList } from './lost-list.js';
 import { RecentWrites } from './recent-writes.js';
 import { keptArguments, type ScriptStep, takenBy, type Write } from './recorded-write.js';
+import { isStranded, strandingsAfter } from './stranded-keys.js';
 import { withEffectGone } from './undone-writes.js';
 import { isScript } from './written-keys.js';
 
@@ -136,8 +137,10 @@ export class WriteLedger {
     const dataset = this.#datasets.get(node);
     if (dataset === undefined) return;
     const withId = (id: string): TestNode | undefined => this.#nodes.find((one) => one.id === id);
-    if (event.kind === 'promoted') this.#onPromotion(node, dataset, withId(event.formerMaster), atMs, true);
-    else if (event.kind === 'became-replica') this.#onDemotion(node, dataset, withId(event.of), atMs);
+    if (event.kind === 'promoted') {
+      this.#onPromotion(node, dataset, withId(event.formerMaster), atMs, true);
+      this.#findStranded(node, dataset, event.formerMaster, atMs);
+    } else if (event.kind === 'became-replica') this.#onDemotion(node, dataset, withId(event.of), atMs);
     else if (event.kind === 'stopped') this.#onStop(node, dataset, atMs);
     else if (event.kind === 'link-down') dataset.follow(null);
     else if (event.kind === 'sync-started') {
@@ -260,6 +263,29 @@ export class WriteLedger {
     if (!replaces) return;
     this.#replaced.add(former);
     this.#handOver(former, from, winner, to, atMs);
+  }
+
+  #findStranded(winner: TestNode, { run }: Dataset, formerId: string, atMs: number): void {
+    const masters = (): Dataset[] =>
+      this.#nodes.flatMap((node) => {
+        const dataset = this.#datasets.get(node);
+        return node.isRunning && dataset?.run.isReplica === false && !this.#replaced.has(node) ? dataset : [];
+      });
+    const runs = (): Node[] => masters().map((dataset) => dataset.run);
+    for (const { slot, holder } of strandingsAfter(run, formerId, runs())) {
+      const { content = NO_WRITES } = masters().find((dataset) => dataset.run === holder) ?? {};
+      const writes = this.#recent.all().filter((write) => slotOf(write) === slot && contains(content, write));
+      const why = `its key is on the target of the migration of slot ${slot}, and ${winner.name}, which was promoted, knows nothing of that migration`;
+      for (const write of this.#lost.unlisted(writes)) {
+        const isStillLost = (): boolean => {
+          const now = masters().find((dataset) => contains(dataset.content, write));
+          return now === undefined || isStranded(write, { slot, holder: now.run }, runs());
+        };
+        // A line of its own: the keys stay stranded when a replica that has them is promoted.
+        if (isStranded(write, { slot, holder }, runs()))
+          this.#lost.add({ ...write, line: {} }, atMs, 'stranded', why, isStillLost);
+      }
+    }
   }
 
   #onDemotion(node: TestNode, from: Dataset, master: TestNode | undefined, atMs: number): void {
