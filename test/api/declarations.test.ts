@@ -89,6 +89,7 @@ type Undeclared =
   | 'toString'
   | 'stop'
   | 'forgetConnection'
+  | 'isDark'
   | 'moveTo'
   | 'resumeNow'
   | 'dispose'

@@ -174,6 +174,7 @@ type NotDerived =
   | keyof ShownNode
   | 'createConnection'
   | 'forgetConnection'
+  | 'isDark'
   | 'resumeNow'
   | 'moveTo'
   | 'command'

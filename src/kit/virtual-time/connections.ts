@@ -6,6 +6,7 @@ import { isIPv6, Socket } from 'node:net';
 import {
   driveSocket,
   type Endpoint,
+  keepAliveDelayOf,
   markConnected,
   markConnecting,
   restartIdleTimeout,
@@ -16,6 +17,7 @@ import {
 import { connectError, systemError } from '../../runtime/net/system-errors.js';
 import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
+import { type Path, TcpTimeouts } from '../../server/virtual-network/tcp-timeouts.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 
@@ -34,6 +36,8 @@ export interface Destination {
   /** Those of the node that the address leads to now; null: nothing listens. */
   ports(): NodePorts | null;
   nextClientPort(): number;
+  /** The way to the node that has just accepted this socket. */
+  pathOf(accepted: Socket): Path;
 }
 
 interface Scheduler {
@@ -136,6 +140,7 @@ export class Connections {
     const socket = new Socket({ allowHalfOpen: true });
     const server = new End(socket, this.#nextId++, this.#scheduler);
     server.join(client);
+    client.timeOutOn(destination.pathOf(socket));
     markConnected(socket, remote, local);
     this.#open.add(socket.once('close', () => this.#open.delete(socket)));
     if (ports.isSecure) withAddressesOf(socket, () => ports.adopt(socket));
@@ -154,7 +159,7 @@ class End implements SocketDriver {
   readonly id: number;
   bytesRead = 0;
   bytesWritten = 0;
-  /** Completes the connection. */
+  /** Completes the connection, or ends it after a timeout. */
   beforeData: (() => void) | null = null;
   readonly #scheduler: Scheduler;
   readonly #context = new SavedContext();
@@ -170,6 +175,7 @@ class End implements SocketDriver {
   /** Completes a write of the peer that did not fit into the buffer. */
   #onDrained: (() => void) | null = null;
   #releaseProcess: (() => void) | null = null;
+  #timeouts: TcpTimeouts | null = null;
 
   constructor(socket: Socket, id: number, scheduler: Scheduler) {
     this.socket = socket;
@@ -182,6 +188,21 @@ class End implements SocketDriver {
     this.#peer = client;
     client.#peer = this;
     client.#early?.();
+  }
+
+  timeOutOn(path: Path): void {
+    this.#timeouts = new TcpTimeouts(
+      path,
+      () => keepAliveDelayOf(this.socket),
+      () => {
+        this.beforeData = () => this.socket.destroy(systemError('read', 'ETIMEDOUT'));
+        this.#scheduler.onReady(this);
+      },
+    );
+  }
+
+  onKeepAliveSet(): void {
+    this.#timeouts?.restart();
   }
 
   /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
@@ -211,6 +232,7 @@ class End implements SocketDriver {
       return;
     }
     this.bytesWritten += bytes.length;
+    this.#timeouts?.onSent();
     if (peer.#isClosed) {
       this.#onEnding('reset');
     } else {
@@ -230,6 +252,7 @@ class End implements SocketDriver {
   /** As with TCP, closing with unread data resets the connection. */
   close(isReset: boolean, done: () => void): void {
     this.#isClosed = true;
+    this.#timeouts?.stop();
     this.holdProcess(false);
     if (this.#peer !== null) this.#peer.#onEnding(isReset || this.#queuedBytes > 0 ? 'reset' : 'end');
     this.#take();
@@ -256,6 +279,7 @@ class End implements SocketDriver {
 
   #push(bytes: Buffer): void {
     this.bytesRead += bytes.length;
+    this.#timeouts?.onReceived();
     restartIdleTimeout(this.socket);
     this.#isReading = false;
     if (this.socket.push(bytes)) this.read();

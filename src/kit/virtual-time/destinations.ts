@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { nodeSockets } from '../../server/io/natives.js';
 import { shakeHands } from '../../server/virtual-network/client-handshake.js';
 import type { Kit } from '../testkit/kit.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Destination } from './connections.js';
 
 export function hasGlideClient({ members }: Kit): boolean {
@@ -36,15 +37,42 @@ export function destinationAt(
     host,
     port,
     nextClientPort: () => network.nextEphemeralPort(),
-    reach: (done) =>
-      shakeHands(network, find()?.name ?? `${host}:${port}`, (outcome) => {
+    reach: (done) => {
+      const node = find();
+      const end: typeof done = (outcome) => {
         // Ends a jump of the clock.
         pump.traffic++;
         done(outcome);
-      }),
+      };
+      return shakeHands(network, node?.name ?? `${host}:${port}`, end, watchMachine(node));
+    },
+    pathOf: (accepted) => {
+      const node = find() as TestNode;
+      const { ports } = node;
+      const hasMoved = watchMachine(node);
+      return {
+        clock: network.clock,
+        losesPackets: () => hasMoved() || node.isDark,
+        watch: (onChange) => {
+          network.lossWatchers.add(onChange);
+          return () => network.lossWatchers.delete(onChange);
+        },
+        abandon: () => {
+          pump.traffic++;
+          ports.onAbandoned(accepted);
+        },
+      };
+    },
     ports: () => {
       const node = find();
       return node?.isRunning === true && node.ports.admitsClients ? node.ports : null;
     },
   };
+}
+
+/** @returns a function that tells whether the node has been rescheduled since this call. */
+function watchMachine(node: TestNode | undefined): () => boolean {
+  const process = node?.instance.builtIn;
+  const machine = process?.machine;
+  return () => process?.machine !== machine;
 }

@@ -70,6 +70,8 @@ export interface SocketDriver {
   readonly bytesRead: number;
   readonly bytesWritten: number;
   holdProcess(holds: boolean): void;
+  /** The result of keepAliveDelayOf() may have changed. */
+  onKeepAliveSet(): void;
   read(): void;
   write(bytes: Buffer, done: () => void): void;
   end(): void;
@@ -77,7 +79,7 @@ export interface SocketDriver {
 }
 
 const DRIVEN =
-  '_read _write _writev _final _destroy resetAndDestroy ref unref pending bytesRead bytesWritten _getsockname';
+  '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead bytesWritten _getsockname';
 
 /** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed: lib/net.js, 20 to 26. */
 export function driveSocket(socket: Socket, driver: SocketDriver): void {
@@ -113,6 +115,11 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
       isReset = true;
       return socket.destroy();
     },
+    setKeepAlive: (...args) => {
+      net.Socket.prototype.setKeepAlive.apply(socket, args);
+      driver.onKeepAliveSet();
+      return socket;
+    },
     ref: () => hold(true),
     unref: () => hold(false),
   };
@@ -121,6 +128,20 @@ export function driveSocket(socket: Socket, driver: SocketDriver): void {
     bytesRead: { configurable: true, get: () => driver.bytesRead },
     bytesWritten: { configurable: true, get: () => driver.bytesWritten },
   });
+}
+
+/**
+ * The keep-alive delay in milliseconds, or null without keep-alive. A socket without a handle only stores its options and the
+ * arguments of setKeepAlive(), in whole seconds: lib/net.js, 20 to 26.
+ */
+export function keepAliveDelayOf(socket: Socket): number | null {
+  const stored = (name: string): unknown => {
+    const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === name);
+    return key && Reflect.get(socket, key);
+  };
+  return stored('kSetKeepAlive')
+    ? 1000 * Math.max(0, Number(stored('kSetKeepAliveInitialDelay')) || 0)
+    : null;
 }
 
 /** Makes a destroyed socket usable again, as its connect() does. */
@@ -153,7 +174,7 @@ export function restartIdleTimeout(socket: Socket): void {
 }
 
 /**
- * Gives a TLS socket that `create` wraps around a driven socket the addresses and the ref() of that socket. TLS passes them on to
+ * Gives a TLS socket that `create` wraps around a driven socket the addresses, ref() and keep-alive of that socket. TLS passes them on to
  * the handle of lib/internal/js_stream_socket.js, which has none: `proxiedMethods` beside `_parent` above, 20 to 26.
  */
 export function withAddressesOf<Result>(socket: Socket, create: () => Result): Result {
@@ -167,6 +188,8 @@ export function withAddressesOf<Result>(socket: Socket, create: () => Result): R
         Object.assign(handle, {
           getpeername: copy('_getpeername'),
           getsockname: copy('_getsockname'),
+          setKeepAlive: (enable: boolean, seconds: number) =>
+            void socket.setKeepAlive(enable, seconds * 1000),
           ref: () => socket.ref(),
           unref: () => socket.unref(),
         });

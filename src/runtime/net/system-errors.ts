@@ -18,6 +18,12 @@ export function connectError(code: SocketCode, address: string, port: number): E
   return Object.assign(systemError('connect', code, ` ${address}:${port}`), { address, port });
 }
 
+/** The error of a connection that has tried several addresses. */
+export function allFailedError(errors: readonly NodeJS.ErrnoException[]): Error {
+  // biome-ignore lint/suspicious/useErrorMessage: that of Node.js has no message either.
+  return Object.assign(new AggregateError(errors), { code: errors[0]?.code });
+}
+
 export function lookupError(hostname: string, code: keyof typeof LOOKUP_ERRNO): Error {
   const syscall = 'getaddrinfo';
   const fields = { errno: LOOKUP_ERRNO[code], code, syscall, hostname };

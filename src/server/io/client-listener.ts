@@ -65,6 +65,11 @@ export class ClientListener {
     else this.#server.emit('connection', socket);
   }
 
+  /** The client of this accepted socket has given up after its retransmissions. */
+  onAbandoned(socket: Socket): void {
+    for (const [carrier, link] of this.#links) if (peerOf(carrier) === peerOf(socket)) link.onAbandoned?.();
+  }
+
   /** Stops listening and keeps the open connections. */
   refuse(): void {
     this.#server?.close();

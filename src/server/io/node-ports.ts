@@ -116,6 +116,11 @@ export class NodePorts {
     this.#client.adopt(socket);
   }
 
+  /** The client of an adopted socket has given up after its retransmissions. */
+  onAbandoned(socket: Socket): void {
+    this.#client.onAbandoned(socket);
+  }
+
   /** Sockets of clients that are connected now. */
   get connectionCount(): number {
     return this.#client.connectionCount + (this.unixSocket?.connectionCount ?? 0);

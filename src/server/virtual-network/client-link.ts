@@ -57,7 +57,7 @@ export interface ClientHost {
 
 /** Receives what a client does. */
 export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'> &
-  Partial<Pick<ClientLink, 'isCutOff'>>;
+  Partial<Pick<ClientLink, 'isCutOff' | 'onAbandoned'>>;
 
 /** Intercepts the bytes of each new client connection. It reaches the node through `connect`. */
 export type ConnectionInterceptor = (
@@ -145,6 +145,11 @@ export class ClientLink implements ClientConnection {
   /** The client has stopped sending. @returns true if the node closes the connection after its outstanding replies. */
   onHalfClose(): boolean {
     return this.#incoming?.isEmpty !== false && this.#session?.onHalfClose?.() === true;
+  }
+
+  /** The client's TCP has timed out, so the data that a partition holds are not retransmitted when it heals. */
+  onAbandoned(): void {
+    this.#incoming?.dropData(() => true);
   }
 
   onClosed(): void {

@@ -1,6 +1,6 @@
 /** The network between the nodes of one process: listeners by address, connections made of two directed pipes, and rules that decide over every frame. Pure: it lives on the cluster's clock. */
 
-import type { Clock } from '../time/clock.js';
+import type { Clock, Timer } from '../time/clock.js';
 import {
   Connection,
   type ConnectionEnd,
@@ -19,6 +19,7 @@ import type {
 } from './frames.js';
 import type { Lane, WaitingFrame } from './lane.js';
 import type { Resolver } from './resolver.js';
+import { RETRANSMISSION_LIMIT_MS } from './tcp-timeouts.js';
 
 export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Verdict } from './frames.js';
 
@@ -54,6 +55,8 @@ export class Network implements ConnectionNetwork {
   resolver: Resolver | null = null;
   /** Open connections to an address that swallows packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
+  /** They are called when the packets between some node and its clients may have begun or ceased to get lost. */
+  readonly lossWatchers = new Set<() => void>();
   /** The made-up IP addresses to which open connections were made. */
   readonly #dialed = new Map<Connection, string>();
   /** Partitions are checked first, because other rules do not apply to a held frame. */
@@ -98,7 +101,8 @@ export class Network implements ConnectionNetwork {
     return (
       this.isFaultless &&
       this.listenerAt(ip, port) === undefined &&
-      this.#reserved.get(ip, port) !== undefined
+      this.#reserved.get(ip, port) !== undefined &&
+      this.resolver?.route(ip) !== 'swallowed'
     );
   }
 
@@ -106,6 +110,10 @@ export class Network implements ConnectionNetwork {
   onChanged(): void {
     this.changes++;
     this.wakeCrons();
+  }
+
+  onLossChanged(): void {
+    for (const watcher of [...this.lossWatchers]) watcher();
   }
 
   wakeCrons(): void {
@@ -217,6 +225,20 @@ export class Network implements ConnectionNetwork {
   loseConnectionsTo(ip: string): void {
     for (const [connection, dialed] of this.#dialed) if (dialed === ip) this.lost.add(connection);
     this.onChanged();
+  }
+
+  /**
+   * The host's machine has vanished, so nothing arrives on the connections that it has opened or accepted.
+   * @returns the timer that closes them for the peers that have no earlier timeout of their own.
+   */
+  loseConnectionsOf(host: HostId): Timer {
+    this.makeLazyConnections(host);
+    const connections = this.#connectionsOf(host);
+    for (const connection of connections) this.lost.add(connection);
+    this.onChanged();
+    return this.clock.schedule(this.clock.nowMs() + RETRANSMISSION_LIMIT_MS, () => {
+      for (const connection of connections) if (this.lost.has(connection)) connection.breakOf(host);
+    });
   }
 
   /** The host has not noticed yet that one of the connections that it opened is lost. */

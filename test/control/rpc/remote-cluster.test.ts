@@ -39,6 +39,7 @@ type Local = 'connect' | 'Connector' | 'openControl' | 'inVirtualTime' | 'stop';
 type LocalOfNode =
   | 'createConnection'
   | 'forgetConnection'
+  | 'isDark'
   | 'moveTo'
   | 'resumeNow'
   | 'ports'

@@ -42,6 +42,9 @@ const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
 const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
 
+/** The default node timeout of a cluster. */
+const SILENCING_DELAY_MS = 15_000;
+
 interface Sides {
   readonly here: ReadonlySet<string>;
   readonly there: ReadonlySet<string>;
@@ -58,6 +61,8 @@ export class LinkFaults {
   /** For each active fault, the links that it applies to, whichever messages it selects on them. */
   readonly #links = new Map<Fault, FramePredicate>();
   readonly #sides = new Map<Fault, Sides>();
+  /** The faults that let nothing through in time on their links. */
+  readonly #silencing = new WeakSet<Fault>();
   #cuts = 0;
 
   constructor(kit: Parts) {
@@ -67,6 +72,11 @@ export class LinkFaults {
   /** A partition or a hold is active. */
   get isCutting(): boolean {
     return this.#cuts > 0;
+  }
+
+  /** Some fault on links is active. */
+  get isDisturbing(): boolean {
+    return this.#links.size > 0;
   }
 
   /** The partitions that are active. */
@@ -81,12 +91,25 @@ export class LinkFaults {
     return false;
   }
 
+  /** A fault holds, drops or long delays all of the traffic between the two nodes, in at least one direction. */
+  silences(traffic: Traffic, one: TestNode, other: TestNode): boolean {
+    const probes = [probe(traffic, one, other), probe(traffic, other, one)];
+    return [...this.#links].some(([fault, applies]) => this.#silencing.has(fault) && probes.some(applies));
+  }
+
   /** A partition blocks the traffic between the two nodes, in either direction. */
   separates(traffic: Traffic, one: TestNode, other: TestNode): boolean {
     for (const { here, there, scopes } of this.#sides.values()) {
       const crosses = (from: TestNode, to: TestNode): boolean => here.has(from.name) && there.has(to.name);
       if (scopes.has(traffic) && (crosses(one, other) || crosses(other, one))) return true;
     }
+    return false;
+  }
+
+  /** A partition drops the packets between the node and its clients. */
+  darkens({ name }: TestNode): boolean {
+    for (const { here, scopes } of this.#sides.values())
+      if (scopes.has('clients') && here.has(name)) return true;
     return false;
   }
 
@@ -136,14 +159,16 @@ export class LinkFaults {
     const partition = this.#cut(Partition, `partition: ${words} (${[...scopes].join(', ')})`, crosses);
     partition.sides = { group: [...here], others: [...there], oneWay };
     this.#links.set(partition, crosses);
+    this.#silencing.add(partition);
     this.#sides.set(partition, { here, there, scopes });
+    this.#kit.network.onLossChanged();
     return partition;
   }
 
   delay(call: string, by: Delay, given: MessageFilter & HitOptions): Fault<Message> {
     const filter = withDefaultScope(given, this.#kit.topology);
     const { faults, network, names } = this.#kit;
-    const { words, drawMs } = delayOf(call, by, faults.random);
+    const { words, minMs, drawMs } = delayOf(call, by, faults.random);
     const isMeant = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
@@ -160,7 +185,7 @@ export class LinkFaults {
       remove();
     });
     network.backlogs.add(isMeant);
-    this.#register(call, fault, filter);
+    this.#register(call, fault, filter, minMs >= SILENCING_DELAY_MS);
     return fault;
   }
 
@@ -219,8 +244,12 @@ export class LinkFaults {
     return this.#inFlight(isMeant);
   }
 
-  #register(call: string, fault: Fault, filter: MessageFilter): void {
-    const { type: _type, match: _match, ...ends } = filter;
+  /** @param stopsMessages the messages that it selects do not arrive in time. */
+  #register(call: string, fault: Fault, filter: MessageFilter & HitOptions, stopsMessages = true): void {
+    const { type, match, ...ends } = filter;
+    const { times, after, probability = 1 } = filter;
+    if (stopsMessages && (type ?? match ?? times) === undefined && !after && probability === 1)
+      this.#silencing.add(fault);
     const scope = [...scopesOfFilter(filter)];
     this.#links.set(fault, framePredicate(call, { ...ends, scope }, this.#kit.names));
   }
@@ -264,7 +293,7 @@ export class LinkFaults {
     const decided = new WeakMap<FrameInfo, boolean>();
     const fault: F = new Type(faults, description, () => {
       this.#links.delete(fault);
-      this.#sides.delete(fault);
+      if (this.#sides.delete(fault)) network.onLossChanged();
       network.backlogs.delete(isMeant);
       this.#cuts--;
       remove();

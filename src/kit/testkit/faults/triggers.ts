@@ -54,12 +54,16 @@ export function describeHits({ times, after, probability }: HitOptions, parts: r
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function delayOf(call: string, by: Delay, random: Random): { words: string; drawMs(): number } {
+export function delayOf(
+  call: string,
+  by: Delay,
+  random: Random,
+): { words: string; minMs: number; drawMs(): number } {
   const { min, max } = typeof by === 'object' ? by : { min: by, max: by };
   const minMs = toMilliseconds(min, 'min');
   const maxMs = toMilliseconds(max, 'max');
   if (maxMs < minMs) invalid(call, `max must not be below min, got ${minMs} to ${maxMs} ms`);
   return minMs === maxMs
-    ? { words: `${minMs} ms`, drawMs: () => minMs }
-    : { words: `${minMs} to ${maxMs} ms`, drawMs: () => minMs + random.below(maxMs - minMs + 1) };
+    ? { words: `${minMs} ms`, minMs, drawMs: () => minMs }
+    : { words: `${minMs} to ${maxMs} ms`, minMs, drawMs: () => minMs + random.below(maxMs - minMs + 1) };
 }

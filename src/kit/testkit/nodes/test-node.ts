@@ -76,6 +76,7 @@ interface NodeOwner extends CallTarget {
     push(nodes: readonly TestNode[], message: PushMessageOf<TestNode>, filter: ConnectionFilter): number;
   };
   readonly links: {
+    darkens(node: TestNode): boolean;
     partition(
       call: string,
       group: readonly TestNode[],
@@ -385,6 +386,11 @@ export class TestNode extends ShownNode {
     this.#client.close();
     this.#client = new CommandClient(instance, this.#owner.pump, { tls: instance.ports.isSecure });
     this.#instance = instance;
+  }
+
+  /** @internal A partition drops the packets between it and its clients, so its machine does not even refuse them. */
+  get isDark(): boolean {
+    return this.#owner.links.darkens(this);
   }
 
   /** @internal */
