@@ -45,14 +45,26 @@ export function hasStreamFault(links: LinkFaults, replica: TestNode): boolean {
   return master !== null && links.disturbs('replication', master, replica);
 }
 
-/** A graceful failover waits for its replica to catch up, so it takes one that no fault keeps behind if there is one. */
+/** A replica of a cluster that learns nothing over the bus for now: it is loading, has a stale view, or a fault cuts it off from its master. */
+export function isOutOfTouch(links: LinkFaults, node: TestNode): boolean {
+  if (node.state !== 'running' || node.role !== 'replica') return false;
+  if (isStarting(node) || node.instance.busFilter !== null) return true;
+  const master = links.isDisturbing ? node.master : null;
+  return master !== null && node.busPort !== 0 && links.silences('bus', master, node);
+}
+
+/** A graceful failover waits for its replica to catch up, so it takes one that no fault keeps behind if there is one. No failover prefers one that is loading. */
 export function preferUndisturbed(
   links: LinkFaults,
   replicas: readonly TestNode[],
   mode: FailoverMode,
 ): readonly TestNode[] {
-  const undisturbed = replicas.filter((replica) => !hasStreamFault(links, replica));
-  return mode === 'graceful' && undisturbed.length > 0 ? undisturbed : replicas;
+  const prefer = (among: readonly TestNode[], isGood: (replica: TestNode) => boolean): readonly TestNode[] =>
+    among.some(isGood) ? among.filter(isGood) : among;
+  const loaded = prefer(replicas, (replica) => !isStarting(replica));
+  if (mode !== 'graceful') return loaded;
+  const undisturbed = prefer(loaded, (replica) => !hasStreamFault(links, replica));
+  return prefer(undisturbed, (replica) => !isOutOfTouch(links, replica));
 }
 
 export function priorityOf({ instance: { node } }: TestNode): number {

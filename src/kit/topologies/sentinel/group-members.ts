@@ -9,7 +9,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { createInstance, planNewNode } from '../cluster/new-node.js';
-import { syncProblem } from '../replication.js';
+import { isStarting, syncProblem } from '../replication.js';
 import type { SentinelNode } from './sentinel-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -102,12 +102,12 @@ async function start(kit: GroupKit, call: string, node: TestNode): Promise<void>
 function hasFound({ topology, links }: GroupKit, sentinel: TestNode, other: TestNode): boolean {
   const { primary, roster } = topology;
   const isCutOff = (node: TestNode): boolean =>
-    node.state !== 'running' || links.separates('replication', node, primary);
+    node.state !== 'running' || isStarting(node) || links.separates('replication', node, primary);
   return (
     other === sentinel ||
     topology.reaches(sentinel, other) ||
     [sentinel, other].some(isCutOff) ||
-    links.separates('replication', sentinel, other) ||
+    links.silences('replication', sentinel, other) ||
     (other !== primary && roster.announcementProblem(other) !== null)
   );
 }

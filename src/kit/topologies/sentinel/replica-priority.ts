@@ -24,7 +24,7 @@ export async function whilePreferring(
     sentinel.state !== 'running' ||
     changes.every(
       ({ node, meanwhile }) =>
-        links.separates('replication', sentinel, node) ||
+        links.silences('replication', sentinel, node) ||
         topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.priority === meanwhile,
     );
   try {

@@ -23,6 +23,9 @@ const TILT_MS = 30_000;
 /** How long the other nodes get to follow. Those behind a fault are not waited for. */
 const FOLLOW_MS = 30_000;
 
+/** A Sentinel promotes no replica that has not answered for five seconds. */
+const SILENCE_MS = 6000;
+
 type GroupKit = Kit<SentinelTopology>;
 
 interface Plan {
@@ -128,7 +131,7 @@ function planOf(
 }
 
 async function request(
-  { topology, links, pump }: GroupKit,
+  { topology, links, pump, time }: GroupKit,
   { watching, candidates }: Plan,
   flags: readonly string[],
 ): Promise<void> {
@@ -137,6 +140,15 @@ async function request(
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
     watching.find((sentinel) => candidates.some(reaches(sentinel))) ??
     (watching[0] as TestNode);
+  // A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain.
+  const isSilent = (node: TestNode): boolean =>
+    node.state !== 'running' || links.silences('replication', leader, node);
+  const choosesWell = (): boolean => {
+    const port = topology.viewOf(leader)?.preferredPort?.();
+    return !topology.dataNodes.some((node) => node.port === port && isSilent(node));
+  };
+  if (!choosesWell() && !candidates.every(isSilent))
+    await time.runUntil(choosesWell, { timeout: SILENCE_MS });
   await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags);
 }
 

@@ -8,7 +8,7 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { FORMATION_LIMIT_MS, type HealthCondition, type Topology } from '../../testkit/topology.js';
 import { withoutReplacedSide } from '../cut-off.js';
-import { syncProblem, syncReplicasNow } from '../replication.js';
+import { isStarting, syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
 export class StandaloneTopology implements Topology {
@@ -20,7 +20,7 @@ export class StandaloneTopology implements Topology {
   #primary: TestNode | null = null;
   #endpointPort: number | null = null;
   #failovers = 0;
-  /** Nodes that missed a failover, because they are paused or partitioned, each with the node that it takes for the primary. */
+  /** Nodes that missed a failover, because they are paused, loading or partitioned, each with the node that it takes for the primary. */
   readonly #uninformed = new Map<TestNode, TestNode>();
   #informing: Promise<unknown> = Promise.resolve();
 
@@ -28,7 +28,7 @@ export class StandaloneTopology implements Topology {
     this.#kit = kit;
     this.dataNodes = kit.members;
     kit.log.onEvent(({ event }) => {
-      if (this.#uninformed.size === 0 || (event.kind !== 'fault' && event.kind !== 'process')) return;
+      if (this.#uninformed.size === 0 || !['fault', 'process', 'loaded'].includes(event.kind)) return;
       // A node that refuses stays as it is, and problem() names it.
       this.#informing = this.#informing.then(() => this.#inform()).catch(() => undefined);
     });
@@ -182,7 +182,7 @@ export class StandaloneTopology implements Topology {
 
   async #inform(): Promise<void> {
     for (const node of this.#uninformed.keys()) {
-      if (node.state === 'paused' || this.#isCutOff(node)) continue;
+      if (node.state === 'paused' || isStarting(node) || this.#isCutOff(node)) continue;
       this.#uninformed.delete(node);
       if (!node.isRunning) continue;
       const { id, instance } = this.primary;

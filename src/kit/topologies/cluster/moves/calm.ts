@@ -7,7 +7,7 @@ import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { Kit } from '../../../testkit/kit.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { hasStreamFault, isHeldBack, isStarting, syncProblem } from '../../replication.js';
+import { hasStreamFault, isHeldBack, isOutOfTouch, isStarting, syncProblem } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import { disagreement, readinessProblem } from '../readiness.js';
 
@@ -51,13 +51,18 @@ export async function untilSettledForLoss(
 
 /** Why the cluster is not ok, apart from replicas that a fault keeps behind; null if it is. */
 export function problemApartFromLag(kit: Kit): string | null {
-  return readinessProblem(kit, (replica) => hasStreamFault(kit.links, replica));
+  const { members, links } = kit;
+  const inTouch = members.filter((node) => !isOutOfTouch(links, node));
+  return readinessProblem(inTouch.length === members.length ? kit : { members: inTouch, links }, (replica) =>
+    hasStreamFault(links, replica),
+  );
 }
 
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
 export async function untilOkApartFromLag(kit: Kit): Promise<void> {
   const { members, links, time } = kit;
-  if (!members.some((node) => hasStreamFault(links, node))) await time.waitFor('ok');
+  if (!members.some((node) => hasStreamFault(links, node) || isOutOfTouch(links, node)))
+    await time.waitFor('ok');
   else await time.waitFor(() => problemApartFromLag(kit) === null, { what: 'the cluster to be ok' });
 }
 
@@ -67,7 +72,9 @@ async function untilAgreed(kit: Kit, isReady: (running: readonly TestNode[]) => 
   if (!backend.capabilities.has('node-state')) return;
   if (links.isCutting || members.some(({ instance }) => instance.busFilter !== null)) return;
   const isSettled = (): boolean => {
-    const running = members.filter((node) => node.state === 'running' && !isStarting(node));
+    const running = members.filter(
+      (node) => node.state === 'running' && !isStarting(node) && !isOutOfTouch(links, node),
+    );
     return (
       running.every((node) => !isInProgress(stateOf(node))) &&
       disagreement(running) === null &&

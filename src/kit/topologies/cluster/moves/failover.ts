@@ -6,7 +6,7 @@ import type { ClientFault } from '../../../testkit/faults/client-faults.js';
 import type { Hold, Partition } from '../../../testkit/faults/link-faults.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { isStarting } from '../../replication.js';
+import { isOutOfTouch, isStarting } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
 import { electableAtMs, followsWell, untilSettled, untilSettledForLoss, votesExpireAtMs } from './calm.js';
 import { type FailoverPlan, planFailover } from './failover-plan.js';
@@ -253,7 +253,8 @@ class Failover {
   #isSeenByAll(promoted: TestNode): boolean {
     const own = promoted.instance.node.cluster?.state.myself;
     return this.#kit.members.every((viewer) => {
-      if (viewer.state !== 'running' || isStarting(viewer)) return true;
+      if (viewer.state !== 'running' || isStarting(viewer) || isOutOfTouch(this.#kit.links, viewer))
+        return true;
       if (this.#kit.links.separates('bus', promoted, viewer)) return true;
       const seen = viewer.instance.node.cluster?.state.nodes.get(promoted.id);
       return (

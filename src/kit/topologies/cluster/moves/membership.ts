@@ -4,7 +4,7 @@ import type { ClusterNode } from '../../../../server/cluster/membership/cluster-
 import type { Kit } from '../../../testkit/kit.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { hasStreamFault, isOnline } from '../../replication.js';
+import { hasStreamFault, isOnline, isOutOfTouch, isStarting } from '../../replication.js';
 import { assertAdmitted } from '../formation-wait.js';
 
 /** Virtual time after which a handshake has failed, or can safely be repeated. */
@@ -12,8 +12,7 @@ const HANDSHAKE_MS = 20_000;
 
 /** CLUSTER MEET, and CLUSTER REPLICATE when it has a master; until all that run know it and it is in sync. */
 export async function join(kit: Kit, node: TestNode, master: TestNode | null): Promise<void> {
-  const others = runningBeside(kit, node);
-  const [contact] = master === null ? others : [master];
+  const contact = master ?? inTouchBeside(kit, node)[0] ?? runningBeside(kit, node)[0];
   if (contact === undefined) return;
   const waitUntil = (holds: () => boolean | Promise<boolean>, what: string) =>
     kit.time.waitFor(holds, { what });
@@ -28,7 +27,7 @@ export async function join(kit: Kit, node: TestNode, master: TestNode | null): P
     // A handshake whose messages were lost is forgotten after a while, and no node starts another one.
     const isLate = kit.pump.clock.nowMs() - metAtMs > HANDSHAKE_MS;
     if (isLate && !(knows(contact, node) && knows(node, contact))) await meet();
-    return runningBeside(kit, node).every((other) => knows(other, node) && knows(node, other));
+    return inTouchBeside(kit, node).every((other) => knows(other, node) && knows(node, other));
   }, `${node.name} to be known to all nodes`);
   await waitUntil(() => isOk(node) || !isOk(contact), `${node.name} to report cluster_state:ok`);
   if (master === null) return;
@@ -41,7 +40,7 @@ export async function join(kit: Kit, node: TestNode, master: TestNode | null): P
     assertAdmitted(node);
     // Where a master had no replica it may have gone there at once (cluster-allow-replica-migration).
     const followed = node.master ?? master;
-    const viewers = runningBeside(kit, node);
+    const viewers = inTouchBeside(kit, node);
     if (hasStreamFault(kit.links, node))
       return viewers.every((other) => viewOf(other, node)?.replicaOf?.id === followed.id);
     const isInSync = node.instance.node.replication.isMasterLinkUp() && isOnline(followed, node);
@@ -52,7 +51,7 @@ export async function join(kit: Kit, node: TestNode, master: TestNode | null): P
 /** CLUSTER FORGET everywhere. Its replicas are first attached to the heir. */
 export async function leave(kit: Kit, node: TestNode, heir: TestNode | null): Promise<void> {
   const { id } = node;
-  const others = runningBeside(kit, node);
+  const others = runningBeside(kit, node).filter((other) => !isStarting(other));
   const replicates = (other: TestNode): boolean =>
     other.instance.node.cluster?.state.myself.replicaOf?.id === id;
   for (const other of others) {
@@ -66,6 +65,10 @@ export async function leave(kit: Kit, node: TestNode, heir: TestNode | null): Pr
 
 function runningBeside({ members: nodes }: Kit, node: TestNode): TestNode[] {
   return nodes.filter((other) => other !== node && other.state === 'running');
+}
+
+function inTouchBeside(kit: Kit, node: TestNode): TestNode[] {
+  return runningBeside(kit, node).filter((other) => !isOutOfTouch(kit.links, other));
 }
 
 function isOk(node: TestNode): boolean {
