@@ -2,6 +2,7 @@
 
 /**
  * - `virtual-time`: the clock can be stopped, stepped and skewed per node.
+ * - `hostnames`: the nodes use the deployment's own names, addresses and certificates.
  * - `node-state`: the memory of a node can be read and changed directly.
  * - `mixed-releases`: nodes can run different releases.
  * - `node-links`: bus and replication traffic passes through this process.
@@ -10,6 +11,7 @@
  */
 export type Capability =
   | 'virtual-time'
+  | 'hostnames'
   | 'node-state'
   | 'mixed-releases'
   | 'node-links'
@@ -24,7 +26,15 @@ export type TopologyKind = 'cluster' | 'standalone' | 'sentinel';
 
 /** The capabilities of each kind of backend. A running backend reports its own, which may depend on the machine. */
 export const CAPABILITIES: Readonly<Record<BackendKind, readonly Capability[]>> = {
-  'built-in': ['virtual-time', 'node-state', 'mixed-releases', 'node-links', 'start-nodes', 'pause-nodes'],
+  'built-in': [
+    'virtual-time',
+    'hostnames',
+    'node-state',
+    'mixed-releases',
+    'node-links',
+    'start-nodes',
+    'pause-nodes',
+  ],
   process: ['node-links', 'start-nodes', 'pause-nodes'],
   container: ['start-nodes', 'pause-nodes'],
   attached: [],

@@ -16,6 +16,8 @@ const BACKENDS: Readonly<Record<BackendKind, string>> = {
 const REMEDIES: Readonly<Record<Capability, string>> = {
   'virtual-time':
     'Their clock cannot be stopped or stepped. Use waitFor(), or skip the test unless cluster.hasVirtualTime.',
+  hostnames:
+    "They ask the real DNS, and keep their own addresses and certificates. Start with engine: 'built-in'.",
   'node-state':
     "It needs direct access to the nodes' memory. Use commands instead, or start with engine: 'built-in'.",
   'mixed-releases': 'All nodes run the release of the engine. Omit the version.',

@@ -98,6 +98,9 @@ export const startOptions = () => ({
   report: nullish(name("the name of a folder, such as 'reports'"), 'Folder for HTML failure reports.'),
 });
 
+/** These too are options of startCluster(). They need the test's own clients in virtual time, so no command, exploration or simulation takes them. */
+export const testOptions = () => ({ ownAddresses: nullish(flag()) });
+
 /** The options that only startSentinel() has. */
 export const sentinelOptions = () => ({
   sentinels: optional(integer(1, MAX_SENTINELS), 'With --sentinel: the number of Sentinels. Default 3.'),

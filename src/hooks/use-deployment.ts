@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { checkValue } from '../api/check-value.js';
 import { noted, oneOf, text } from '../api/schema.js';
-import { startOptions } from '../api/start-options.js';
+import { startOptions, testOptions } from '../api/start-options.js';
 import type { Cluster } from '../index.js';
 import { isInConcurrentJestTest } from '../runners/jest.js';
 import type { WithCalls } from '../runners/running-test.js';
@@ -36,7 +36,11 @@ interface Usage<Handle> {
 /** The options of useCluster() or useServer(), including those that were written beside the hooks. */
 export function startOptionsOf(hooks: TestHooks | undefined, given: unknown): object {
   return {
-    ...optionsAmong(hooks, ['betweenTests', 'virtualTime', ...Object.keys(startOptions())]),
+    ...optionsAmong(hooks, [
+      'betweenTests',
+      'virtualTime',
+      ...Object.keys({ ...startOptions(), ...testOptions() }),
+    ]),
     ...(given as object),
   };
 }

@@ -1,4 +1,6 @@
 /** One script uses every option of every method and checks its effect. It runs in process, on a shared cluster and over HTTP. */
+import { once } from 'node:events';
+import { connect } from 'node:tls';
 import * as v from 'valibot';
 import { expect, it, onTestFinished } from 'vitest';
 import { signatureOf } from '../../src/api/method.js';
@@ -321,6 +323,7 @@ async function hostnames(call, cluster) {
   expect((await call('failHostname', { hostname, how: 'hang' })).description).toBe(
     'lookups of redis.test hang',
   );
+  await expect(call('setCertificateNames', { node, names: [hostname] })).rejects.toThrow('tls: true');
 }
 
 function usedPaths(value, prefix) {
@@ -390,6 +393,17 @@ it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout:
     else unused.delete(`${name} follow`);
   }
   expect([...unused]).toEqual([]);
+});
+
+it.each(Object.keys(PATHS))('a certificate and a name with several addresses work: %s', async (path) => {
+  const server = await startServer({ replicas: 1, clock: 'manual', tls: true });
+  onTestFinished(() => server.stop());
+  const { call } = await tracked(path, server, ['setCertificateNames', 'pointHostname']);
+  await call('pointHostname', { hostname: 'redis.test', node: server.nodes });
+  expect(server.eventsWith({ kind: 'hostname' })).toHaveLength(2);
+  await call('setCertificateNames', { node: server.primary, names: ['redis.test'] });
+  const [error] = await once(connect({ ...server.primary.address, ca: server.tls.ca }), 'error');
+  expect(error.cert.subjectaltname).toBe('DNS:redis.test');
 });
 
 it.each(Object.keys(PATHS))('every option that a standalone server adds works: %s', async (path) => {

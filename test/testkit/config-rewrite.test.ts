@@ -16,4 +16,12 @@ describe('CONFIG REWRITE', () => {
     ]);
     expect(await node!.command('CONFIG', 'GET', 'maxclients')).toEqual(['maxclients', '77']);
   });
+
+  it('does not keep the ports that changeAddress() replaces', async () => {
+    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const [node, other] = cluster.nodes;
+    await node!.command('CONFIG', 'REWRITE');
+    await cluster.changeAddress(node!);
+    expect(await other!.command('CLUSTER', 'NODES')).toContain(`${node!.name}@${node!.busPort}`);
+  });
 });

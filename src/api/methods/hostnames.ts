@@ -1,7 +1,7 @@
 /** Methods for the deployment's table of names. */
 import * as v from 'valibot';
 import type { Methods } from '../method.js';
-import { duration, node, noted, oneOf, optional } from '../schema.js';
+import { duration, node, nonEmpty, noted, oneOf, oneOrMore, optional } from '../schema.js';
 import { NODE_METHODS } from './nodes.js';
 import { fault } from './results.js';
 
@@ -14,13 +14,30 @@ export const hostname = (maxLength = 253) =>
   });
 
 const delay = () => optional(duration(), 'Virtual time for which lookups still get the former answer.');
-const needs = ['virtual-time'] as const;
+const needs = ['hostnames'] as const;
+const certified = () =>
+  noted(
+    v.union([
+      v.pipe(v.string(), v.maxLength(253), v.regex(/^(?:\*\.)?[\w.-]+$/)),
+      v.pipe(v.string(), v.ipv6()),
+    ]),
+    {
+      expects: "a hostname or an IP address, such as 'redis.example.test' or '*.example.test'",
+    },
+  );
 
 export const HOSTNAME_METHODS = {
   pointHostname: {
-    summary: 'Points a hostname at a node, for the nodes, the Sentinels and clients in virtual time.',
-    params: () => ({ hostname: hostname(), node: node() }),
+    summary:
+      'Points a hostname at one or more nodes, for the nodes, the Sentinels and clients in virtual time.',
+    params: () => ({ hostname: hostname(), node: oneOrMore(node()) }),
     options: () => ({ delay: delay() }),
+    form: 'sync',
+    needs,
+  },
+  setCertificateNames: {
+    summary: 'Gives a node a certificate that lists only these hostnames and IP addresses.',
+    params: () => ({ node: node(), names: nonEmpty(certified()) }),
     form: 'sync',
     needs,
   },

@@ -164,7 +164,7 @@ export interface RollingReplaceOptionsOf<Node> {
 export interface Announcement {
   /** cluster-announce-ip. Other nodes use it too, so they lose contact if the node is not reachable there. */
   readonly ip?: string;
-  /** cluster-announce-port, or cluster-announce-tls-port with TLS. Only clients use it. */
+  /** cluster-announce-port, or cluster-announce-tls-port with TLS. Replicas use it too, so they lose their link if the node is not reachable there. */
   readonly port?: number;
   /** cluster-announce-bus-port. */
   readonly busPort?: number;

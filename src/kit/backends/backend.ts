@@ -44,8 +44,15 @@ export interface Backend extends Abilities {
     plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
     firstPort?: number,
   ): Promise<Instance[]>;
-  /** Makes the generated certificate valid for these hostnames, in place of those of the last call. */
-  certify?(hostnames: readonly string[]): void;
+  /** Gives each node that is created from now on a made-up IP address of its own. */
+  useOwnAddresses?(next: () => string): void;
+  /** The nodes have TLS with a certificate that certify() can replace. */
+  readonly issuesCertificates?: boolean;
+  /**
+   * Makes the generated certificate valid for these hosts too, in place of those of the last call.
+   * @param chosen nodes whose certificates list only the hosts given here.
+   */
+  certify?(hosts: readonly string[], chosen: ReadonlyMap<Instance, readonly string[]>): void;
   /** Absent when the nodes run on the virtual clock of `pump`. */
   createTime?(underWay: () => UnderWay | null): BackendTime;
   /** Absent when the nodes are built in, so that the test kit can reset them directly. */
@@ -223,6 +230,8 @@ export interface SentinelView {
   readonly failoverState: string | null;
   readonly isOdown: boolean;
   readonly isTilted: boolean;
+  /** The port of the replica that a built-in Sentinel would promote now. */
+  preferredPort?(): number | undefined;
   /** A data node or another Sentinel. A data node counts as connected once it has replied to INFO. */
   peerAt(port: number): PeerView | undefined;
 }

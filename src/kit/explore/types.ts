@@ -75,7 +75,9 @@ export interface ExploreSettings {
 }
 
 /** The settings of `explore()`, and the options of the cluster that each run gets. */
-export interface ExploreOptions extends ExploreSettings, Omit<ClusterOptions, 'seed' | 'bus' | 'formed'> {
+export interface ExploreOptions
+  extends ExploreSettings,
+    Omit<ClusterOptions, 'seed' | 'bus' | 'formed' | 'ownAddresses'> {
   /** Pass true for a standalone server: see ExploreServerOptions. */
   readonly standalone?: false;
   /** Pass true for a Sentinel group: see ExploreSentinelOptions. */
@@ -83,13 +85,15 @@ export interface ExploreOptions extends ExploreSettings, Omit<ClusterOptions, 's
 }
 
 /** The settings of `explore()`, and the options of the standalone server that each run gets. */
-export interface ExploreServerOptions extends ExploreSettings, Omit<ServerOptions, 'seed'> {
+export interface ExploreServerOptions extends ExploreSettings, Omit<ServerOptions, 'seed' | 'ownAddresses'> {
   /** Each run gets a `server`, as from `startServer()`. */
   readonly standalone: true;
 }
 
 /** The settings of `explore()`, and the options of the Sentinel group that each run gets. */
-export interface ExploreSentinelOptions extends ExploreSettings, Omit<SentinelOptions, 'seed'> {
+export interface ExploreSentinelOptions
+  extends ExploreSettings,
+    Omit<SentinelOptions, 'seed' | 'ownAddresses'> {
   /** Each run gets a `group`, as from `startSentinel()`. */
   readonly sentinel: true;
 }

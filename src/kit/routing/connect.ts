@@ -15,10 +15,13 @@ import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshak
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import { type Address, canonicalHost, textOf, UNIX } from './hosts.js';
 import { realLookup } from './lookups.js';
+import { connectInSteps, type NamedConnection, namedConnection } from './named-connection.js';
 import { type Carrier, type ConnectOptions, type Participant, rulesOf } from './participant.js';
-import { firstAnswer, type Outcome, type RoutedNode, type Rule } from './rule.js';
+import { acceptsClients, firstAnswer, type Outcome, type RoutedNode, type Rule } from './rule.js';
 
 type Callable = (...args: unknown[]) => unknown;
+
+type Decision = Outcome | NamedConnection | undefined;
 
 /** Carries the outcome in the options from tls.connect() to the connect() of its socket. */
 const DECIDED = Symbol('decided');
@@ -27,15 +30,15 @@ export function patchConnections(patches: Patches, participants: readonly Partic
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
     const socket = self as Socket;
     const [options, onConnect] = connectArguments(args);
-    const route = (): Outcome | undefined =>
-      decide(rulesOf(participants, [options, onConnect]), options, false);
-    const outcome = DECIDED in options ? (options[DECIDED] as Outcome | undefined) : route();
+    const route = (): Decision =>
+      decide(participants, rulesOf(participants, [options, onConnect]), options, false);
+    const outcome = DECIDED in options ? (options[DECIDED] as Decision) : route();
     if (outcome === undefined && carrierFor(participants, options) === null) {
       for (const one of participants) one.onRealConnection?.(socket, options, false);
       return real.apply(socket, args);
     }
     if (onConnect !== null) socket.once('connect', onConnect);
-    follow(socket, options, outcome, route, (given, isRouted) => {
+    follow(participants, socket, options, outcome, route, (given, isRouted) => {
       const connectReally = (): void => {
         for (const one of participants) one.onRealConnection?.(socket, given, isRouted);
         real.call(socket, given);
@@ -67,10 +70,36 @@ export function addressIn({ host, port, path }: ConnectOptions): Address {
     : { host: canonicalHost(String(host ?? '')), port: Number(port) };
 }
 
-function decide(rules: readonly Rule[], options: ConnectOptions, isTls: boolean): Outcome | undefined {
+function decide(
+  participants: readonly Participant[],
+  rules: readonly Rule[],
+  options: ConnectOptions,
+  isTls: boolean,
+): Decision {
   if (rules.length === 0) return undefined;
+  return (
+    namedConnection(rules, addressIn(options), options) ?? outcomeOf(participants, rules, options, isTls)
+  );
+}
+
+function outcomeOf(
+  participants: readonly Participant[],
+  rules: readonly Rule[],
+  options: ConnectOptions,
+  isTls: boolean,
+): Outcome | undefined {
   const address = addressIn(options);
-  const outcome = firstAnswer(rules, (rule) => rule.route(address.host, address.port, isTls));
+  let outcome = firstAnswer(rules, (rule) => rule.route(address.host, address.port, isTls));
+  if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
+    const node = outcome.route;
+    // A connection in memory waits until the partition heals. The operating system would refuse it at once.
+    if (
+      node.isDark === true &&
+      !acceptsClients(node) &&
+      carrierFor(participants, optionsFor(options, node)) === null
+    )
+      outcome = { ...outcome, route: 'swallowed' };
+  }
   if (debug.enabled) debug('a connection to %j %s', textOf(address), describe(outcome));
   return outcome;
 }
@@ -96,13 +125,11 @@ function carrierFor(participants: readonly Participant[], options: ConnectOption
   return null;
 }
 
-/** The node that accepts the connection, if one does. */
-function nodeOf(outcome: Outcome | undefined): RoutedNode | undefined {
+/** The node that accepts the connection, or that may accept it when its partition heals. */
+function nodeOf(outcome: Decision): RoutedNode | undefined {
   const route = typeof outcome === 'object' && 'route' in outcome ? outcome.route : undefined;
   if (typeof route !== 'object') return undefined;
-  return route.ports === undefined || (route.isRunning === true && route.ports.admitsClients)
-    ? route
-    : undefined;
+  return acceptsClients(route) || route.isDark === true ? route : undefined;
 }
 
 function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOptions {
@@ -111,10 +138,11 @@ function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOp
 
 /** @param route asks the rules again. @param open connects to the address in these options. */
 function follow(
+  participants: readonly Participant[],
   socket: Socket,
   options: ConnectOptions,
-  outcome: Outcome | undefined,
-  route: () => Outcome | undefined,
+  outcome: Decision,
+  route: () => Decision,
   open: (options: ConnectOptions, isRouted: boolean) => void,
 ): void {
   const { host, port } = addressIn(options);
@@ -132,11 +160,16 @@ function follow(
   if (outcome === undefined) open(options, false);
   else if (outcome === 'hangs') fail(lookupError(name, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
   else if ('error' in outcome) fail(lookupError(name, outcome.error));
+  else if ('rules' in outcome)
+    connectInSteps(socket, options, outcome, {
+      route: (ip) => outcomeOf(participants, outcome.rules, { ...options, host: ip }, false),
+      follow: (ip, found) => follow(participants, socket, { ...options, host: ip }, found, route, open),
+    });
   else if ('realHost' in outcome)
     open({ ...options, host: outcome.realHost, lookup: options['lookup'] ?? realLookup }, false);
   else if ('wait' in outcome) {
     const resume = keepWaiting(socket);
-    void outcome.wait().then(() => resume(() => follow(socket, options, route(), route, open)));
+    void outcome.wait().then(() => resume(() => follow(participants, socket, options, route(), route, open)));
   } else if (node !== undefined) {
     showPeer(socket, outcome.address, port);
     open(optionsFor(options, node), true);
@@ -153,7 +186,7 @@ function connectSecurely(
   onSecure: (() => void) | null,
 ): unknown {
   const rules = rulesOf(participants, args);
-  const outcome = decide(rules, given, true);
+  const outcome = decide(participants, rules, given, true);
   const options = { ...given, [DECIDED]: outcome };
   const over = (changes: ConnectOptions): Socket => {
     const socket = new Socket({ allowHalfOpen: true }).connect(options as never);
@@ -167,16 +200,20 @@ function connectSecurely(
   // The certificate of the nodes does not exist yet.
   if (typeof outcome === 'object' && 'wait' in outcome && outcome.isSecure)
     return over({ rejectUnauthorized: false });
-  const node = nodeOf(outcome);
+  const named = typeof outcome === 'object' && 'rules' in outcome ? outcome : undefined;
+  const node = named?.nodes[0] ?? nodeOf(outcome);
   // Without a node there is no handshake either.
-  if (outcome !== undefined && node === undefined) return withoutTls(options, onSecure);
+  if (outcome !== undefined && (named ?? node) === undefined) return withoutTls(options, onSecure);
   const target = node === undefined ? given : optionsFor(given, node);
   const { host, port } = addressIn(target);
   const shortcut = firstAnswer(rules, (rule) => rule.tlsAt?.(host, port));
   if (shortcut === 'plain') return withoutTls(options, onSecure);
   // Node.js checks the certificate against the name that the client asked for.
-  const changes = shortcut === undefined ? {} : { ...shortcut, checkServerIdentity: () => undefined };
-  return carrierFor(participants, target) === null
+  const changes = {
+    ...(shortcut && { ca: shortcut.ca }),
+    ...(shortcut && shortcut.checksName !== true && { checkServerIdentity: () => undefined }),
+  };
+  return named === undefined && carrierFor(participants, target) === null
     ? connectTls({ ...options, ...changes }, onSecure)
     : over(changes);
 }

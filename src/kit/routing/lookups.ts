@@ -61,7 +61,8 @@ export function patchLookups(patches: Patches, participants: readonly Participan
   });
 }
 
-function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
+/** Gives an answer in the form and with the delay of dns.lookup(). */
+export function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
   if (answer === 'hangs') {
     setTimeout(() => done(lookupError(String(name), 'EAI_AGAIN')), LOOKUP_TIMEOUT_MS);
     return;
@@ -70,10 +71,11 @@ function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
     typeof given === 'number' ? { family: given } : Object(given);
   nextTurn(() => {
     if ('error' in answer) return done(lookupError(String(name), answer.error));
-    const found = { address: answer.address, family: isIP(answer.address) };
-    if (wanted && !String(wanted).endsWith(String(found.family)))
-      return done(lookupError(String(name), 'ENOTFOUND'));
-    return done(null, all === true ? [found] : found);
+    const found = [answer.address, ...(answer.others ?? [])]
+      .map((address) => ({ address, family: isIP(address) }))
+      .filter(({ family }) => !wanted || String(wanted).endsWith(String(family)));
+    if (found.length === 0) return done(lookupError(String(name), 'ENOTFOUND'));
+    return done(null, all === true ? found : found[0]);
   });
 }
 

@@ -1,15 +1,21 @@
 /** A deployment's own DNS records, and the routes of the IP addresses in them. */
 import { canonicalHost, ipOf } from './hosts.js';
-import type { Answer, Outcome, Route, Rule } from './rule.js';
+import type { Answer, Outcome, Route, RoutedNode, Rule } from './rule.js';
+
+interface NameRecord {
+  /** It is asked at each lookup. */
+  answer(): Answer;
+  nodes(): readonly RoutedNode[];
+}
 
 export class NameTable implements Rule {
-  readonly #records = new Map<string, () => Answer>();
+  readonly #records = new Map<string, NameRecord>();
   readonly #routes = new Map<string, (port: number) => Route>();
 
-  /** Gives a name a record, which is asked at each lookup. Null removes it. */
-  setRecord(name: string, answer: (() => Answer) | null): void {
+  /** Gives a name a record. Null removes it. */
+  setRecord(name: string, answer: NameRecord['answer'] | null, nodes: NameRecord['nodes'] = () => []): void {
     if (answer === null) this.#records.delete(canonicalHost(name));
-    else this.#records.set(canonicalHost(name), answer);
+    else this.#records.set(canonicalHost(name), { answer, nodes });
   }
 
   /** Says where the ports of an IP address lead, which is asked at each connection. Null removes it. */
@@ -19,7 +25,11 @@ export class NameTable implements Rule {
   }
 
   lookUp(name: string): Answer | undefined {
-    return this.#records.get(name)?.();
+    return this.#records.get(name)?.answer();
+  }
+
+  nodesNamed(name: string): readonly RoutedNode[] | undefined {
+    return this.#records.get(name)?.nodes();
   }
 
   route(host: string, port: number): Outcome | undefined {

@@ -1,13 +1,18 @@
 /** The rules of the router work in the two steps of a real network: a name has an IP address, and an address with a port leads to a node. */
 import type { Address } from './hosts.js';
 
-/** The result of a lookup. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS. */
-export type Answer = { readonly address: string } | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' } | 'hangs';
+/** The result of a lookup. `others` follow the first address. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS. */
+export type Answer =
+  | { readonly address: string; readonly others?: readonly string[] }
+  | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' }
+  | 'hangs';
 
 /** A node with its real address. One in another process has nothing else. */
 export interface RoutedNode {
   readonly address: Address;
   readonly isRunning?: boolean;
+  /** Its machine drops the packets of clients, whether it runs or not. */
+  readonly isDark?: boolean;
   readonly ports?: { readonly admitsClients: boolean };
 }
 
@@ -24,17 +29,25 @@ export type Outcome =
   /** The nodes are starting, and the rules are asked again afterwards. A TLS client has to know now whether they will have TLS. */
   | { readonly wait: () => Promise<void>; readonly isSecure: boolean };
 
-/** How a TLS client reaches a node whose certificate it cannot know: without TLS, or with this CA for any name. */
-export type TlsShortcut = 'plain' | { readonly ca: string };
+/** How a TLS client reaches a node whose certificate it cannot know: without TLS, or with this CA, for any name unless `checksName`. */
+export type TlsShortcut = 'plain' | { readonly ca: string; readonly checksName?: boolean };
 
 /** Hosts are canonical. Each method returns undefined to leave the question to the next rule, and finally to the real network. */
 export interface Rule {
   /** @param isOfRedis the caller is known to look for a Redis server. */
   lookUp?(name: string, isOfRedis: boolean): Answer | undefined;
+  /** The nodes that a hostname of the test is meant for. This is no lookup, so no fault counts it. */
+  nodesNamed?(name: string): readonly RoutedNode[] | undefined;
+  /** Whether the address must lead to the nodes, whatever the options of a socket say. */
+  redirects?(host: string, port: number): boolean;
   /** It is asked once for each connection. */
   route(host: string, port: number, isTls: boolean): Outcome | undefined;
   /** @param host and @param port the real address of a node. */
   tlsAt?(host: string, port: number): TlsShortcut | undefined;
+}
+
+export function acceptsClients({ isRunning, ports }: RoutedNode): boolean {
+  return ports === undefined || (isRunning === true && ports.admitsClients);
 }
 
 export function firstAnswer<Result>(

@@ -3,7 +3,8 @@
 import { isIP } from 'node:net';
 import { types } from 'node:util';
 import { checkFields } from '../../api/check-value.js';
-import { MAX_NODES, startOptions } from '../../api/start-options.js';
+import { lacking } from '../../api/refusals.js';
+import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js';
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -99,6 +100,15 @@ export interface ClusterOptions {
    */
   readonly mapAddresses?: ClientAddresses;
   /**
+   * Gives each node and each Sentinel a made-up IP address of its own, like a pod. It announces that address, the other nodes
+   * connect to it, and `reschedule()` replaces it. Clients reach these addresses in virtual time; outside, those of a cluster
+   * or a Sentinel group need `natMap`. Not on an engine, and not with `bus: 'tcp'`. Default false.
+   * @since 0.4.0
+   * @example
+   * await startCluster({ ownAddresses: true });
+   */
+  readonly ownAddresses?: boolean;
+  /**
    * Receives every line that the nodes log. By default logs are printed only if REDIS_TEST_CLUSTER_LOG is set.
    * @example
    * await startCluster({ onLog: ({ node, level, text }) => console.log(node, level, text) });
@@ -121,6 +131,8 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly clock: ClockMode | 'skipping';
   readonly startTimeMs: number | null;
   readonly hazards: boolean;
+  readonly ownAddresses: boolean;
+  readonly addressBlock: number;
   readonly modules: readonly ModuleName[];
   /** Null: nodes in this process. */
   readonly engine: Engine | null;
@@ -129,6 +141,9 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   /** Null: what the environment says. */
   readonly report: string | null;
 }
+
+/** The key of an option that only the setup entry sets: see `addressBlock` in the foundation of a kit. */
+export const ADDRESS_BLOCK = Symbol('address block');
 
 const DEFAULT_HOST = '127.0.0.1';
 
@@ -183,7 +198,7 @@ export function resolveClusterOptions(
   randomSeed: () => number,
   call = 'startCluster()',
 ): ResolvedClusterOptions {
-  const entries = startOptions() satisfies Record<keyof ClusterOptions, unknown>;
+  const entries = { ...startOptions(), ...testOptions() } satisfies Record<keyof ClusterOptions, unknown>;
   checkStartOptions(call, options, Object.keys(entries));
   checkFields(call, entries, options);
   const masters = options.masters ?? 3;
@@ -216,6 +231,8 @@ export function resolveClusterOptions(
     formed,
     tls: options.tls ?? false,
     hazards: options.hazards ?? false,
+    ownAddresses: ownAddressesOf(call, options),
+    addressBlock: Number(Reflect.get(options, ADDRESS_BLOCK) ?? 0),
     version,
     modules: moduleNamesOf(options, version),
     zones: zonesOf(options, version),
@@ -269,6 +286,14 @@ function moduleNamesOf({ modules, engine }: ClusterOptions, version: RedisVersio
     );
   const problem = modulesProblem(names, version);
   return problem === null ? names : fail(problem);
+}
+
+function ownAddressesOf(call: string, { ownAddresses, engine, bus }: ClusterOptions): boolean {
+  if (ownAddresses !== true) return false;
+  if (engineOf(engine) !== null) throw lacking(`${call} with ownAddresses`, 'process', 'hostnames');
+  if (bus === 'tcp')
+    fail("ownAddresses needs bus: 'memory', because no real socket listens at those addresses");
+  return true;
 }
 
 function zonesOf({ zones = [] }: ClusterOptions, version: RedisVersion): readonly string[] {

@@ -23,6 +23,7 @@ const SHARED_OPTIONS = [
   'version',
   'modules',
   'files',
+  'ownAddresses',
   'hazards',
   'onLog',
   'report',

@@ -71,6 +71,8 @@ async function launchOnce<Handle extends Deployment>(
         seed,
         isSeedGiven: options.given.seed !== undefined,
         startTimeMs,
+        ownAddresses: options.ownAddresses,
+        addressBlock: options.addressBlock,
         repeatLine: () => repeatLine(how.topology, options),
         log,
         backend,

@@ -18,6 +18,7 @@ const SHARED_OPTIONS = [
   'modules',
   'config',
   'files',
+  'ownAddresses',
   'hazards',
   'onLog',
   'report',

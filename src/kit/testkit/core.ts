@@ -21,6 +21,10 @@ export interface Foundation {
   readonly repeatLine?: () => string;
   /** The option `startTime`; absent or null if the nodes start at the present time. */
   readonly startTimeMs?: number | null;
+  /** The option `ownAddresses`. */
+  readonly ownAddresses?: boolean;
+  /** Deployments that one application uses together have different numbers, so that their made-up IP addresses differ. */
+  readonly addressBlock?: number;
   readonly backend: Backend;
   readonly log: EventLog;
   /** Where failure reports go; null: where the environment says. */

@@ -64,6 +64,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.clients.watch(node);
     instance.advertisedAddresses = this.addresses.of;
     this.members.push(node);
+    this.hostnames.onInstance(node);
     this.life.formerPorts.onAdded(node);
     return node;
   }

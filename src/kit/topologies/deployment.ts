@@ -15,6 +15,7 @@ import type {
   HostnameOptions,
   RescheduleOptions,
 } from '../../api/types/hostnames.js';
+import type { OneOrMore } from '../../api/types/nodes.js';
 import type { ClusterSnapshot } from '../../api/types/snapshot.js';
 import type {
   AdvanceOptions,
@@ -340,13 +341,25 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   /**
    * Points a hostname at a node, for the nodes, the Sentinels and clients in virtual time. The name resolves to a made-up IP
    * address, every port of which leads to the node, and the generated TLS certificate lists it. Open connections stay where
-   * they are. reset() removes the name.
+   * they are. reset() removes the name. With a list of nodes (since 0.4.0), the name has one address for each, in that order.
    * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
    * @example
    * server.pointHostname('redis.example.test', replica, { delay: '30s' });
    */
-  pointHostname(hostname: string, node: TestNode, options: HostnameOptions = {}): void {
-    this.parts.hostnames.point(hostname, node, options);
+  pointHostname(hostname: string, node: OneOrMore<TestNode>, options: HostnameOptions = {}): void {
+    this.parts.hostnames.point(hostname, [node].flat(), options);
+  }
+
+  /**
+   * Gives a node a certificate that lists only these hostnames and IP addresses, signed by `tls.ca`. A client that connects by
+   * another name fails with ERR_TLS_CERT_ALTNAME_INVALID. Open connections stay, and reset() brings back the usual certificate.
+   * @throws RedisTestClusterError INVALID_ARGUMENT without the generated certificate; UNSUPPORTED on real servers.
+   * @since 0.4.0
+   * @example
+   * server.setCertificateNames(server.primary, ['*.cache.example.test']);
+   */
+  setCertificateNames(node: TestNode, names: readonly string[]): void {
+    this.parts.hostnames.certificates.choose(node, names);
   }
 
   /**
@@ -362,7 +375,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   /**
    * Restarts a node with a new IP address for its hostnames, like a pod that has lost its machine. The old address swallows
    * packets, so open connections go silent instead of closing; kill() the node first to close them. Its real `host` and
-   * `port` stay the same.
+   * `port` stay the same. With the option `ownAddresses` it announces the new address, and the others have to learn it.
    * @throws RedisTestClusterError as restart() does; UNSUPPORTED on real servers.
    * @example
    * await server.reschedule(server.primary, { data: 'kept', delay: '5s' });

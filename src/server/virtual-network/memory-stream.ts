@@ -13,7 +13,7 @@ import type { Network } from './network.js';
 interface StreamProcess {
   readonly network: Network;
   readonly name: HostId;
-  readonly options: { readonly ip: string };
+  readonly ip: string;
   readonly isRunning: boolean;
   acceptClient(connection: ClientConnection): ClientSession;
   deliver(run: () => void, source: Source, bytes?: number): void;
@@ -28,8 +28,8 @@ export function connectStream(
   port: number,
   handlers: ByteStreamHandlers,
 ): ByteStream {
-  const { network, options } = process;
-  const end: ConnectionEnd = network.connect(process.name, options.ip, host, port, 'replication', {
+  const { network, ip } = process;
+  const end: ConnectionEnd = network.connect(process.name, ip, host, port, 'replication', {
     connectsAtOnce: handlers.connectsAtOnce === true,
     onConnected: () => process.deliver(() => handlers.onConnected(), handlers),
     onData: (payload) => {
@@ -43,7 +43,7 @@ export function connectStream(
     dropExcess: () => process.dropExcess(handlers),
   });
   return {
-    localIp: options.ip,
+    localIp: ip,
     get pendingBytes() {
       return end.pendingBytes;
     },

@@ -90,8 +90,10 @@ export class NodeProcess implements NodeHost {
   advertisedAddresses: AdvertisedAddresses | null = null;
   /** What becomes of messages of the bus before the node gets them; null = they stay as they are. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null = null;
-  /** Grows when it moves to another machine, where its former client connections do not lead. */
+  /** Counts reschedule() calls. Older client connections go silent. */
   machine = 0;
+  /** The made-up IP address that it connects from and, from its next start, listens at. Null: it has only its real address. */
+  ownIp: string | null = null;
   readonly #observer: ProcessObserver;
   #clock: ProcessClock;
   /** The clock skew of its machine. It survives restarts. */
@@ -125,6 +127,11 @@ export class NodeProcess implements NodeHost {
 
   get name(): HostId {
     return this.options.name;
+  }
+
+  /** The IP address that other nodes see. */
+  get ip(): string {
+    return this.ownIp ?? this.options.ip;
   }
 
   get state(): ProcessState {
@@ -199,7 +206,7 @@ export class NodeProcess implements NodeHost {
     if (this.#node !== null) return;
     this.#clock = this.#newClock();
     this.timing = new Random(this.random.nextUint32());
-    const { ip, port, busPort, version, sentinel } = this.options;
+    const { port, busPort, version, sentinel } = this.options;
     const config = readConfig(this.options);
     this.storage.changeDirectory(config.values.dir);
     const node = new Node(this, { version, config, sentinel, modules: this.options.modules });
@@ -208,7 +215,7 @@ export class NodeProcess implements NodeHost {
     this.#node = node;
     this.#inputs = new ProcessInputs(node, this);
     this.network.processes.add(this);
-    this.#stopListening = [
+    this.#stopListening = [...new Set([this.options.ip, this.ip])].flatMap((ip) => [
       this.network.listen(ip, busPort, {
         host: this.name,
         traffic: 'bus',
@@ -219,7 +226,7 @@ export class NodeProcess implements NodeHost {
         traffic: 'replication',
         accept: (end) => acceptStream(this, end),
       }),
-    ];
+    ]);
     const kept = this.#keptClients;
     this.#keptClients = null;
     if (kept !== null) this.deliver(() => attachClients(node, kept));
@@ -341,8 +348,8 @@ export class NodeProcess implements NodeHost {
     const own = this.#newLink(false, this.#inputs?.startedAtMs);
     const others = other.#newLink(true, other.#inputs?.startedAtMs);
     if (own === null || others === null) return null;
-    const { ip, busPort } = other.options;
-    const [near, far] = this.network.join(this.name, this.options.ip, ip, busPort, 'bus', [own, others]);
+    const { busPort } = other.options;
+    const [near, far] = this.network.join(this.name, this.ip, other.ip, busPort, 'bus', [own, others]);
     own.attach(near);
     others.attach(far);
     return [own, others];
@@ -366,7 +373,7 @@ export class NodeProcess implements NodeHost {
     const inner = this.network.isOwn(ip, busPort) && this.outside?.carriesInnerBus !== true;
     const transport =
       inner || this.outside === null
-        ? this.network.connect(this.name, this.options.ip, ip, busPort, 'bus', link)
+        ? this.network.connect(this.name, this.ip, ip, busPort, 'bus', link)
         : this.outside.connectBus(this, ip, busPort, link);
     if (transport === null) return null;
     link.attach(transport);
@@ -405,7 +412,7 @@ export class NodeProcess implements NodeHost {
     }
     if (this.outside !== null && !network.isOwn(ip, port))
       return this.outside.connectBlocking(this, host, port, timeoutMs);
-    return connectBlocking({ from, fromIp: options.ip, ip, port, ...route, network, spend }, timeoutMs);
+    return connectBlocking({ from, fromIp: this.ip, ip, port, ...route, network, spend }, timeoutMs);
   }
 
   log(level: LogLevel, text: string): void {

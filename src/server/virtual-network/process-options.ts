@@ -24,8 +24,8 @@ export interface NodeProcessOptions {
   readonly config: Readonly<Record<string, ConfigValue | undefined>> | (() => readonly ConfigLine[]);
   /** What CONFIG REWRITE writes; left out: a file in the storage, which the next start reads. */
   readonly configFile?: ConfigFile | null;
-  /** `config` decides whom it replicates, whatever CONFIG REWRITE has saved. */
-  readonly hasAssignedRole?: boolean;
+  /** The directives that `config` decides, whatever CONFIG REWRITE has saved, like those on a command line. */
+  readonly assigned?: readonly string[];
   readonly storage: NodeStorage;
   /** The node is a Sentinel. */
   readonly sentinel?: SentinelMode | undefined;
@@ -51,7 +51,7 @@ export function configFileFor({ configFile, storage }: NodeProcessOptions): Conf
 
 /** The configuration for the next start. */
 export function readConfig(options: NodeProcessOptions): Config {
-  const { config, version, hasAssignedRole } = options;
+  const { config, version, assigned = [] } = options;
   const modules = modulesOf(version, options.modules);
   const isSentinel = options.sentinel !== undefined;
   if (typeof config === 'function') return new Config(config(), version, isSentinel, modules);
@@ -60,6 +60,6 @@ export function readConfig(options: NodeProcessOptions): Config {
   // CONFIG REWRITE wrote all users to the file, so an initial user that is missing there was deleted.
   // The same holds for the state of a Sentinel.
   const given = linesOf(config).filter(({ name }) => name !== 'user' && name !== 'sentinel');
-  const saved = parseConfigFile(rewritten).filter(({ name }) => !(hasAssignedRole && name === 'replicaof'));
+  const saved = parseConfigFile(rewritten).filter(({ name }) => !assigned.includes(name));
   return new Config([...given, ...saved], version, isSentinel, modules);
 }

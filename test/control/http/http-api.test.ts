@@ -426,6 +426,13 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
     },
   ],
   [
+    'setCertificateNames',
+    ({ call, cluster }) =>
+      expect(
+        call('setCertificateNames', { node: cluster.nodes[0]?.port, names: ['redis.test'] }),
+      ).rejects.toThrow('tls: true'),
+  ],
+  [
     'failHostname',
     async ({ call, cluster }) => {
       expect(await call('failHostname', { hostname: 'redis.test' })).toMatchObject({

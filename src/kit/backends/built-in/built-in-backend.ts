@@ -37,6 +37,9 @@ import { BuiltInProcess } from './built-in-process.js';
 
 /** A node that was killed comes back empty and is filled by its master, unless the options ask for more. */
 const NOTHING_SAVED = { save: '', 'rdb-del-sync-files': true };
+/** The disk of a node outlives its ports in changeAddress(). */
+const ASSIGNED_PORTS = ['port', 'tls-port', 'cluster-port'];
+const ANNOUNCE_IP = 'cluster-announce-ip';
 /** Client port of the first node of a cluster without sockets. */
 const FIRST_PORT_IN_MEMORY = 7000;
 
@@ -65,6 +68,9 @@ export class BuiltInBackend implements Backend {
   #ports: NodePorts[] = [];
   #processes: BuiltInProcess[] = [];
   #isClosed = false;
+  #nextIp: (() => string) | null = null;
+  /** Each client port has a copy of the settings, so that it can have its own certificate. */
+  readonly #tlsOfPorts = new WeakMap<NodePorts, TlsSettings>();
   /** All nodes share one `config`, so its `unixsocket` goes to the first node. The disk identifies it after changeAddress(). */
   #unix: { readonly socket: UnixSocket; readonly disk: MemoryStorage } | null = null;
 
@@ -96,21 +102,39 @@ export class BuiltInBackend implements Backend {
     // stop() came while the ports were being opened.
     if (this.#isClosed) await Promise.all(opened.map((ports) => ports.giveBack()));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
-    const plans = plan(opened.map(({ host, port, busPort }) => ({ ip: host, port, busPort })));
-    const processes = opened.map((ports, index) => this.#createProcess(ports, plans[index] ?? {}));
+    const ownIps = opened.map(() => this.#nextIp?.() ?? null);
+    const plans = plan(
+      opened.map(({ host, port, busPort }, index) => ({ ip: ownIps[index] ?? host, port, busPort })),
+    );
+    const processes = opened.map((ports, index) =>
+      this.#createProcess(ports, plans[index] ?? {}, ownIps[index] ?? null),
+    );
     const [first] = processes;
     if (first !== undefined && directive(this.#options.config, 'unixsocket') !== '')
       await this.#addUnixSocket(first);
     return processes;
   }
 
-  certify(hostnames: readonly string[]): void {
+  useOwnAddresses(next: () => string): void {
+    this.#nextIp = next;
+  }
+
+  get issuesCertificates(): boolean {
+    return this.identity !== null && directive(this.#options.config, 'tls-cert-file') === '';
+  }
+
+  certify(more: readonly string[], chosen: ReadonlyMap<Instance, readonly string[]>): void {
     const { identity } = this;
     const tls = this.#tls;
-    if (identity === null || tls === null || directive(this.#options.config, 'tls-cert-file') !== '') return;
-    const hosts = [this.#options.host, 'localhost', ...hostnames];
-    const cert = hostnames.length === 0 ? identity.cert : issueCertificate(identity, hosts, realNowMs());
+    if (identity === null || tls === null || !this.issuesCertificates) return;
+    const issue = (hosts: readonly string[]): string => issueCertificate(identity, hosts, realNowMs());
+    const cert = more.length === 0 ? identity.cert : issue([this.#options.host, 'localhost', ...more]);
     if (cert !== tls.server.cert) tls.server = { ...tls.server, cert };
+    for (const process of this.#processes) {
+      const own = this.#tlsOfPorts.get(process.ports);
+      const hosts = chosen.get(process);
+      if (own !== undefined) own.server = hosts ? { ...tls.server, cert: issue(hosts) } : tls.server;
+    }
   }
 
   async retainOnly(instances: readonly Instance[]): Promise<void> {
@@ -131,12 +155,20 @@ export class BuiltInBackend implements Backend {
     await Promise.all(this.#ports.map((ports) => ports.giveBack()));
   }
 
-  #openPorts(index: number, wanted: number | undefined): NodePorts | Promise<NodePorts> {
+  async #openPorts(index: number, wanted: number | undefined): Promise<NodePorts> {
     const { host, port, hasSockets, topology } = this.#options;
     const bus = TOPOLOGIES[topology].hasClusterMode ? this.#connector : null;
-    return hasSockets
-      ? NodePorts.open(this.pump, bus, host, wanted ?? (port === null ? null : port + index), this.#tls)
-      : NodePorts.inMemory(this.pump, bus, host, FIRST_PORT_IN_MEMORY + index);
+    if (!hasSockets) return NodePorts.inMemory(this.pump, bus, host, FIRST_PORT_IN_MEMORY + index);
+    const tls = this.#tls && { ...this.#tls };
+    const ports = await NodePorts.open(
+      this.pump,
+      bus,
+      host,
+      wanted ?? (port === null ? null : port + index),
+      tls,
+    );
+    if (tls !== null) this.#tlsOfPorts.set(ports, tls);
+    return ports;
   }
 
   async #addUnixSocket({ ports, disk }: BuiltInProcess): Promise<void> {
@@ -167,7 +199,7 @@ export class BuiltInBackend implements Backend {
     return storage;
   }
 
-  #createProcess(ports: NodePorts, plan: NodePlan): BuiltInProcess {
+  #createProcess(ports: NodePorts, plan: NodePlan, ownIp: string | null): BuiltInProcess {
     const { tls, topology } = this.#options;
     const { sentinel } = plan;
     const config =
@@ -177,7 +209,11 @@ export class BuiltInBackend implements Backend {
     const name = `${host}:${port}`;
     this.network.reserve(host, port, name);
     this.network.reserve(host, busPort, name);
-    const process = new BuiltInProcess(
+    const announcesOwnIp =
+      ownIp !== null &&
+      TOPOLOGIES[topology].hasClusterMode &&
+      !Object.keys(config).some((given) => given.toLowerCase() === ANNOUNCE_IP);
+    const process: BuiltInProcess = new BuiltInProcess(
       this.network,
       this.random,
       {
@@ -193,7 +229,11 @@ export class BuiltInBackend implements Backend {
         onUnknownCommand: (command) =>
           hintAtModule(command, plan.version ?? this.version, this.#options.modules),
         preconfigured: plan.preconfigured,
-        hasAssignedRole: plan.replicaOf !== undefined,
+        assigned: [
+          ...ASSIGNED_PORTS,
+          ...(plan.replicaOf === undefined ? [] : ['replicaof']),
+          ...(announcesOwnIp ? [ANNOUNCE_IP] : []),
+        ],
         scripting: scriptingHostOf(this.pump),
         warmUp: warmUpOf(this.pump),
         config: {
@@ -203,6 +243,9 @@ export class BuiltInBackend implements Backend {
           'cluster-enabled': TOPOLOGIES[topology].hasClusterMode,
           'cluster-port': busPort,
           bind: host,
+          get [ANNOUNCE_IP]() {
+            return announcesOwnIp ? process.ip : config[ANNOUNCE_IP];
+          },
           get sentinel() {
             return plan.monitoring?.directives() ?? config['sentinel'];
           },
@@ -215,6 +258,7 @@ export class BuiltInBackend implements Backend {
       },
       this.#observe(ports),
     );
+    process.ownIp = ownIp;
     process.outside = this.#connector;
     ports.attach(process);
     this.#connector.attach(host, busPort, process);

@@ -52,7 +52,8 @@ export class BuiltInProcess extends NodeProcess implements Instance {
   }
 
   get addressForNodes(): NodeAddress {
-    return this.options;
+    const { options, ownIp } = this;
+    return ownIp === null ? options : { ip: ownIp, port: options.port, busPort: options.busPort };
   }
 
   get login(): readonly ByteString[] {

@@ -18,7 +18,7 @@ import { markScriptsLost, repairConnections } from './kept-clients.js';
 type Parts = Core & {
   readonly time: Time;
   readonly faults: ActiveFaults;
-  readonly hostnames: { clear(): void };
+  readonly hostnames: { remember(): void; clear(): void };
   clearHistory(rewinds: boolean): void;
 };
 
@@ -56,6 +56,7 @@ export class Lifecycle {
       },
     };
     topology.remember();
+    this.#kit.hostnames.remember();
     this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#kit);
   }
 

@@ -5,7 +5,6 @@ import type {
   HostnameOptions,
   RescheduleOptions,
 } from '../../../api/types/hostnames.js';
-import { invalid } from '../../../base/arguments.js';
 import { toMilliseconds } from '../../../base/duration.js';
 import type { Timer } from '../../../server/time/clock.js';
 import type { Resolver } from '../../../server/virtual-network/resolver.js';
@@ -15,19 +14,18 @@ import type { Answer } from '../../routing/rule.js';
 import type { Core } from '../core.js';
 import { Fault, type FaultRegistry } from '../faults/fault.js';
 import type { TestNode } from '../nodes/test-node.js';
+import { Certificates } from './certificates.js';
 import { NodeAddresses } from './node-addresses.js';
-
-/** A certificate's list of names has a 16-bit length. */
-const MAX_CERTIFIED_BYTES = 60_000;
+import { Relocations } from './relocations.js';
 
 type Parts = Core & { readonly faults: FaultRegistry; readonly nameTable: NameTable };
 
 interface Entry {
   readonly name: string;
-  /** Null until it is pointed at a node. */
-  ip: string | null;
+  /** Empty until it is pointed at a node. */
+  ips: readonly string[];
   /** Where it leads, or will after its delays. */
-  node: TestNode | null;
+  nodes: readonly TestNode[];
   /** It stays in the table without an address. */
   isReserved: boolean;
   follows: { readonly primary: () => TestNode; readonly delayMs: number } | null;
@@ -36,36 +34,43 @@ interface Entry {
 }
 
 export class Hostnames implements Resolver {
+  readonly addresses: NodeAddresses;
+  readonly relocations: Relocations;
+  readonly certificates: Certificates;
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
-  readonly #addresses: NodeAddresses;
   /** The delayed ones. */
   readonly #moves = new Map<Timer, Entry>();
   #failureCount = 0;
 
   constructor(kit: Parts) {
     this.#kit = kit;
-    this.#addresses = new NodeAddresses(kit);
+    this.addresses = new NodeAddresses(kit);
+    this.relocations = new Relocations(kit.pump.clock);
+    this.certificates = new Certificates(kit, () => [
+      ...this.addresses.own.values(),
+      ...[...this.#entries.values()].flatMap(({ name, nodes }) => (nodes.length === 0 ? [] : name)),
+    ]);
     kit.network.resolver = this;
     kit.log.onEvent(() => this.#followPrimary());
   }
 
-  point(name: string, node: TestNode, { delay = 0 }: HostnameOptions): void {
+  point(name: string, nodes: readonly TestNode[], { delay = 0 }: HostnameOptions): void {
     const delayMs = toMilliseconds(delay, 'delay');
     const entry = this.#replace('pointHostname()', name);
-    this.#kit.pump.input(() => this.#move(entry, node, delayMs));
+    this.#kit.pump.input(() => this.#move(entry, [...new Set(nodes)], delayMs));
   }
 
   follow(name: string, primary: () => TestNode, { delay = 0 }: HostnameOptions): void {
     const delayMs = toMilliseconds(delay, 'delay');
     const entry = this.#replace('followPrimary()', name);
     entry.follows = { primary, delayMs };
-    this.#kit.pump.input(() => this.#move(entry, primary(), 0));
+    this.#kit.pump.input(() => this.#move(entry, [primary()], 0));
   }
 
   /** Gives a member its own name, without an event. */
   assign(name: string, node: TestNode): void {
-    Object.assign(this.#replace('domain', name), { node, ip: this.#addresses.of(node) });
+    Object.assign(this.#replace('domain', name), { nodes: [node], ips: [this.addresses.of(node)] });
   }
 
   /** Keeps a name from the real resolver, even if it is never pointed at a node. */
@@ -80,7 +85,7 @@ export class Hostnames implements Resolver {
     const fault: Fault<FailedLookup> = new Fault(faults, `lookups of ${entry.name} ${effect}`, () => {
       entry.failures.delete(fault);
       this.#failureCount--;
-      if (entry.failures.size === 0 && entry.node === null && !entry.isReserved) this.#remove(entry);
+      if (entry.failures.size === 0 && entry.nodes.length === 0 && !entry.isReserved) this.#remove(entry);
       network.onChanged();
     });
     entry.failures.set(fault, how === 'hang' ? 'hangs' : { error: how });
@@ -90,28 +95,42 @@ export class Hostnames implements Resolver {
   }
 
   async reschedule(node: TestNode, { delay = 0, ...restart }: RescheduleOptions): Promise<void> {
-    const { pump, network } = this.#kit;
     const delayMs = toMilliseconds(delay, 'delay');
-    pump.input(() => {
-      network.loseConnectionsTo(this.#addresses.retire(node));
-      node.process.machine++;
-      for (const entry of this.#entries.values())
-        if (entry.node === node && entry.ip !== null && this.ownerOf(entry.ip) === node)
-          this.#move(entry, node, delayMs);
+    this.#kit.pump.input(() => {
+      this.addresses.retire(node);
+      this.relocations.add(node, delayMs);
+      this.#followNode(node, delayMs);
     });
+    if (this.addresses.areOwn) this.certificates.issue();
     await node.restart(restart);
+  }
+
+  /** The node is new, or has moved to another instance. */
+  onInstance(node: TestNode): void {
+    const { addresses, certificates } = this;
+    if (addresses.areOwn) {
+      addresses.adopt(node);
+      this.#followNode(node, 0);
+    }
+    if (addresses.areOwn || certificates.isChosen(node)) certificates.issue();
+  }
+
+  /** Records the addresses that reset() returns to. */
+  remember(): void {
+    this.addresses.remember();
   }
 
   /** For reset(), after the faults have ended: empties the table. */
   clear(): void {
     for (const entry of this.#entries.values()) this.#remove(entry);
-    this.#addresses.clear();
-    this.#kit.backend.certify?.([]);
+    this.addresses.clear();
+    this.relocations.clear();
+    this.certificates.clear();
   }
 
   /** The node that has, or had, this made-up IP address. */
   ownerOf(ip: string): TestNode | undefined {
-    return this.#addresses.ownerOf(ip);
+    return this.addresses.ownerOf(ip);
   }
 
   /** The member at an address, by its real one, a made-up one or a hostname. Failing lookups are disregarded. */
@@ -119,9 +138,10 @@ export class Hostnames implements Resolver {
     const wanted = canonicalHost(host);
     return (
       this.#namedBy(wanted) ??
-      this.#kit.members.find(
-        ({ instance: { addressForNodes: own } }) => own.port === port && canonicalHost(own.ip) === wanted,
-      )
+      this.#kit.members.find(({ instance }) => {
+        const real = instance.builtIn?.options ?? instance.addressForNodes;
+        return real.port === port && canonicalHost(real.ip) === wanted;
+      })
     );
   }
 
@@ -149,18 +169,18 @@ export class Hostnames implements Resolver {
   }
 
   route(ip: string): ReturnType<Resolver['route']> {
-    const route = this.#addresses.routeOf(ip);
+    const route = this.addresses.routeOf(ip);
     return typeof route === 'object' ? route.instance.addressForNodes : route;
   }
 
   #namedBy(host: string): TestNode | undefined {
-    return this.ownerOf(this.#entries.get(host)?.ip ?? host);
+    return this.ownerOf(this.#entries.get(host)?.ips[0] ?? host);
   }
 
-  #answer({ name, ip, failures }: Entry, counts: boolean): Answer {
+  #answer({ name, ips: [address, ...others], failures }: Entry, counts: boolean): Answer {
     const [fault, failure] = [...failures].at(-1) ?? [];
     if (counts) fault?.count({ atMs: this.#kit.pump.clock.nowMs(), hostname: name });
-    return failure ?? (ip === null ? { error: 'ENOTFOUND' } : { address: ip });
+    return failure ?? (address === undefined ? { error: 'ENOTFOUND' } : { address, others });
   }
 
   #entryOf(given: string): Entry {
@@ -169,35 +189,28 @@ export class Hostnames implements Resolver {
     if (known !== undefined) return known;
     const entry: Entry = {
       name,
-      ip: null,
-      node: null,
+      ips: [],
+      nodes: [],
       isReserved: false,
       follows: null,
       failures: new Map(),
     };
     this.#entries.set(name, entry);
-    this.#kit.nameTable.setRecord(name, () => this.#answer(entry, true));
+    this.#kit.nameTable.setRecord(
+      name,
+      () => this.#answer(entry, true),
+      () => entry.nodes,
+    );
     return entry;
   }
 
   /** The entry of a name that gets a new target, which overrides the moves that are still delayed. */
   #replace(call: string, name: string): Entry {
-    if (this.#entries.get(canonicalHost(name))?.node == null) this.#certify(call, canonicalHost(name));
+    if (!this.#entries.get(canonicalHost(name))?.nodes.length)
+      this.certificates.add(call, canonicalHost(name));
     const entry = this.#entryOf(name);
     this.#cancelMoves(entry);
     return entry;
-  }
-
-  #certify(call: string, name: string): void {
-    const { backend } = this.#kit;
-    if (backend.identity === null) return;
-    const names = [
-      ...[...this.#entries.values()].flatMap((one) => (one.node === null ? [] : one.name)),
-      name,
-    ];
-    if (names.join('...').length > MAX_CERTIFIED_BYTES)
-      invalid(call, `with TLS, all hostnames together may have at most ${MAX_CERTIFIED_BYTES} characters`);
-    backend.certify?.(names);
   }
 
   #remove(entry: Entry): void {
@@ -206,19 +219,38 @@ export class Hostnames implements Resolver {
     this.#kit.nameTable.setRecord(entry.name, null);
   }
 
-  #move(entry: Entry, node: TestNode, delayMs: number): void {
-    const { pump, network } = this.#kit;
-    entry.node = node;
-    const apply = (): void => {
-      entry.ip = this.#addresses.of(node);
-      network.onChanged();
-      this.#kit.record(node.name, { kind: 'hostname', hostname: entry.name, ip: entry.ip });
-    };
+  #move(entry: Entry, nodes: readonly TestNode[], delayMs: number): void {
+    entry.nodes = nodes;
+    this.#afterDelay(entry, delayMs, () => {
+      entry.ips = nodes.map((node) => this.addresses.of(node));
+      for (const node of nodes) this.#onMoved(entry, node);
+    });
+  }
+
+  /** The names of a node follow it to its new address. Their other addresses stay. */
+  #followNode(node: TestNode, delayMs: number): void {
+    const isIts = (ip: string): boolean => this.ownerOf(ip) === node;
+    for (const entry of this.#entries.values()) {
+      if (!entry.nodes.includes(node) || !entry.ips.some(isIts)) continue;
+      this.#afterDelay(entry, delayMs, () => {
+        if (!entry.ips.some(isIts)) return;
+        entry.ips = entry.ips.map((ip) => (isIts(ip) ? this.addresses.of(node) : ip));
+        this.#onMoved(entry, node);
+      });
+    }
+  }
+
+  #onMoved({ name }: Entry, node: TestNode): void {
+    this.#kit.network.onChanged();
+    this.#kit.record(node.name, { kind: 'hostname', hostname: name, ip: this.addresses.of(node) });
+  }
+
+  #afterDelay(entry: Entry, delayMs: number, apply: () => void): void {
     if (delayMs === 0) {
       apply();
       return;
     }
-    const timer = pump.clock.scheduleAfter(delayMs, () => {
+    const timer = this.#kit.pump.clock.scheduleAfter(delayMs, () => {
       this.#moves.delete(timer);
       apply();
     });
@@ -227,8 +259,9 @@ export class Hostnames implements Resolver {
 
   #followPrimary(): void {
     for (const entry of this.#entries.values()) {
-      const primary = entry.follows?.primary() ?? entry.node;
-      if (primary !== null && primary !== entry.node) this.#move(entry, primary, entry.follows?.delayMs ?? 0);
+      const primary = entry.follows?.primary();
+      if (primary !== undefined && primary !== entry.nodes[0])
+        this.#move(entry, [primary], entry.follows?.delayMs ?? 0);
     }
   }
 

@@ -1,39 +1,62 @@
-/** The made-up IP addresses that hostnames resolve to. A node has one at a time, and every port of it leads to that node. */
+/**
+ * The made-up IP addresses of the nodes. A node has one at a time, and every port of it leads to that node. With `ownAddresses` it
+ * has one from its creation and knows it. Otherwise it gets one with its first hostname, and only lookups show that address.
+ */
+import type { Timer } from '../../../server/time/clock.js';
+import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 import { madeUpAddress } from '../../routing/hosts.js';
 import type { NameTable } from '../../routing/name-table.js';
+import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
-interface Parts {
-  readonly nameTable: NameTable;
-}
+type Parts = Core & { readonly nameTable: NameTable };
+
+/** The addresses count down from 127.76. Those above it are the setup entry's. */
+const BLOCKS = 76;
 
 export class NodeAddresses {
+  /** The option `ownAddresses`. */
+  readonly areOwn: boolean;
   readonly #kit: Parts;
   readonly #current = new Map<TestNode, string>();
   /** Former addresses too. */
   readonly #owners = new Map<string, TestNode>();
+  #count = 0;
+  /** The own addresses after the start, which reset() brings back. */
+  #first: readonly (readonly [TestNode, NodeProcess, string])[] = [];
+  readonly #timeouts: Timer[] = [];
 
   constructor(kit: Parts) {
     this.#kit = kit;
+    this.areOwn = kit.foundation.ownAddresses === true;
+    if (this.areOwn) kit.backend.useOwnAddresses?.(() => this.#next());
+  }
+
+  /** The addresses that nodes have as their own now. */
+  get own(): ReadonlyMap<TestNode, string> {
+    return this.areOwn ? this.#current : new Map();
   }
 
   /** They are numbered in the order of first use, so that a run repeats. */
   of(node: TestNode): string {
-    const known = this.#current.get(node);
-    if (known !== undefined) return known;
-    const ip = madeUpAddress((block) => 76 - block, this.#owners.size);
-    this.#current.set(node, ip);
-    this.#owners.set(ip, node);
-    // After clear() the address stays in the table, so that a client which has kept it reaches no real server.
-    this.#kit.nameTable.setRoute(ip, () => this.routeOf(ip) ?? 'refused');
-    return ip;
+    return this.#current.get(node) ?? this.#give(node, this.#next());
   }
 
-  /** @returns the node's address, which swallows packets from now on. */
-  retire(node: TestNode): string {
-    const ip = this.of(node);
+  /** The node has a new instance, which has come with an address of its own. */
+  adopt(node: TestNode): void {
+    this.#give(node, node.process.ip);
+  }
+
+  /** Moves the node to another machine. Its address swallows packets from now on. */
+  retire(node: TestNode): void {
+    const { network } = this.#kit;
+    network.loseConnectionsTo(this.of(node));
     this.#current.delete(node);
-    return ip;
+    node.process.machine++;
+    network.onLossChanged();
+    if (!this.areOwn) return;
+    this.#timeouts.push(network.loseConnectionsOf(node.name));
+    node.process.ownIp = this.of(node);
   }
 
   ownerOf(ip: string): TestNode | undefined {
@@ -45,8 +68,34 @@ export class NodeAddresses {
     return node === undefined || this.#current.get(node) === ip ? node : 'swallowed';
   }
 
+  remember(): void {
+    this.#first = [...this.own].map(([node, ip]) => [node, node.process, ip]);
+  }
+
   clear(): void {
+    for (const timer of this.#timeouts.splice(0)) timer.cancel();
     this.#current.clear();
     this.#owners.clear();
+    this.#count = this.#first.length;
+    for (const [node, process, ip] of this.#first) {
+      this.#current.set(node, ip);
+      this.#owners.set(ip, node);
+      process.ownIp = ip;
+    }
+  }
+
+  #next(): string {
+    const { addressBlock = 0 } = this.#kit.foundation;
+    return madeUpAddress((block) => BLOCKS - ((addressBlock + block) % BLOCKS), this.#count++);
+  }
+
+  #give(node: TestNode, ip: string): string {
+    const { nameTable, network } = this.#kit;
+    this.#current.set(node, ip);
+    this.#owners.set(ip, node);
+    // After clear() the address stays in the table, so that a client which has kept it reaches no real server.
+    nameTable.setRoute(ip, () => this.routeOf(ip) ?? 'refused');
+    if (this.areOwn) for (const port of [node.port, node.busPort]) network.reserve(ip, port, node.name);
+    return ip;
   }
 }

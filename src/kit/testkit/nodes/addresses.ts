@@ -71,7 +71,11 @@ export class Addresses {
 
   /** Where clients find the nodes that there are now. */
   get natMap(): AddressMap {
-    const announced = this.#kit.members.map((node) => [node, this.of(node.id)] as const);
+    const { own } = this.#kit.hostnames.addresses;
+    const announced = this.#kit.members.map((node) => {
+      const host = own.get(node);
+      return [node, this.of(node.id) ?? (host === undefined ? null : { host, port: node.port })] as const;
+    });
     return mapOf(
       announced.filter((entry): entry is readonly [TestNode, AdvertisedAddress] => entry[1] !== null),
     );

@@ -10,6 +10,7 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { MissedNews } from '../../testkit/types.js';
+import { isOutOfTouch, isStarting } from '../replication.js';
 import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/calm.js';
@@ -55,7 +56,10 @@ export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<vo
   if (node.isRunning) node.instance.saveData();
   await node.kill();
   node.moveTo(instance);
-  kit.pump.input(() => instance.start());
+  kit.pump.input(() => {
+    kit.hostnames.onInstance(node);
+    instance.start();
+  });
   await untilKnown(kit, node);
   await bringReplicasAlong(kit, node);
   if (wasOk) await untilOkApartFromLag(kit);
@@ -66,6 +70,7 @@ async function bringReplicasAlong(kit: ClusterKit, master: TestNode): Promise<vo
   for (const replica of master.replicas) {
     if (
       replica.state !== 'running' ||
+      isStarting(replica) ||
       replica.instance.node.replication.masterAddress()?.port === master.port
     )
       continue;
@@ -151,6 +156,7 @@ async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<voi
       return kit.members.every((viewer) => {
         if (viewer === node || viewer.state !== 'running' || kit.links.separates('bus', viewer, node))
           return true;
+        if (isOutOfTouch(kit.links, viewer) || isOutOfTouch(kit.links, node)) return true;
         const seen = stateOf(viewer)?.nodes.get(own.id);
         return (
           seen === undefined ||

@@ -124,7 +124,8 @@ export class SentinelTopology implements Topology {
         (node) => !this.reaches(sentinel, node) && !unreachable.includes(node),
       );
       if (unseen !== undefined) return this.#noContact(sentinel, unseen);
-      if (this.#kit.network.hasLostConnection(sentinel.name))
+      // With own addresses the view shows this, and a Sentinel tries a former address for ever.
+      if (!this.#kit.hostnames.addresses.areOwn && this.#kit.network.hasLostConnection(sentinel.name))
         return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
     if (this.#isCutOff(primary))

@@ -1,5 +1,6 @@
 /** What a Sentinel knows about its group, whether it is built in or a real one. */
 import type { Address } from '../../../server/sentinel/address.js';
+import { selectReplica } from '../../../server/sentinel/failover.js';
 import { sentinelOf } from '../../../server/sentinel/index.js';
 import type { Instance, SentinelView } from '../../backends/backend.js';
 import type { Hostnames } from '../../testkit/names/hostnames.js';
@@ -12,8 +13,15 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
   const primary = sentinel.primaries.get(name);
   if (primary === undefined) return undefined;
   // The right port at a wrong IP address is no member.
-  const portOf = ({ ip, port }: Address): number =>
-    ip === instance.addressForNodes.ip ? port : (hostnames.ownerOf(ip)?.port ?? -1);
+  const realIp = instance.builtIn.options.ip;
+  const { addresses } = hostnames;
+  const portOf = ({ ip, port }: Address): number => {
+    if (ip === realIp) return port;
+    // A Sentinel keeps a node's former own address beside the new one, as that of another node.
+    return addresses.areOwn && addresses.routeOf(ip) === 'swallowed'
+      ? -1
+      : (addresses.ownerOf(ip)?.port ?? -1);
+  };
   return {
     primaryPort: portOf(primary.currentAddress),
     configEpoch: primary.configEpoch,
@@ -23,6 +31,10 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
     failoverState: primary.failover?.state ?? null,
     isOdown: primary.isOdown,
     isTilted: sentinel.isTilted,
+    preferredPort() {
+      const replica = selectReplica(sentinel, primary);
+      return replica === null ? undefined : portOf(replica.address);
+    },
     peerAt(port) {
       const seen = [primary, ...primary.replicas.values(), ...primary.sentinels.values()].find(
         ({ address }) => portOf(address) === port,

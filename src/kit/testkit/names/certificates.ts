@@ -1,0 +1,59 @@
+/** Decides which hosts the generated certificates of the nodes list. */
+import { invalid } from '../../../base/arguments.js';
+import type { Core } from '../core.js';
+import type { TestNode } from '../nodes/test-node.js';
+
+/** A certificate's list of names has a 16-bit length. */
+const MAX_CERTIFIED_BYTES = 60_000;
+
+export class Certificates {
+  readonly #kit: Core;
+  readonly #usual: () => readonly string[];
+  readonly #chosen = new Map<TestNode, readonly string[]>();
+
+  /** @param usual gives the hostnames and made-up addresses for the nodes whose names the test has not chosen. */
+  constructor(kit: Core, usual: () => readonly string[]) {
+    this.#kit = kit;
+    this.#usual = usual;
+  }
+
+  /** The test has chosen the names in the certificate of this node. */
+  isChosen(node: TestNode): boolean {
+    return this.#chosen.has(node);
+  }
+
+  choose(node: TestNode, names: readonly string[]): void {
+    const call = 'setCertificateNames()';
+    if (this.#kit.backend.issuesCertificates !== true)
+      invalid(call, 'needs the generated certificate: start with tls: true, and without tls-cert-file');
+    checkLength(call, names);
+    this.#chosen.set(node, [...names]);
+    this.issue();
+  }
+
+  /** Lists a name that is about to become one of the usual ones. */
+  add(call: string, name: string): void {
+    if (this.#kit.backend.identity === null) return;
+    const names = [...this.#usual(), name];
+    checkLength(call, names);
+    this.issue(names);
+  }
+
+  /** Call it when the usual hosts or the instances of the nodes have changed. */
+  issue(usual?: readonly string[]): void {
+    const { backend } = this.#kit;
+    if (backend.issuesCertificates !== true) return;
+    const chosen = new Map([...this.#chosen].map(([{ instance }, names]) => [instance, names]));
+    backend.certify?.(usual ?? this.#usual(), chosen);
+  }
+
+  clear(): void {
+    this.#chosen.clear();
+    this.issue();
+  }
+}
+
+function checkLength(call: string, names: readonly string[]): void {
+  if (names.join('...').length > MAX_CERTIFIED_BYTES)
+    invalid(call, `with TLS, all hostnames together may have at most ${MAX_CERTIFIED_BYTES} characters`);
+}

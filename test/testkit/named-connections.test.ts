@@ -1,0 +1,117 @@
+import dns from 'node:dns';
+import net, { type LookupFunction, type Socket } from 'node:net';
+import tls from 'node:tls';
+import { describe, expect, it } from 'vitest';
+import { type ServerOptions, startServer, type TestNode } from '../../src/index.js';
+import { sleep } from '../virtual-time/helpers.js';
+
+const host = 'db.example.test';
+const start = (options: ServerOptions = {}) =>
+  startServer({ clock: 'manual', seed: 1, replicas: 1, ...options });
+const cached =
+  (address: string): LookupFunction =>
+  (_name, { all }, done) =>
+    all === true ? done(null, [{ address, family: 4 }]) : done(null, address, 4);
+
+/** The role of the node that answers, or how the attempt fails. */
+function roleAt(socket: Socket): Promise<string> {
+  socket.write('ROLE\r\n');
+  return new Promise<string>((resolve) => {
+    socket.on('data', (reply) => resolve(String(/master|slave/.exec(String(reply)))));
+    socket.on('error', (error: NodeJS.ErrnoException) =>
+      resolve(`${error instanceof AggregateError ? 'all ' : ''}${error.code}`),
+    );
+  }).finally(() => socket.destroy());
+}
+const attempt = (options: object = {}) => roleAt(net.connect({ host, port: 6379, ...options }));
+const addresses = async () => (await dns.promises.lookup(host, { all: true })).map(({ address }) => address);
+
+describe('a name with several addresses', () => {
+  it('lists them in order, and replaces only that of a rescheduled node', async () => {
+    await using server = await start();
+    const [first, second] = server.nodes as [TestNode, TestNode];
+    server.pointHostname(host, [first, second]);
+    await server.inVirtualTime(async () => {
+      await server.reschedule(first, { delay: '5s' });
+      await server.reschedule(second, { delay: '1m' });
+      expect(await addresses()).toEqual(['127.76.0.1', '127.76.0.2']);
+      await sleep(6000);
+      expect(await addresses()).toEqual(['127.76.0.3', '127.76.0.2']);
+    });
+  });
+
+  it('is tried address by address, as with autoSelectFamily', async () => {
+    await using server = await start();
+    const [first, second] = server.nodes as [TestNode, TestNode];
+    server.pointHostname(host, [first, second]);
+    await server.inVirtualTime(async () => {
+      expect(await attempt()).toBe('master');
+      const dark = first.blackhole();
+      const startedAt = Date.now();
+      expect(await attempt({ autoSelectFamilyAttemptTimeout: 300 })).toBe('slave');
+      expect(Date.now() - startedAt).toBeGreaterThanOrEqual(300);
+      dark.dispose();
+      await first.kill();
+      expect([
+        await attempt(),
+        await attempt({ autoSelectFamily: false }),
+        await attempt({ family: 4 }),
+      ]).toEqual(['slave', 'ECONNREFUSED', 'ECONNREFUSED']);
+      await second.kill();
+      expect(await attempt()).toBe('all ECONNREFUSED');
+    });
+  });
+});
+
+describe("a socket's own options", () => {
+  it('lead to the address that its lookup gives, whatever the table says now', async () => {
+    await using server = await start();
+    server.pointHostname(host, server.primary);
+    await server.inVirtualTime(async () => {
+      const lookup = cached((await dns.promises.lookup(host)).address);
+      const outage = server.failHostname(host);
+      expect([await attempt({ lookup }), outage.hits]).toEqual(['master', 0]);
+      expect(await attempt({ lookup: dns.lookup })).toBe('ENOTFOUND');
+      outage.dispose();
+      await server.reschedule(server.primary);
+      expect([await attempt({ lookup }), await attempt()]).toEqual(['ETIMEDOUT', 'master']);
+      const replica = server.replicas[0] as TestNode;
+      expect(await attempt({ lookup: cached(replica.host), port: replica.port })).toBe('slave');
+    });
+  });
+
+  it('find no IPv6 address', async () => {
+    await using server = await start();
+    server.pointHostname(host, server.primary);
+    await server.inVirtualTime(async () => {
+      expect([await attempt({ family: 6 }), await attempt({ family: 4 })]).toEqual(['ENOTFOUND', 'master']);
+    });
+  });
+});
+
+describe('setCertificateNames()', () => {
+  it('makes other names fail at that node, until reset()', async () => {
+    await using server = await start({ tls: true });
+    const [first, second] = server.nodes as [TestNode, TestNode];
+    const secure = (node: TestNode, options: object = {}) =>
+      server.inVirtualTime(() => {
+        server.pointHostname(host, node);
+        return roleAt(tls.connect({ host, port: 6379, ca: server.tls?.ca, ...options }));
+      });
+    server.setCertificateNames(first, ['*.other.test']);
+    expect([await secure(first), await secure(second)]).toEqual(['ERR_TLS_CERT_ALTNAME_INVALID', 'slave']);
+    expect(await secure(first, { servername: 'db.other.test', lookup: cached('127.76.0.1') })).toBe('master');
+    await first.restart();
+    expect(await roleAt(tls.connect({ ...first.address, ca: server.tls?.ca }))).toBe(
+      'ERR_TLS_CERT_ALTNAME_INVALID',
+    );
+    await server.reset();
+    expect(await secure(first)).toBe('master');
+  });
+
+  it('is refused without TLS, and for what is no name', async () => {
+    await using server = await start();
+    expect(() => server.setCertificateNames(server.primary, [host])).toThrow('start with tls: true');
+    expect(() => server.setCertificateNames(server.primary, ['a b'])).toThrow('a hostname or an IP address');
+  });
+});

@@ -1,0 +1,213 @@
+import { Cluster, Redis } from 'ioredis';
+import { createSentinel } from 'redis';
+import { describe, expect, it, vi } from 'vitest';
+import { type Deployment, startCluster, startSentinel, startServer, type TestNode } from '../../src/index.js';
+import { SLOW } from '../support/slow.js';
+import { sleep } from '../virtual-time/helpers.js';
+
+const OPTIONS = { clock: 'manual', seed: 1, ownAddresses: true } as const;
+const ignore = (): void => undefined;
+const ipOf = (node: TestNode): string => node.instance.addressForNodes.ip;
+const ipsIn = (reply: unknown): string[] => [...new Set(String(reply).match(/127\.\d+\.\d+\.\d+/g))].sort();
+const listedBy = async (node: TestNode) => ipsIn(await node.command('CLUSTER', 'NODES'));
+const currentOf = ({ nodes }: Deployment): string[] => nodes.map(ipOf).sort();
+const FIRST_SIX = [1, 2, 3, 4, 5, 6].map((last) => `127.76.0.${last}`);
+
+describe('a cluster with ownAddresses', () => {
+  it('gossips the new address of a rescheduled master, also after CONFIG REWRITE, until reset()', async () => {
+    await using cluster = await startCluster(OPTIONS);
+    const [master, other] = cluster.masters as [TestNode, TestNode];
+    expect(await listedBy(other)).toEqual(FIRST_SIX);
+    await master.command('CONFIG', 'REWRITE');
+    await cluster.reschedule(master, { data: 'kept' });
+    expect(await listedBy(other)).toEqual(FIRST_SIX);
+    await cluster.waitFor('ok');
+    for (const node of cluster.nodes)
+      expect(await listedBy(node)).toEqual([...FIRST_SIX.slice(1), '127.76.0.7']);
+    expect(await master.replicas[0]?.command('ROLE')).toContain('127.76.0.7');
+    await cluster.reset();
+    for (const node of cluster.nodes) expect(await listedBy(node)).toEqual(FIRST_SIX);
+  });
+
+  // https://github.com/redis/redis/issues/15136
+  it('does not find itself again when all nodes move at once, until CLUSTER MEET', SLOW, async () => {
+    await using cluster = await startCluster(OPTIONS);
+    const [first, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
+    await Promise.all(cluster.nodes.map((node) => cluster.reschedule(node)));
+    await cluster.advance('2m');
+    expect(await first.command('CLUSTER', 'INFO')).toMatch(/cluster_state:fail.*cluster_slots_pfail:10923/s);
+    expect(await cluster.nodes[3]?.command('ROLE')).toEqual([
+      'slave',
+      '127.76.0.1',
+      first.port,
+      'connecting',
+      -1,
+    ]);
+    for (const node of others) await first.command('CLUSTER', 'MEET', ipOf(node), node.port, node.busPort);
+    await cluster.advance('40s');
+    expect(await first.command('CLUSTER', 'INFO')).toContain('cluster_state:ok');
+    expect(await listedBy(first)).toEqual(currentOf(cluster));
+  });
+
+  it('lets a node without cluster-announce-ip keep listing its old address', async () => {
+    await using cluster = await startCluster({ ...OPTIONS, config: { 'cluster-announce-ip': '' } });
+    const [master, other] = cluster.masters as [TestNode, TestNode];
+    await cluster.reschedule(master);
+    await cluster.advance('10s');
+    expect([await listedBy(master), await listedBy(other)]).toEqual([FIRST_SIX, currentOf(cluster)]);
+  });
+
+  it.each([false, true])('serves a client through every change of topology (TLS: %s)', SLOW, async (tls) => {
+    await using cluster = await startCluster({ ...OPTIONS, tls });
+    await cluster.inVirtualTime(async () => {
+      const redisOptions = { commandTimeout: 2000, ...(cluster.tls && { tls: { ca: cluster.tls.ca } }) };
+      const redis = new Cluster(cluster.seeds, { redisOptions }).on('error', ignore);
+      await redis.set('a', 'kept');
+      const added = await cluster.addNode();
+      await cluster.migrateSlot({ key: 'a', to: added });
+      await cluster.addNode({ replicaOf: added });
+      await cluster.failover(added);
+      expect(await redis.get('a')).toBe('kept');
+      await cluster.changeAddress(cluster.nodes[0] as TestNode);
+      await cluster.removeNode(added);
+      await cluster.waitFor('ok');
+      expect(await listedBy(cluster.nodes[1] as TestNode)).toEqual(currentOf(cluster));
+      redis.disconnect();
+    });
+    await cluster.reset();
+    expect(currentOf(cluster)).toEqual(FIRST_SIX);
+  });
+
+  // https://github.com/redis/ioredis/issues/1732
+  it.each([
+    [{}, []],
+    [{ slotsRefreshInterval: 5000 }, ['hello']],
+  ])(
+    'keeps an ioredis subscriber through a rolling restart only if it refreshes: %j',
+    SLOW,
+    async (options, expected) => {
+      // ioredis adds a listener to the same socket in each attempt, which Node.js warns of.
+      using _ = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
+      await using cluster = await startCluster({ ...OPTIONS, replicas: 0 });
+      cluster.pointHostname('redis.test', cluster.nodes);
+      await cluster.inVirtualTime(async () => {
+        const messages: string[] = [];
+        const redis = new Cluster([{ host: 'redis.test', port: 6379 }], options).on('error', ignore);
+        await redis.on('message', (_, message) => messages.push(message)).subscribe('news');
+        for (const node of cluster.nodes) {
+          await node.kill();
+          await cluster.reschedule(node);
+          await cluster.advance('30s');
+        }
+        await cluster.advance('1m');
+        await cluster.nodes[0]?.command('PUBLISH', 'news', 'hello');
+        await sleep(1000);
+        expect(messages).toEqual(expected);
+        redis.disconnect();
+      });
+    },
+  );
+
+  it('is reached outside virtual time with natMap', async () => {
+    await using cluster = await startCluster(OPTIONS);
+    const redis = new Cluster(cluster.seeds, { natMap: cluster.natMap });
+    expect(await Promise.all(['a', 'b', 'c'].map((key) => redis.incr(key)))).toEqual([1, 1, 1]);
+    redis.disconnect();
+  });
+
+  it('takes a snapshot, and restores it after a node has moved', async () => {
+    await using cluster = await startCluster(OPTIONS);
+    await cluster.nodeForKey('a').command('SET', 'a', 'kept');
+    const saved = await cluster.snapshot();
+    await cluster.reschedule(cluster.nodeForKey('a'));
+    await cluster.waitFor('ok');
+    await cluster.restore(saved);
+    expect(await cluster.nodeForKey('a').command('GET', 'a')).toBe('kept');
+  });
+
+  it('is refused with a bus over TCP, and on real servers', async () => {
+    await expect(startCluster({ ...OPTIONS, bus: 'tcp' })).rejects.toThrow("needs bus: 'memory'");
+    await expect(startCluster({ ownAddresses: true, engine: 'redis-server' })).rejects.toThrow(
+      'startCluster() with ownAddresses: not supported on real servers. They ask the real DNS',
+    );
+  });
+});
+
+describe('a Sentinel group with ownAddresses', () => {
+  it('lists a rescheduled replica twice, and promotes it at its new address', SLOW, async () => {
+    await using group = await startSentinel({ ...OPTIONS, replicas: 1 });
+    const [sentinel] = group.sentinels as unknown as [TestNode];
+    const [replica] = group.replicas as [TestNode];
+    await group.reschedule(replica, { data: 'kept' });
+    await group.waitFor('ok');
+    expect(ipsIn(await sentinel.command('SENTINEL', 'REPLICAS', 'mymaster'))).toEqual([
+      '127.76.0.1',
+      '127.76.0.2',
+      '127.76.0.6',
+    ]);
+    await group.failover({ mode: 'crash' });
+    expect(ipsIn(await sentinel.command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster'))).toEqual([
+      '127.76.0.6',
+    ]);
+    await group.reset();
+    expect(ipsIn(await sentinel.command('SENTINEL', 'REPLICAS', 'mymaster'))).toEqual([
+      '127.76.0.1',
+      '127.76.0.2',
+    ]);
+  });
+
+  it('replaces a rescheduled primary, which stays a master on its own until REPLICAOF', SLOW, async () => {
+    await using group = await startSentinel(OPTIONS);
+    const former = group.primary;
+    await group.reschedule(former, { data: 'kept' });
+    await group.advance('5m');
+    expect(group.problem('ok')).toBe(`${former.name} does not replicate the primary ${group.primary.name}`);
+    await former.command('REPLICAOF', ipOf(group.primary), group.primary.port);
+    await group.waitFor('ok');
+  });
+
+  it('finds a rescheduled primary by its name with domain', async () => {
+    await using group = await startSentinel({ ...OPTIONS, domain: 'redis.test' });
+    await group.reschedule(group.primary, { data: 'kept', delay: '5s' });
+    await group.waitFor('ok', { timeout: '5m' });
+    expect(group.replicas.map(({ master }) => master)).toEqual([group.primary, group.primary]);
+  });
+
+  // node-redis 6.0.0 never replies here: https://github.com/redis/node-redis/issues/3237
+  it('is found again by node-redis after all Sentinels have moved', SLOW, async () => {
+    await using group = await startSentinel(OPTIONS);
+    const sentinelRootNodes = group.sentinels.map((sentinel, index) => {
+      group.pointHostname(`sentinel-${index}.test`, sentinel);
+      return { host: `sentinel-${index}.test`, port: 26_379 };
+    });
+    await group.inVirtualTime(async () => {
+      const redis = await createSentinel({ name: group.name, sentinelRootNodes })
+        .on('error', ignore)
+        .connect();
+      await Promise.all(group.sentinels.map((sentinel) => sentinel.kill()));
+      await Promise.all(group.sentinels.map((sentinel) => group.reschedule(sentinel)));
+      await group.waitFor('ok');
+      await group.failover({ mode: 'crash' });
+      expect(await Promise.race([redis.set('a', '1'), sleep(300_000, 'no reply')])).toBe('OK');
+      await redis.destroy();
+    });
+  });
+});
+
+describe('a server with ownAddresses', () => {
+  it('leaves its replica at the old address of the primary, and its real address in place', async () => {
+    await using server = await startServer({ ...OPTIONS, replicas: 1 });
+    const [replica] = server.replicas as [TestNode];
+    expect(await server.primary.command('INFO', 'replication')).toContain('slave0:ip=127.76.0.2,');
+    await server.reschedule(server.primary, { data: 'kept' });
+    await server.advance('30s');
+    expect(await replica.command('INFO', 'replication')).toContain('master_link_status:up');
+    await server.advance('1m');
+    expect(await replica.command('INFO', 'replication')).toMatch(
+      /master_host:127.76.0.1\r\n.*\r\nmaster_link_status:down/,
+    );
+    const redis = new Redis(server.url);
+    expect(await redis.ping()).toBe('PONG');
+    redis.disconnect();
+  });
+});
