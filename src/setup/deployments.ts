@@ -14,8 +14,10 @@ import {
 import type { Boundary } from '../kit/guard/boundary.js';
 import { addressesIn, type Variables } from '../kit/guard/environment.js';
 import type { Nodes, NodesData } from '../kit/guard/nodes.js';
-import { type Address, canonicalHost, isSame } from '../kit/routing/hosts.js';
+import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
 import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
+import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
+import type { Relocations } from '../kit/testkit/names/relocations.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { Logins } from './logins.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
@@ -29,9 +31,9 @@ interface Planned {
   /** The list of its `addresses`. */
   readonly list: string;
   /** @returns also the nodes of that list, and those for port 6379. */
-  start(): Promise<
-    readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]]
-  >;
+  start(
+    index: number,
+  ): Promise<readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]]>;
 }
 
 export class Deployments implements Nodes {
@@ -78,7 +80,7 @@ export class Deployments implements Nodes {
   async start(): Promise<void> {
     const usual: (() => readonly TestNode[])[] = [];
     for (const one of this.#planned) {
-      const [handle, listed, forUsual = listed] = await one.start();
+      const [handle, listed, forUsual = listed] = await one.start(this.handles.length);
       this.handles.push(handle);
       this.startOptions.set(handle, one.options);
       this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
@@ -93,12 +95,36 @@ export class Deployments implements Nodes {
     return this.handles.flatMap(({ parts }) => parts.rules);
   }
 
-  routeOf(address: Address): ReturnType<Nodes['routeOf']> {
+  relocationOf(name: string): number {
+    const { places } = this.#book.data;
+    const known = [
+      ...Object.keys(places),
+      ...[...this.#book.named, ...this.#announced().map(([one]) => one)].map(keyOf),
+    ];
+    const ports = known.flatMap((key) =>
+      key.startsWith(`${name}:`) ? Number(key.slice(name.length + 1)) : [],
+    );
+    const all = this.#withStandIn.flatMap(({ parts }) => parts.members);
+    const published = (node: TestNode | 'refused' = 'refused'): number =>
+      node === 'refused' ? 0 : this.#relocationsOf(node).publishedOf(node);
+    // Asking for the node of an address would give it a place in the book before its first connection.
+    if (!all.some((node) => published(node) > 0)) return 0;
+    // A name that is not known yet may lead to any node.
+    const nodes = ports.length === 0 ? all : ports.map((port) => this.#find({ host: name, port })?.route);
+    return Math.max(...nodes.map((node) => published(node)));
+  }
+
+  routeOf(address: Address, relocation?: number): ReturnType<Nodes['routeOf']> {
     const found = this.#find(address);
     if (found === undefined) return undefined;
     const { route, place } = found;
     if (place !== undefined) this.onRedirect?.(address, place);
     if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, process.env);
+    if (route !== 'refused' && isName(address.host)) {
+      const relocations = this.#relocationsOf(route);
+      if ((relocation ?? relocations.publishedOf(route)) < relocations.latestOf(route))
+        return { route: 'swallowed', why: 'this is the address that the node had before reschedule()' };
+    }
     return {
       route,
       why: place === undefined ? 'the nodes announce it, or have had it' : reasonFor(place, address.port),
@@ -114,7 +140,9 @@ export class Deployments implements Nodes {
       parts.members.some((node) => isSame(node, { host, port })),
     );
     if (handle === undefined) return undefined;
-    return handle.tls === null ? 'plain' : { ca: handle.tls.ca };
+    const { members, hostnames } = handle.parts;
+    const checksName = members.some((node) => node.port === port && hostnames.certificates.isChosen(node));
+    return handle.tls === null ? 'plain' : { ca: handle.tls.ca, checksName };
   }
 
   describe(environment?: Variables): NodesData {
@@ -166,6 +194,10 @@ export class Deployments implements Nodes {
     }
   }
 
+  #relocationsOf(node: TestNode): Relocations {
+    return this.#handleOf(node).parts.hostnames.relocations;
+  }
+
   #handleOf(node: TestNode): Deployment {
     return this.#withStandIn.find(({ parts }) => parts.members.includes(node)) as Deployment;
   }
@@ -202,14 +234,14 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
     others.push({
       options: cluster,
       list: 'cluster',
-      start: () => startCluster(withoutAddresses(cluster)).then((handle) => [handle, () => handle.nodes]),
+      start: (block) => startCluster(forStart(cluster, block)).then((handle) => [handle, () => handle.nodes]),
     });
   if (sentinel !== undefined)
     others.push({
       options: sentinel,
       list: SENTINELS,
-      start: () =>
-        startSentinel(withoutAddresses(sentinel)).then((handle) => [
+      start: (block) =>
+        startSentinel(forStart(sentinel, block)).then((handle) => [
           handle,
           () => handle.sentinels,
           () => [handle.primary],
@@ -219,7 +251,8 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
     (options, index): Planned => ({
       options,
       list: `server ${index}`,
-      start: () => startServer(withoutAddresses(options)).then((handle) => [handle, () => [handle.primary]]),
+      start: (block) =>
+        startServer(forStart(options, block)).then((handle) => [handle, () => [handle.primary]]),
     }),
   );
   return [planned, others];
@@ -229,9 +262,11 @@ function replicasOf(list: string): string {
   return `replicas of ${list}`;
 }
 
-function withoutAddresses<Options extends SetupAddresses>(
+/** @param block keeps the made-up IP addresses of the deployments apart. */
+function forStart<Options extends SetupAddresses>(
   options: Options,
+  block: number,
 ): Omit<Options, keyof SetupAddresses> {
   const { addresses: _, replicaAddresses: _replicas, ...rest } = options;
-  return rest;
+  return { ...rest, [ADDRESS_BLOCK]: block };
 }

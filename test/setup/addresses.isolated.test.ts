@@ -61,6 +61,68 @@ for (const virtualTime of [true, false])
       await expect(redis.sendCommand(['AUTH', user || 'default', 'wrong'])).rejects.toThrow('WRONGPASS');
     });
 
+    it('keeps the names and made-up addresses of several deployments apart', async () => {
+      await install({ server: {}, cluster: { replicas: 0, ownAddresses: true } });
+      const [one, cluster] = [currentDeployment('server'), currentDeployment('cluster')];
+      one.pointHostname('cache.test', one.primary);
+      cluster.pointHostname('shard.test', cluster.nodes[0]!);
+      const { address } = await dns.promises.lookup('shard.test');
+      const ports = ['cache.test', 'shard.test', address].map((host) => portAt(`redis://${host}`));
+      expect(await Promise.all(ports)).toEqual([one.port, cluster.nodes[0]!.port, cluster.nodes[0]!.port]);
+    });
+
+    it('moves a redirected name with its node after the delay, and never localhost', async () => {
+      await install();
+      vi.stubEnv('CACHE', 'redis://cache.test:6380');
+      const one = currentDeployment('server');
+      const answers = (host: string) => {
+        const socket = net.connect({ host, port: host === 'localhost' ? 6379 : 6380 });
+        // Two later connections with their replies take longer than one that the node accepts.
+        const reached = once(socket, 'connect').then(() => true);
+        return Promise.race([
+          reached,
+          portAt(one.url)
+            .then(() => portAt(one.url))
+            .then(() => false),
+        ]).finally(() => socket.destroy());
+      };
+      const { address: old } = await dns.promises.lookup('cache.test');
+      await one.reschedule(one.primary, { delay: '1h' });
+      expect([await answers('cache.test'), await answers('localhost')]).toEqual([false, true]);
+      await one.advance('1h');
+      const { address } = await dns.promises.lookup('cache.test');
+      expect([await answers('cache.test'), await answers(address), await answers(old)]).toEqual([
+        true,
+        true,
+        false,
+      ]);
+    });
+
+    it("leads a redirected address to its node whatever a socket's lookup and family say", async () => {
+      await install();
+      const one = currentDeployment('server');
+      one.pointHostname('named.test', one.primary);
+      const elsewhere: net.LookupFunction = (_name, _options, done) =>
+        done(null, [{ address: '127.0.0.2', family: 4 }]);
+      const failing: net.LookupFunction = (_name, _options, done) => done(new Error('no DNS'), []);
+      for (const host of ['cache.test', 'named.test'])
+        for (const options of [{ lookup: elsewhere }, { lookup: failing }, { family: 6 }]) {
+          const socket = net.connect({ host, port: 6379, ...options });
+          socket.write('INFO server\r\n');
+          expect(String(await once(socket, 'data'))).toContain(`tcp_port:${one.port}`);
+          socket.destroy();
+        }
+    });
+
+    it('checks the name in a certificate only after setCertificateNames()', async () => {
+      await install({ server: { tls: true } });
+      const one = currentDeployment('server');
+      one.setCertificateNames(one.primary, ['right.test']);
+      expect(await portAt('rediss://right.test')).toBe(one.port);
+      const [error] = await once(ioredis('rediss://wrong.test'), 'error');
+      expect(error.code).toBe('ERR_TLS_CERT_ALTNAME_INVALID');
+    });
+
     it('accepts two users at one address, and a password of its own that it does not require', async () => {
       await install();
       vi.stubEnv('READER', 'redis://reader:one@cache.test');

@@ -100,18 +100,32 @@ export class AddressBook {
     return this.named.some((address) => address.host === name && !this.isMeantAsReal(address));
   }
 
-  /** The IP address of a redirected name. */
-  aliasOf(name: string): string {
+  /** The IP address of a redirected name. @param relocation the number of the reschedule() that has given the name a new one. */
+  aliasOf(name: string, relocation = 0): string {
     const { aliases } = this.data;
-    if (!Object.hasOwn(aliases, name))
-      aliases[name] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
-    return aliases[name] as string;
+    const key = relocation === 0 ? name : `${name} ${relocation}`;
+    if (!Object.hasOwn(aliases, key))
+      aliases[key] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
+    return aliases[key] as string;
   }
 
   /** The name that an IP address stands for, or else the host itself. */
   nameOf(host: string): string {
+    return this.#aliasKeyOf(host)?.[0] ?? host;
+  }
+
+  /** The argument of aliasOf() that has given this IP address; undefined for any other host. */
+  relocationOf(host: string): number | undefined {
+    const key = this.#aliasKeyOf(host);
+    return key && Number(key[1] ?? 0);
+  }
+
+  #aliasKeyOf(host: string): string[] | undefined {
     const { aliases } = this.data;
-    return (host.startsWith('127.') && Object.keys(aliases).find((name) => aliases[name] === host)) || host;
+    if (!host.startsWith('127.')) return undefined;
+    return Object.keys(aliases)
+      .find((key) => aliases[key] === host)
+      ?.split(' ');
   }
 
   #known(address: Address): Place | undefined {

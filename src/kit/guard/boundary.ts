@@ -106,7 +106,7 @@ export class Boundary implements Rule {
     if (isPlaceholder(name)) return { error: 'ENOTFOUND' };
     if (!isName(name)) return undefined;
     const isKnown = isOfRedis || this.book.hasName(name) || this.#nodes?.announces(name) === true;
-    return isKnown ? { address: this.book.aliasOf(name) } : undefined;
+    return isKnown ? { address: this.#aliasOf(name) } : undefined;
   }
 
   route(given: string, port: number, isTls: boolean): Outcome | undefined {
@@ -118,13 +118,25 @@ export class Boundary implements Rule {
       return this.lookUp(host, false) && { realHost: host };
     this.#lookForNodes();
     const found =
-      this.#nodes === null ? this.#withoutNodes({ host, port }, isTls) : this.#nodes.routeOf({ host, port });
+      this.#nodes === null
+        ? this.#withoutNodes({ host, port }, isTls)
+        : this.#nodes.routeOf({ host, port }, book.relocationOf(given));
     if (found === undefined) return this.lookUp(host, false) && { realHost: host };
-    return 'wait' in found ? found : { address: isName(host) ? book.aliasOf(host) : ipOf(host), ...found };
+    return 'wait' in found
+      ? found
+      : { address: isName(given) ? this.#aliasOf(given) : ipOf(given), ...found };
+  }
+
+  redirects(host: string, port: number): boolean {
+    return this.book.placeOf({ host, port }) !== undefined || this.#nodes?.announces(host) === true;
   }
 
   tlsAt(host: string, port: number): TlsShortcut | undefined {
     return this.#nodes?.tlsAt(host, port);
+  }
+
+  #aliasOf(name: string): string {
+    return this.book.aliasOf(name, this.#nodes?.relocationOf?.(name));
   }
 
   get #isStarting(): boolean {

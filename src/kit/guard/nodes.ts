@@ -20,8 +20,14 @@ export interface Nodes {
   readonly rules: readonly Rule[];
   /** They cannot answer while this thread waits for a child. */
   readonly runInThisThread: boolean;
-  /** Called for a connection that begins. @returns undefined for an address that is not redirected. */
-  routeOf(address: Address): { readonly route: Route; readonly why: string } | undefined;
+  /** The number of the last reschedule() that lookups of a redirected name show; 0 if there is none. */
+  relocationOf?(name: string): number;
+  /**
+   * Called for a connection that begins.
+   * @param relocation what relocationOf() gave when the client looked the name up. Default: it does so now.
+   * @returns undefined for an address that is not redirected.
+   */
+  routeOf(address: Address, relocation?: number): { readonly route: Route; readonly why: string } | undefined;
   /** Whether they announce this name. */
   announces(name: string): boolean;
   tlsAt(host: string, port: number): TlsShortcut | undefined;
