@@ -1,8 +1,11 @@
 /** The program of run.sh. It exits with 1 if an outcome differs. */
+import { Firewall } from '../stories/faults/namespace.js';
 import { startBuiltInLab } from './built-in-lab.js';
-import type { Lab } from './lab.js';
+import { CONNECTION_SCENARIOS } from './connection-scenarios.js';
+import type { Lab, Scenario } from './lab.js';
+import { POD_SCENARIOS } from './pod-scenarios.js';
 import { Names, RealLab } from './real-lab.js';
-import { SCENARIOS, type Scenario } from './scenarios.js';
+import { SCENARIOS } from './scenarios.js';
 
 const SEEDS = [1, 2, 3];
 /** Starting a hundred servers at once delays the DNS server's answers, which puts Sentinels into TILT. */
@@ -13,13 +16,15 @@ const print = (line: string) => process.stdout.write(`${line}\n`);
 const folder = process.env['HOSTNAMES_FOLDER'];
 if (folder === undefined) throw new Error('Run scripts/hostnames/run.sh, which makes the namespaces.');
 const [program = 'redis-server', filter = ''] = process.argv.slice(2);
-const scenarios = SCENARIOS.filter(({ title }) => title.includes(filter));
-const site = { program, folder, names: new Names(folder) };
+const scenarios = [...SCENARIOS, ...POD_SCENARIOS, ...CONNECTION_SCENARIOS].filter(({ title, isLong }) =>
+  isLong === true ? title === filter : title.includes(filter),
+);
+const site = { program, folder, firewall: new Firewall(), names: new Names(folder) };
 
 async function outcomeOf(scenario: Scenario, lab: Lab, started?: Promise<void>): Promise<string> {
   try {
     await started;
-    return JSON.stringify(await scenario.run(lab));
+    return JSON.stringify(await lab.play(scenario));
   } catch (error) {
     return String(error);
   } finally {

@@ -1,27 +1,54 @@
-/** What a scenario can do to a Sentinel group, whether it is built in or real. */
+/** What a scenario can do to a deployment, whether it is built in or real. */
 
-/** `redis-0` is the first primary. */
-export const MEMBERS = ['redis-0', 'redis-1', 'redis-2', 'sentinel-0', 'sentinel-1', 'sentinel-2'] as const;
-export type Member = (typeof MEMBERS)[number];
+/** `redis-0` is the first primary. In a cluster the first three are masters, and `redis-3` replicates `redis-0`. */
+export const MEMBERS = {
+  sentinel: ['redis-0', 'redis-1', 'redis-2', 'sentinel-0', 'sentinel-1', 'sentinel-2'],
+  cluster: ['redis-0', 'redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'],
+  server: ['redis-0'],
+} as const;
+export type Member = (typeof MEMBERS)[keyof typeof MEMBERS][number];
 
 export const DOWN_AFTER_MS = 5000;
 export const FAILOVER_TIMEOUT_MS = 10_000;
+export const NODE_TIMEOUT_MS = 10_000;
 
 export interface Setup {
+  /** Default: a Sentinel group. */
+  readonly topology?: keyof typeof MEMBERS;
   /** As the option `domain`: each member announces its own name. */
   readonly hasNames?: boolean;
+  readonly ownAddresses?: boolean;
   /** For the data nodes. */
   readonly config?: Readonly<Record<string, string>>;
   /** More `sentinel` directives. */
   readonly sentinel?: readonly string[];
 }
 
+export interface Scenario extends Setup {
+  readonly title: string;
+  /** It takes a quarter of an hour, and runs only if the filter is its whole title. */
+  readonly isLong?: boolean;
+  /** @returns what an operator or a client would see. Its waits leave margins, so that real timing does not change that. */
+  run(lab: Lab): Promise<unknown>;
+}
+
+export function membersOf({ topology = 'sentinel' }: Setup): readonly Member[] {
+  return MEMBERS[topology];
+}
+
 export interface Lab {
   readonly domain: string;
+  /** Runs a scenario whose sockets and timers have to be on the clock of the members. */
+  play(scenario: Scenario): Promise<unknown>;
+  /** Its present address, with `ownAddresses`. */
+  addressOf(member: Member): { readonly host: string; readonly port: number; readonly busPort: number };
   /** An error reply resolves to its text. */
   command(member: Member, ...args: (string | number)[]): Promise<unknown>;
   pass(ms: number): Promise<void>;
   kill(member: Member): Promise<void>;
+  pause(member: Member): void;
+  /** @returns what lets the packets pass again. */
+  blackhole(member: Member): () => void;
   reschedule(member: Member, options: { delay: number; data: 'kept' | 'lost' }): Promise<void>;
   pointHostname(name: string, member: Member): void;
   /** @returns what ends the failure. */

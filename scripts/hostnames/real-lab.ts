@@ -1,15 +1,31 @@
 /** Real servers, each on a loopback address of its own. run.sh has mounted the hosts file that this writes. */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, type Lab, MEMBERS, type Member, type Setup } from './lab.js';
+import type { Firewall } from '../stories/faults/namespace.js';
+import {
+  DOWN_AFTER_MS,
+  FAILOVER_TIMEOUT_MS,
+  type Lab,
+  type Member,
+  membersOf,
+  NODE_TIMEOUT_MS,
+  type Scenario,
+  type Setup,
+} from './lab.js';
 
 /** A first synchronization, and two of the ten seconds between a Sentinel's INFO commands. */
 const FORMATION_MS = 22_000;
+const EVERYWHERE = ['0.0.0.0/0'];
+const SLOT_RANGES = [
+  [0, 5460],
+  [5461, 10_922],
+  [10_923, 16_383],
+] as const;
 
 /** The hosts file, and the DNS server behind it, which knows no name and ignores questions about some. */
 export class Names {
@@ -52,6 +68,7 @@ interface Site {
   readonly program: string;
   readonly folder: string;
   readonly names: Names;
+  readonly firewall: Firewall;
   /** Separates the addresses of labs that run at the same time. */
   readonly number: number;
 }
@@ -72,9 +89,28 @@ export class RealLab implements Lab {
   }
 
   async start(): Promise<void> {
-    for (const member of MEMBERS) this.#site.names.set(this.#nameOf(member), this.#newIp(member));
-    for (const member of MEMBERS) await this.#launch(member, true);
-    await sleep(FORMATION_MS);
+    const members = membersOf(this.#setup);
+    for (const member of members) this.#site.names.set(this.#nameOf(member), this.#newIp(member));
+    for (const member of members) await this.#launch(member, true);
+    if (this.#setup.topology === 'cluster') await this.#formCluster(members);
+    if (members.length > 1) await sleep(FORMATION_MS);
+  }
+
+  play(scenario: Scenario): Promise<unknown> {
+    return scenario.run(this);
+  }
+
+  addressOf(member: Member): ReturnType<Lab['addressOf']> {
+    const port = this.#portOf(member);
+    return { host: this.#ipOf(member), port, busPort: port + 10_000 };
+  }
+
+  pause(member: Member): void {
+    this.#processes.get(member)?.kill('SIGSTOP');
+  }
+
+  blackhole(member: Member): () => void {
+    return this.#site.firewall.cut([this.#ipOf(member)], EVERYWHERE);
   }
 
   async command(member: Member, ...args: (string | number)[]): Promise<unknown> {
@@ -85,7 +121,8 @@ export class RealLab implements Lab {
       '-2',
       ...args.map(String),
     ]);
-    return JSON.parse(stdout.replace(/^error:/, ''));
+    // redis-cli prints these two as they are.
+    return /^CLUSTER,(INFO|NODES)$/.test(String(args)) ? stdout : JSON.parse(stdout.replace(/^error:/, ''));
   }
 
   pass(ms: number): Promise<void> {
@@ -99,10 +136,9 @@ export class RealLab implements Lab {
   }
 
   async reschedule(member: Member, { delay, data }: { delay: number; data: 'kept' | 'lost' }): Promise<void> {
-    if (data === 'kept' && member.startsWith('redis')) await this.command(member, 'SAVE');
-    const old = this.#ipOf(member);
-    const rules = `ip daddr ${old} drop; ip saddr ${old} drop;`;
-    execFileSync('nft', [`table ip lost { chain input { type filter hook input priority 0; ${rules} }; }`]);
+    if (data === 'kept' && member.startsWith('redis') && this.#processes.has(member))
+      await this.command(member, 'SAVE');
+    this.blackhole(member);
     await this.kill(member);
     const ip = this.#newIp(member);
     if (delay === 0) this.#site.names.set(this.#nameOf(member), ip);
@@ -124,7 +160,30 @@ export class RealLab implements Lab {
   }
 
   async stop(): Promise<void> {
-    for (const member of MEMBERS) await this.kill(member);
+    for (const member of membersOf(this.#setup)) await this.kill(member);
+  }
+
+  get #hasOwnAddresses(): boolean {
+    return this.#setup.hasNames === true || this.#setup.ownAddresses === true;
+  }
+
+  async #formCluster(members: readonly Member[]): Promise<void> {
+    for (const [index, member] of members.entries()) {
+      const { host, port } = this.addressOf('redis-0');
+      await this.command(member, 'CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
+      const range = SLOT_RANGES[index];
+      if (range !== undefined) await this.command(member, 'CLUSTER', 'ADDSLOTSRANGE', ...range);
+      if (index > 0) await this.command(member, 'CLUSTER', 'MEET', host, port);
+    }
+    for (const [index, replica] of members.slice(3).entries()) {
+      const id = String(await this.command(members[index] as Member, 'CLUSTER', 'MYID'));
+      for (
+        let tries = 0;
+        tries < 60 && (await this.command(replica, 'CLUSTER', 'REPLICATE', id)) !== 'OK';
+        tries++
+      )
+        await sleep(500);
+    }
   }
 
   #nameOf(member: Member): string {
@@ -135,29 +194,30 @@ export class RealLab implements Lab {
     return this.#ips.get(member) as string;
   }
 
-  /** Without names all members share one host and differ in their ports, as the built-in ones do. */
+  /** Without addresses of their own, all members share one host and differ in their ports, as the built-in ones do. */
   #portOf(member: Member): number {
-    if (!this.#setup.hasNames) return 7000 + 10 * this.#site.number + MEMBERS.indexOf(member);
+    if (!this.#hasOwnAddresses) return 7000 + 10 * this.#site.number + membersOf(this.#setup).indexOf(member);
     return member.startsWith('redis') ? 6379 : 26_379;
   }
 
   #newIp(member: Member): string {
-    const ip = this.#setup.hasNames ? `127.76.${this.#site.number}.${++this.#addressCount}` : '127.0.0.1';
+    const ip = this.#hasOwnAddresses ? `127.76.${this.#site.number}.${++this.#addressCount}` : '127.0.0.1';
     this.#ips.set(member, ip);
     return ip;
   }
 
   #linesOf(member: Member): string[] {
-    const { hasNames, config = {}, sentinel = [] } = this.#setup;
-    const primary = `${hasNames ? this.#nameOf('redis-0') : '127.0.0.1'} ${this.#portOf('redis-0')}`;
+    const { topology = 'sentinel', hasNames, config = {}, sentinel = [] } = this.#setup;
+    const primary = `${hasNames ? this.#nameOf('redis-0') : this.#ipOf('redis-0')} ${this.#portOf('redis-0')}`;
     const name = this.#nameOf(member);
     if (member.startsWith('redis'))
       return [
         'save ""',
         'repl-diskless-sync-delay 0',
-        ...(member === 'redis-0' ? [] : [`replicaof ${primary}`]),
+        ...(member === 'redis-0' || topology !== 'sentinel' ? [] : [`replicaof ${primary}`]),
+        ...(topology === 'cluster' ? ['cluster-enabled yes', `cluster-node-timeout ${NODE_TIMEOUT_MS}`] : []),
         ...(hasNames ? [`replica-announce-ip ${name}`] : []),
-        ...Object.entries(config).map((line) => line.join(' ')),
+        ...Object.entries(config).map(([directive, value]) => `${directive} "${value}"`),
       ];
     return [
       ...(hasNames ? ['resolve-hostnames yes', 'announce-hostnames yes', `announce-ip ${name}`] : []),
@@ -177,7 +237,13 @@ export class RealLab implements Lab {
     }
     const ip = this.#ipOf(member);
     const network = `--port ${this.#portOf(member)} --bind ${ip} --bind-source-addr ${ip} --protected-mode no`;
-    const mode = member.startsWith('sentinel') ? ['--sentinel'] : [];
+    const { topology, config = {} } = this.#setup;
+    const announces = topology === 'cluster' && !('cluster-announce-ip' in config);
+    const mode = member.startsWith('sentinel')
+      ? ['--sentinel']
+      : announces
+        ? ['--cluster-announce-ip', ip]
+        : [];
     const child = spawn(this.#site.program, ['./redis.conf', ...mode, ...network.split(' ')], { cwd });
     this.#processes.set(member, child);
     await new Promise<void>((resolve, reject) => {

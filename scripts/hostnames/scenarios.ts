@@ -1,47 +1,9 @@
-/** Each scenario returns what an operator would see. Its waits leave margins, so that real timing does not change that. */
-import { type Lab, MEMBERS, type Member, type Setup } from './lab.js';
+/** Sentinel groups with hostnames and announced addresses. */
+import type { Lab, Scenario } from './lab.js';
+import { FAILOVER_MS, linkOf, listed, named, SENTINELS, saw } from './observations.js';
 
-export interface Scenario extends Setup {
-  readonly title: string;
-  run(lab: Lab): Promise<unknown>;
-}
-
-const SENTINELS = MEMBERS.slice(3);
 const RESOLVING = ['resolve-hostnames yes', 'announce-hostnames yes'];
-/** Detection, an election that may have to be repeated once, and the promotion. */
-const FAILOVER_MS = 40_000;
 
-/** Addresses differ between the labs, and either replica may be promoted. */
-function kindOf(host: unknown): string {
-  return String(host)
-    .replace(/^127\.76\.[\d.]+$/, 'an IP address')
-    .replace(/^redis-[12]\..*/, 'the name of a replica')
-    .replace(/^(\w+-\d)\..*/, '$1');
-}
-
-/** The host that each Sentinel gives to clients. */
-async function named(lab: Lab): Promise<string[]> {
-  const replies = SENTINELS.map((one) => lab.command(one, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster'));
-  return (await Promise.all(replies)).map((reply) => kindOf((reply as string[])[0]));
-}
-
-async function listed(lab: Lab, list: 'REPLICAS' | 'SENTINELS'): Promise<string[]> {
-  const entries = (await lab.command('sentinel-0', 'SENTINEL', list, 'mymaster')) as string[][];
-  const field = (entry: string[], name: string): string => entry[entry.indexOf(name) + 1] ?? '';
-  return entries
-    .map(
-      (entry) =>
-        `${kindOf(field(entry, 'ip'))} is ${field(entry, 'flags').includes('s_down') ? 'down' : 'up'}`,
-    )
-    .sort();
-}
-
-async function linkOf(lab: Lab, replica: Member): Promise<string> {
-  const [, , , state] = (await lab.command(replica, 'ROLE')) as string[];
-  return state === 'connected' ? 'up' : 'down';
-}
-
-const saw = (lab: Lab, ...events: string[]): string[] => events.filter((one) => lab.events().includes(one));
 const failOver = (lab: Lab) => lab.command('sentinel-0', 'SENTINEL', 'FAILOVER', 'mymaster');
 
 async function manualFailover(lab: Lab): Promise<unknown> {
