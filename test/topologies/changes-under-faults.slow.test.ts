@@ -64,7 +64,6 @@ const CLUSTER_CHANGES: Changes<Cluster> = {
     cluster.failover(sibling(master, replica), { mode: 'takeover' }),
   'a crash': (cluster, master) => cluster.failover(master, { mode: 'crash' }),
   'announce()': (cluster, master) => cluster.announce(master, { hostname: 'localhost' }),
-  'rollingReplace()': (cluster) => cluster.rollingReplace(),
   'changeAddress()': (cluster, master) => cluster.changeAddress(master),
 };
 
@@ -112,6 +111,13 @@ function everyPair<Handle extends Deployment>(
 
 describe('a change of a cluster', () =>
   everyPair(() => startCluster(OPTIONS), CLUSTER_FAULTS, CLUSTER_CHANGES));
+// It consists of the changes above, and takes as long as all of them together.
+describe('rollingReplace()', () =>
+  everyPair(
+    () => startCluster(OPTIONS),
+    { 'blackhole()': (_, replica) => replica.blackhole() },
+    { 'rollingReplace()': (cluster) => cluster.rollingReplace() },
+  ));
 describe('a change of a server', () => everyPair<Server>(() => startServer(OPTIONS), FAULTS, SERVER_CHANGES));
 describe('a change of a Sentinel group', () =>
   everyPair(() => startSentinel(OPTIONS), FAULTS, GROUP_CHANGES));
