@@ -40,7 +40,7 @@ export class Hostnames implements Resolver {
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
   /** The delayed ones. */
-  readonly #moves = new Map<Timer, Entry>();
+  readonly #moves = new Map<Timer, { readonly entry: Entry; apply(): void }>();
   #failureCount = 0;
 
   constructor(kit: Parts) {
@@ -126,6 +126,19 @@ export class Hostnames implements Resolver {
     this.addresses.clear();
     this.relocations.clear();
     this.certificates.clear();
+  }
+
+  /** @returns what makes the moves that are delayed from now on happen at once. */
+  watchMoves(): () => void {
+    const earlier = new Set(this.#moves.keys());
+    return () => {
+      for (const [timer, { apply }] of this.#moves) {
+        if (earlier.has(timer)) continue;
+        this.#moves.delete(timer);
+        timer.cancel();
+        this.#kit.pump.input(apply);
+      }
+    };
   }
 
   /** The node that has, or had, this made-up IP address. */
@@ -254,7 +267,7 @@ export class Hostnames implements Resolver {
       this.#moves.delete(timer);
       apply();
     });
-    this.#moves.set(timer, entry);
+    this.#moves.set(timer, { entry, apply });
   }
 
   #followPrimary(): void {
@@ -267,7 +280,7 @@ export class Hostnames implements Resolver {
 
   #cancelMoves(entry: Entry): void {
     for (const [timer, moved] of this.#moves)
-      if (moved === entry && this.#moves.delete(timer)) timer.cancel();
+      if (moved.entry === entry && this.#moves.delete(timer)) timer.cancel();
     entry.follows = null;
   }
 }
