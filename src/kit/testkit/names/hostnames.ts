@@ -131,7 +131,9 @@ export class Hostnames implements Resolver {
   /** @returns what makes the moves that are delayed from now on happen at once. */
   watchMoves(): () => void {
     const earlier = new Set(this.#moves.keys());
+    const publishRelocations = this.relocations.watch();
     return () => {
+      publishRelocations();
       for (const [timer, { apply }] of this.#moves) {
         if (earlier.has(timer)) continue;
         this.#moves.delete(timer);

@@ -7,7 +7,7 @@ let count = 0;
 
 export class Relocations {
   readonly #clock: Clock;
-  readonly #byNode = new Map<TestNode, { readonly number: number; readonly publishedAtMs: number }[]>();
+  readonly #byNode = new Map<TestNode, { readonly number: number; publishedAtMs: number }[]>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,6 +27,15 @@ export class Relocations {
   publishedOf(node: TestNode): number {
     const nowMs = this.#clock.steadyMs();
     return this.#byNode.get(node)?.findLast(({ publishedAtMs }) => publishedAtMs <= nowMs)?.number ?? 0;
+  }
+
+  /** @returns a function that ends the delays of the relocations that are added from now on. */
+  watch(): () => void {
+    const earlier = count;
+    return () => {
+      for (const relocation of [...this.#byNode.values()].flat())
+        if (relocation.number > earlier) relocation.publishedAtMs = Number.NEGATIVE_INFINITY;
+    };
   }
 
   clear(): void {
