@@ -18,7 +18,7 @@ import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kep
 type Parts = Core & {
   readonly time: Time;
   readonly faults: ActiveFaults;
-  readonly hostnames: { clear(): void };
+  readonly hostnames: { remember(): void; clear(): void };
   clearHistory(rewinds: boolean): void;
 };
 
@@ -57,6 +57,7 @@ export class Lifecycle {
       },
     };
     topology.remember();
+    this.#kit.hostnames.remember();
     this.#baseline = (await backend.captureBaseline?.(host)) ?? new BuiltInBaseline(this.#kit);
   }
 
