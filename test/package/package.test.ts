@@ -22,6 +22,7 @@ import { bundle } from '../../scripts/build/bundle.js';
 import { leakSearches } from '../guard/leaks.js';
 import { guardedProjects } from '../guard/runners.js';
 import { catalogueComparisons } from '../runtime/runners.js';
+import { clockOfEntry } from '../setup/clock-runners.js';
 import { setupEntry } from '../setup/runners.js';
 import { needs, networkNamespaces, redisServer, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
@@ -554,6 +555,7 @@ describe.each([
   ...runnerSpecific,
   ...lifeCycle,
   ...setupEntry,
+  ...clockOfEntry,
   ...guardedProjects,
   ...catalogueComparisons,
 ])('a project tested by $name', withRegistry, (runner) => {

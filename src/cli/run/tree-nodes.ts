@@ -76,7 +76,7 @@ export class TreeNodes {
     journal.onEntry((entry) => {
       if (entry.kind !== 'logins') return;
       if (entry.address === null) deployments.describe(entry.variables);
-      else deployments.routeOf(entry.address, entry.variables);
+      else deployments.routeOf(entry.address, undefined, entry.variables);
     });
     // A client has written its logins before it connected, and its first command has not been read yet.
     subscribe('net.server.socket', () => journal.catchUp());

@@ -6,6 +6,7 @@ import { isIPv6, Socket } from 'node:net';
 import {
   driveSocket,
   type Endpoint,
+  keepAliveDelayOf,
   markConnected,
   markConnecting,
   restartIdleTimeout,
@@ -16,6 +17,7 @@ import {
 import { connectError, systemError } from '../../runtime/net/system-errors.js';
 import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
+import { type Path, TcpTimeouts } from '../../server/virtual-network/tcp-timeouts.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 
@@ -34,6 +36,8 @@ export interface Destination {
   /** Those of the node that the address leads to now; null: nothing listens. */
   ports(): NodePorts | null;
   nextClientPort(): number;
+  /** The way to the node that has just accepted this socket. */
+  pathOf(accepted: Socket): Path;
 }
 
 interface Scheduler {
@@ -45,6 +49,8 @@ interface Scheduler {
 
 export class Connections {
   readonly transit: Transit;
+  /** Counts the calls of connect(). */
+  attempts = 0;
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
   /** The ends that have something to receive, and when the first of it was sent. What follows travels with it. */
@@ -80,12 +86,24 @@ export class Connections {
     return this.#open.size;
   }
 
+  /** Whether one of those leads to this port. */
+  leadsTo(port: number): boolean {
+    return [...this.#open].some(({ localPort }) => localPort === port);
+  }
+
   /** Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn. */
   connect(socket: Socket, destination: Destination): void {
     const client = new End(socket, this.#nextId++, this.#scheduler);
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
-    client.beforeData = () => this.#shakeHands(client, destination);
+    const shakeHands = (): void => this.#shakeHands(client, destination);
+    // Where bytes take time, the node's answer takes as long as the request.
+    client.beforeData = () => {
+      if (this.transit.roundTripMs === 0) return shakeHands();
+      client.beforeData = shakeHands;
+      this.#scheduler.onReady(client);
+    };
+    this.attempts++;
     this.#scheduler.onReady(client);
   }
 
@@ -102,6 +120,9 @@ export class Connections {
       ends.push(end);
     }
     if (inFixedOrder) ends.sort((one, other) => one.id - other.id);
+    // A real client looks up the name before it connects, so a reply that was asked for at the same moment comes first.
+    if (this.transit.roundTripMs > 0)
+      ends.sort((one, other) => Number(one.beforeData !== null) - Number(other.beforeData !== null));
     for (const end of ends) end.deliver();
   }
 
@@ -136,6 +157,7 @@ export class Connections {
     const socket = new Socket({ allowHalfOpen: true });
     const server = new End(socket, this.#nextId++, this.#scheduler);
     server.join(client);
+    client.timeOutOn(destination.pathOf(socket));
     markConnected(socket, remote, local);
     this.#open.add(socket.once('close', () => this.#open.delete(socket)));
     if (ports.isSecure) withAddressesOf(socket, () => ports.adopt(socket));
@@ -154,7 +176,7 @@ class End implements SocketDriver {
   readonly id: number;
   bytesRead = 0;
   bytesWritten = 0;
-  /** Completes the connection. */
+  /** Completes the connection, or ends it after a timeout. */
   beforeData: (() => void) | null = null;
   readonly #scheduler: Scheduler;
   readonly #context = new SavedContext();
@@ -170,6 +192,7 @@ class End implements SocketDriver {
   /** Completes a write of the peer that did not fit into the buffer. */
   #onDrained: (() => void) | null = null;
   #releaseProcess: (() => void) | null = null;
+  #timeouts: TcpTimeouts | null = null;
 
   constructor(socket: Socket, id: number, scheduler: Scheduler) {
     this.socket = socket;
@@ -182,6 +205,21 @@ class End implements SocketDriver {
     this.#peer = client;
     client.#peer = this;
     client.#early?.();
+  }
+
+  timeOutOn(path: Path): void {
+    this.#timeouts = new TcpTimeouts(
+      path,
+      () => keepAliveDelayOf(this.socket),
+      () => {
+        this.beforeData = () => this.socket.destroy(systemError('read', 'ETIMEDOUT'));
+        this.#scheduler.onReady(this);
+      },
+    );
+  }
+
+  onKeepAliveSet(): void {
+    this.#timeouts?.restart();
   }
 
   /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
@@ -211,6 +249,7 @@ class End implements SocketDriver {
       return;
     }
     this.bytesWritten += bytes.length;
+    this.#timeouts?.onSent();
     if (peer.#isClosed) {
       this.#onEnding('reset');
     } else {
@@ -230,6 +269,7 @@ class End implements SocketDriver {
   /** As with TCP, closing with unread data resets the connection. */
   close(isReset: boolean, done: () => void): void {
     this.#isClosed = true;
+    this.#timeouts?.stop();
     this.holdProcess(false);
     if (this.#peer !== null) this.#peer.#onEnding(isReset || this.#queuedBytes > 0 ? 'reset' : 'end');
     this.#take();
@@ -256,6 +296,7 @@ class End implements SocketDriver {
 
   #push(bytes: Buffer): void {
     this.bytesRead += bytes.length;
+    this.#timeouts?.onReceived();
     restartIdleTimeout(this.socket);
     this.#isReading = false;
     if (this.socket.push(bytes)) this.read();
