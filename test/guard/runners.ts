@@ -134,6 +134,15 @@ export const guardedProjects: readonly Runner[] = [
     ),
     /^(?=.*"unreachable": \["wrong.test:6379"\])(?=.*'redis-test-cluster' in \S+package.json is ignored)(?=.*"wrong.test:6379" goes to the node at \S+, because port 6379)(?=.*the clock jumped \d+ ms)(?=.*the clock runs at real speed, because)/s,
   ),
+  nodeTest(
+    'a test without a timeout that waits for a redirected hostname to fail',
+    `it('hangs until it is warned', async () => {
+      const socket = require('node:net').connect(6379, 'wrong.test');
+      await new Promise((resolve) => process.once('warning', resolve));
+      socket.destroy();
+    });`,
+    /still waiting after.*"unreachable": \["wrong.test:6379"\].*# pass 1/s,
+  ),
   ...[
     ['the function of Node.js', ''],
     [
