@@ -113,7 +113,17 @@ export class Search implements ShardedRead<Part> {
     );
   }
 
-  #describe([id, score, sortKey, , fields]: Hit): Record<string, Reply | undefined> {
+  /** Loading a whole hash replaces the number by which it was sorted with the text of the field. */
+  #shownSortKey(sortKey: Value | undefined, fields: Fields | null): Value | undefined {
+    const { schema } = this.#request.index;
+    const field = this.#sort === null ? undefined : schema.fields.get(this.#sort.name);
+    if (schema.isJson || this.#returned !== null || field?.type !== 'NUMERIC' || field.flags.has('SORTABLE'))
+      return sortKey;
+    return fields?.find(([name]) => name === field.name)?.[1] ?? sortKey;
+  }
+
+  #describe([id, score, sortedBy, , fields]: Hit): Record<string, Reply | undefined> {
+    const sortKey = this.#shownSortKey(sortedBy, fields);
     const key =
       typeof sortKey === 'number'
         ? `#${formatGeneral(sortKey, 17)}`

@@ -7,8 +7,13 @@ import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
 /** A missing value is undefined. */
 export type Value = ByteString | number | null | readonly Value[];
 
-/** A loaded value. In dialect 3, replies have the JSON array of all matches of its path instead. */
+/**
+ * A value, and what replies have instead: in dialect 3 the JSON array of all matches of its path, after `LOAD *` the text
+ * of a hash's NUMERIC field, or `-nan`.
+ */
 export type Cell = readonly [value: Value, printed?: ByteString];
+
+export const NEGATIVE_NAN = '-nan';
 
 export const shownOf = ([value, printed]: Cell): Value => printed ?? value;
 

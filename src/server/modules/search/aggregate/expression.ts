@@ -12,19 +12,25 @@ import {
   unsupported,
 } from '../errors.js';
 import { unescaped } from '../indexing/words.js';
-import { asNumber, compareValues, type Value } from '../values.js';
+import { asNumber, type Cell, compareValues, NEGATIVE_NAN, type Value } from '../values.js';
 import { FUNCTIONS, isTrue } from './functions.js';
 
 export interface Properties {
   get(name: ByteString): Value | undefined;
+  /** Whether the property, which is not a number, prints as `-nan`. */
+  hasNanSign?(name: ByteString): boolean;
 }
 
 type Evaluate = (row: Properties) => Value;
 
-export interface Expression {
-  readonly evaluate: Evaluate;
+export interface Expression<Input = Properties> {
+  readonly evaluate: (row: Input) => Value;
+  /** As `evaluate`, with the form that a reply gives to the result. */
+  readonly cellOf: (row: Input) => Cell;
   /** The names after `@`. */
   readonly properties: readonly ByteString[];
+  /** The properties that timefmt() takes as its format. */
+  readonly timeFormats: readonly ByteString[];
 }
 
 const TOKEN =
@@ -36,7 +42,9 @@ const ARITHMETIC: Readonly<Record<string, (left: number, right: number) => numbe
   '*': (left, right) => left * right,
   '/': (left, right) => left / right,
   '%': (left, right) => left % right,
-  '^': (left, right) => left ** right,
+  // As C's pow(), which differs from JavaScript's for the bases 1 and -1.
+  '^': (left, right) =>
+    left === 1 || (left === -1 && Math.abs(right) === Number.POSITIVE_INFINITY) ? 1 : left ** right,
 };
 const COMPARISONS: Readonly<Record<string, readonly number[]>> = {
   '==': [0],
@@ -67,11 +75,29 @@ function compare(left: Value, right: Value): number {
   return compareValues(left, right);
 }
 
-function binary(operator: string, left: Evaluate, right: Evaluate): Evaluate {
+/**
+ * The sign of the latest result that is not a number, which JavaScript does not keep. On x86 an invalid operation on numbers,
+ * such as 0/0, sets the sign, and further operations pass it on.
+ */
+class NanSign {
+  isSet = false;
+
+  note<Result extends Value>(result: Result, ...operands: Value[]): Result {
+    if (Number.isNaN(result) && !operands.some(Number.isNaN))
+      this.isSet = operands.every((operand) => asNumber(operand) !== null);
+    return result;
+  }
+}
+
+function binary(operator: string, left: Evaluate, right: Evaluate, sign: NanSign): Evaluate {
   if (operator === '||') return (row) => Number(isTrue(left(row)) || isTrue(right(row)));
   if (operator === '&&') return (row) => Number(isTrue(left(row)) && isTrue(right(row)));
   const calculate = ARITHMETIC[operator];
-  if (calculate !== undefined) return (row) => calculate(numberOf(left(row)), numberOf(right(row)));
+  if (calculate !== undefined)
+    return (row) => {
+      const [one, other] = [numberOf(left(row)), numberOf(right(row))];
+      return sign.note(calculate(one, other), one, other);
+    };
   return (row) => {
     const order = compare(left(row), right(row));
     if (!Number.isNaN(order)) return Number(COMPARISONS[operator]!.includes(order));
@@ -83,6 +109,10 @@ function binary(operator: string, left: Evaluate, right: Evaluate): Evaluate {
 class Parser {
   readonly #tokens: { readonly text: string; readonly offset: number }[] = [];
   readonly #properties = new Set<ByteString>();
+  /** The operands that are only a property. */
+  readonly #bare = new Map<Evaluate, ByteString>();
+  readonly #timeFormats: ByteString[] = [];
+  readonly #nanSign = new NanSign();
   #position = 0;
   #depth = 0;
 
@@ -98,7 +128,11 @@ class Parser {
   all(): Expression {
     const evaluate = this.#level(0);
     if (this.#next !== '') this.#fail();
-    return { evaluate, properties: [...this.#properties] };
+    const cellOf = (row: Properties): Cell => {
+      const value = evaluate(row);
+      return Number.isNaN(value) && this.#nanSign.isSet ? [value, NEGATIVE_NAN] : [value];
+    };
+    return { evaluate, cellOf, properties: [...this.#properties], timeFormats: this.#timeFormats };
   }
 
   get #next(): string {
@@ -126,7 +160,7 @@ class Parser {
       const level = LEVELS.findIndex((operators) => operators.includes(operator));
       if (level < weakest) break;
       this.#position++;
-      left = binary(operator, left, this.#level(operator === '^' ? level : level + 1));
+      left = binary(operator, left, this.#level(operator === '^' ? level : level + 1), this.#nanSign);
     }
     this.#depth--;
     return left;
@@ -149,14 +183,17 @@ class Parser {
     if (number !== null) return () => number;
     if (token.startsWith('@')) {
       const name = this.#property(token);
-      return (row) => {
+      const read: Evaluate = (row) => {
         const value = row.get(name);
+        if (Number.isNaN(value)) this.#nanSign.isSet = row.hasNanSign?.(name) === true;
         return value !== undefined
           ? value
           : fail(
               `SEARCH_VALUE_NOT_FOUND Could not find the value for a parameter name, consider using EXISTS if applicable for ${name}`,
             );
       };
+      this.#bare.set(read, name);
+      return read;
     }
     if (/^["']/.test(token)) {
       const text = unescaped(token.slice(1, -1));
@@ -193,6 +230,13 @@ class Parser {
     }
     // Only the chosen branch may fail for a missing value.
     if (name === 'case') return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);
-    return (row) => run(...operands.map((operand) => operand(row)));
+    const format = name === 'timefmt' && operands.length > 1 ? this.#bare.get(operands[1]!) : undefined;
+    if (format !== undefined) this.#timeFormats.push(format);
+    return (row) => {
+      const values = operands.map((operand) => operand(row));
+      const result = this.#nanSign.note(run(...values), ...values);
+      if (Number.isNaN(result) && (name === 'abs' || name === 'geodistance')) this.#nanSign.isSet = false;
+      return result;
+    };
   }
 }

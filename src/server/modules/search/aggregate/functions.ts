@@ -37,7 +37,8 @@ function format(template: Value, ...values: Value[]): Value {
 function substr(value: Value, from: Value, count: Value): Value {
   const text = textIn('substr', value);
   const [offset, length] = [Math.trunc(asNumber(from) ?? 0), Math.trunc(asNumber(count) ?? 0)];
-  const start = Math.max(0, offset < 0 ? text.length + offset : offset);
+  const start = offset < 0 ? text.length + offset : offset;
+  if (start < 0) return '';
   return text.slice(start, Math.max(start, length < 0 ? text.length + length : start + length));
 }
 

@@ -12,7 +12,7 @@ import { Row } from './row.js';
 export function loadRow(
   node: NodeContext,
   { index, listsMatches }: IndexView,
-  { columns, loadsAll }: Pipeline,
+  { columns, loadsAll, fromWholeHash }: Pipeline,
   document: Document,
   given: ReadonlyMap<ByteString, number | undefined>,
 ): Row {
@@ -30,7 +30,9 @@ export function loadRow(
   };
   for (const [name, path] of columns) {
     const cell = cellOf(name, path);
-    if (cell !== undefined) row.cells.set(name, cell);
+    if (cell === undefined) continue;
+    const written = fromWholeHash.has(name) && typeof cell[0] === 'number' ? row.get(name) : undefined;
+    row.cells.set(name, typeof written === 'string' ? [cell[0], written] : cell);
   }
   return row;
 }

@@ -1,7 +1,7 @@
 /** Checks the steps of FT.AGGREGATE and FT.HYBRID against an index. Shards load the columns, and the asked node runs the stages on all rows. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
-import { fail, unsupported } from '../errors.js';
+import { badArguments, fail, unsupported } from '../errors.js';
 import type { Schema } from '../indexing/schema.js';
 import { checkListed } from '../indexing/source.js';
 import type { IndexView } from '../query/request.js';
@@ -32,6 +32,8 @@ export class Pipeline {
   /** The paths to load from each document, by the names that they get. Null for the value that a SORTABLE field has in the index. */
   readonly columns = new Map<ByteString, ByteString | null>();
   loadsAll = false;
+  /** The columns that steps use and that only `LOAD *` on a hash has loaded. */
+  readonly fromWholeHash = new Set<ByteString>();
   readonly progress: Progress = { total: 0, wanted: Number.POSITIVE_INFINITY };
   /** The properties that rows have at this point, in the order of the reply. */
   #names = new Set<ByteString>();
@@ -97,8 +99,12 @@ export class Pipeline {
   #provides(name: ByteString, loadsAnyField: boolean): boolean {
     if (this.#names.has(name)) return true;
     const field = this.#schema.fields.get(name);
-    const canLoad = this.loadsAll || (field !== undefined && (loadsAnyField || field.flags.has('SORTABLE')));
+    const { isJson } = this.#schema;
+    // Of a JSON document, `LOAD *` gives expressions only `$`.
+    const isInWhole = this.loadsAll && (!isJson || loadsAnyField || name === '$');
+    const canLoad = isInWhole || (field !== undefined && (loadsAnyField || field.flags.has('SORTABLE')));
     if (this.#isGrouped || !canLoad) return false;
+    if (isInWhole && !isJson) this.fromWholeHash.add(name);
     this.#load(name, field?.flags.has('SORTABLE') && !this.loadsAll ? null : name);
     return true;
   }
@@ -109,20 +115,29 @@ export class Pipeline {
       : fail(`SEARCH_PROP_NOT_FOUND Property not loaded nor in pipeline: \`${name}\``);
   }
 
-  #expression(text: ByteString): Expression {
+  #expression(text: ByteString): Expression<Row> {
     const expression = parseExpression(text);
     for (const name of expression.properties) this.#require(name, false);
-    return expression;
+    if (expression.timeFormats.some((name) => this.fromWholeHash.has(name)))
+      badArguments(
+        "Invalid type for an argument of function 'timefmt': a field of LOAD * cannot be the format",
+      );
+    if (this.fromWholeHash.size === 0) return expression;
+    return {
+      ...expression,
+      evaluate: (row: Row) => expression.evaluate(row.asWritten()),
+      cellOf: (row: Row) => expression.cellOf(row.asWritten()),
+    };
   }
 
   #apply({ text, name }: StepOf<'apply'>): void {
-    const { evaluate, properties } = this.#expression(text);
+    const { cellOf, properties } = this.#expression(text);
     const copied = properties.find((property) => text.trim() === `@${property}`);
     this.#names.add(name);
     this.#stages.push(function* (rows) {
       for (const row of rows) {
-        const value = evaluate(row);
-        row.cells.set(name, copied === undefined ? [value] : row.cells.get(copied)!);
+        const cell = cellOf(row);
+        row.cells.set(name, copied === undefined ? cell : row.cells.get(copied)!);
         yield row;
       }
     });

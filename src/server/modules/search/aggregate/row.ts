@@ -1,6 +1,6 @@
 /** The rows that pass through the steps of FT.AGGREGATE and FT.HYBRID. */
 import type { ByteString } from '../../../resp/byte-string.js';
-import type { Cell, Value } from '../values.js';
+import { type Cell, NEGATIVE_NAN, shownOf, type Value } from '../values.js';
 import type { Properties } from './expression.js';
 
 export class Row implements Properties {
@@ -12,6 +12,21 @@ export class Row implements Properties {
 
   get(name: ByteString): Value | undefined {
     return this.cells.get(name)?.[0];
+  }
+
+  hasNanSign(name: ByteString): boolean {
+    return this.cells.get(name)?.[1] === NEGATIVE_NAN;
+  }
+
+  /** For expressions after `LOAD *` on a hash, where a NUMERIC field is the text that the hash has. */
+  asWritten(): Properties {
+    return {
+      get: (name) => {
+        const cell = this.cells.get(name);
+        return cell && (Number.isNaN(cell[0]) ? cell[0] : shownOf(cell));
+      },
+      hasNanSign: (name) => this.hasNanSign(name),
+    };
   }
 
   set(name: ByteString, value: Value): this {

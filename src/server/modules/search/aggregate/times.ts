@@ -24,7 +24,7 @@ function ofTime(run: (date: Date, seconds: number) => number): Declaration {
     1,
     (value) => {
       const date = dateOf(value);
-      return date === null || date.getTime() < 0 ? null : run(date, date.getTime() / 1000);
+      return date === null || asNumber(value)! < 0 ? null : run(date, date.getTime() / 1000);
     },
   ];
 }
@@ -78,7 +78,7 @@ function timefmt(time: Value, format: Value = '%FT%TZ'): Value {
   const date = dateOf(time);
   const text = textIn('timefmt', format);
   if (text.length > MAX_FORMAT_BYTES) overLimit('The length of a time format', MAX_FORMAT_BYTES);
-  return date === null ? null : formatTime(date, text);
+  return date === null || text === '' ? null : formatTime(date, text);
 }
 
 export const TIME_FUNCTIONS: Readonly<Record<string, Declaration>> = {

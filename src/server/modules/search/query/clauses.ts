@@ -6,7 +6,7 @@ import { integerIn } from '../arguments.js';
 import { badArguments, fail, SearchError, unsupported } from '../errors.js';
 import { isOnMap } from '../indexing/positions.js';
 import type { Field, FieldType, Schema } from '../indexing/schema.js';
-import { unescaped } from '../indexing/words.js';
+import { lowerCase, unescaped } from '../indexing/words.js';
 import type { Circle, Pattern, Query, QueryNode, Range, VectorTarget } from './syntax.js';
 import { type Token, Tokens } from './tokens.js';
 import { applyVectorOption, checkRadius, targetOf } from './vector-target.js';
@@ -101,12 +101,12 @@ export class Clauses {
     }
     if (tokens.is('quoted')) return { kind: 'word', text: this.textOf(tokens.take()), isVerbatim: true };
     if (!this.isAtWord) tokens.fail();
-    const isStopWord = this.#schema.stopWords.has(tokens.peek().text.toLowerCase());
+    const isAtStopWord = (): boolean => this.#schema.stopWords.has(lowerCase(tokens.peek().text));
+    const startsWithStopWord = isAtStopWord();
     const words = [this.#tagTextOf(tokens.take())];
+    // In dialect 1, a stop word in any case cannot be among the first two of several words.
     const continues = (): boolean =>
-      this.isAtWord &&
-      (this.#isSecond ||
-        (!isStopWord && (words.length > 1 || !this.#schema.stopWords.has(tokens.peek().text))));
+      this.isAtWord && (this.#isSecond || (!startsWithStopWord && (words.length > 1 || !isAtStopWord())));
     while (continues()) words.push(this.#tagTextOf(tokens.take()));
     return { kind: 'word', text: words.join(' ') };
   }
