@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { commandOf, runsOnlyNode } from '../../src/kit/guard/commands.js';
 import { serversStartedBy } from '../../src/kit/guard/own-servers.js';
+import { fileThatRemovesGuard } from '../../src/kit/guard/scripts.js';
 import { listening } from '../virtual-time/helpers.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'commands-'));
@@ -12,6 +13,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, 'tool'), '#!/usr/bin/env node\n');
 writeFileSync(join(folder, 'script'), '#!/bin/sh\nnode tool\n');
 writeFileSync(join(folder, 'redis.conf'), '# port 1\nport 14\nsave ""\n');
+writeFileSync(join(folder, 'replaces.env'), 'A=1\nNODE_OPTIONS=--no-warnings\n');
+writeFileSync(join(folder, 'keeps.env'), '# NODE_OPTIONS=\nNODE_OPTIONS="$NODE_OPTIONS --no-warnings"\n');
+writeFileSync(join(folder, 'clears'), '#!/bin/sh\nunset NODE_OPTIONS\nnode tool\n');
+const scripts = { redis: 'redis-server redis.conf', start: 'npm run redis', loop: 'npm run loop' };
+writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
 
 mkdirSync(join(folder, 'nested'));
 writeFileSync(join(folder, 'nested/outer.conf'), 'include ../redis.conf\n');
@@ -33,6 +39,16 @@ describe('the command of a child', () => {
     expect(runsOnlyNode(inShell(script), { PATH: dirname(process.execPath) })).toBe(expected);
   });
 
+  it.each([
+    ['env $(cat replaces.env | xargs) node app.js', 'replaces.env'],
+    ['set -a; . ./replaces.env; npm start', './replaces.env'],
+    ['./clears', './clears'],
+    ['. ./keeps.env; node app.js', undefined],
+    ['cat replaces.env nested', undefined],
+  ])('loses the guard in %s through the file %s', (script, file) => {
+    expect(fileThatRemovesGuard(inShell(script))).toBe(file);
+  });
+
   // Nothing listens at these ports, and nothing connects to them.
   it.each([
     ['redis-server --port 16 --save ""', 16],
@@ -42,6 +58,12 @@ describe('the command of a child', () => {
     ['docker run --rm -p 127.0.0.1:27:6379 redis:7', 27],
     ['timeout 30 redis-server --port $PORT', 32],
     ['cd nested && redis-server outer.conf', 14],
+    ['npm run -s redis', 14],
+    ['npm run redis -- --port 34', 34],
+    ['yarn start', 14],
+    ['node --run redis', 14],
+    ['npm run loop'],
+    ['npm run toString'],
     ['docker run -p 28:5432 postgres'],
     ['redis-server --version'],
     ['which redis-server'],

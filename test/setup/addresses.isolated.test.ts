@@ -1,6 +1,6 @@
 import dns from 'node:dns';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, get } from 'node:http';
 import net from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -158,6 +158,27 @@ for (const virtualTime of [true, false])
       expect(
         await (await fetch(`http://127.0.0.1:${web.port}`, { headers: { connection: 'close' } })).text(),
       ).toBe('web');
+      const request = get({ createConnection: () => net.connect(web.port, '127.0.0.1') });
+      expect((await once(request, 'response'))[0].resume().statusCode).toBe(200);
+    });
+
+    it("requires the password in a URL's query", async () => {
+      vi.stubEnv('REDIS_URL', 'redis://cache.test?password=secret');
+      await install();
+      expect(await ioredis('redis://cache.test?password=secret').ping()).toBe('PONG');
+      await expect(ioredis('redis://cache.test').get('key')).rejects.toThrow('NOAUTH');
+    });
+
+    it('redirects an address of the environment after a check that its port is free', async () => {
+      const first = net.createServer().listen(0);
+      const { port } = first.address() as net.AddressInfo;
+      await once(first.close(), 'close');
+      vi.stubEnv('REDIS_PORT', String(port));
+      await install();
+      const probe = net.createServer().listen(port);
+      await once(probe, 'listening');
+      await once(probe.close(), 'close');
+      expect(await portAt(`redis://localhost:${port}`)).toBe(currentDeployment('server').port);
     });
 
     it('remembers an address whose variable a test has removed', async () => {

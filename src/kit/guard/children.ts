@@ -11,7 +11,7 @@ import { type Variables, withAddressesReplaced } from './environment.js';
 import { INHERITED, type LinkSource, replacementOf } from './inheritance.js';
 import { serversStartedBy } from './own-servers.js';
 import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
-import { withGuardInArguments, withGuardInScript } from './scripts.js';
+import { fileThatRemovesGuard, withGuardInArguments, withGuardInScript } from './scripts.js';
 import { withUrlsReplaced } from './urls.js';
 import { warnOnce } from './warnings.js';
 
@@ -120,6 +120,11 @@ function guarded(
   if (scriptsOfNodeRun(command).some((script) => script.includes('NODE_OPTIONS')))
     warnOnce(
       'A script that "node --run" starts changes NODE_OPTIONS, which removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Use "npm run", or let the script keep $NODE_OPTIONS.',
+    );
+  const file = isGuarded && !isKept ? fileThatRemovesGuard(command) : undefined;
+  if (file !== undefined)
+    warnOnce(
+      `A child process reads ${JSON.stringify(file)}, which replaces NODE_OPTIONS and so removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Let the file keep $NODE_OPTIONS, or load a .env file with node --env-file.`,
     );
   return { ...options, args, envPairs: Object.entries(variables).map(([name, value]) => `${name}=${value}`) };
 }

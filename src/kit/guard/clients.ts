@@ -15,11 +15,11 @@ export function isCalledByRedisClient(): boolean {
   );
 }
 
-/** Only the direct caller counts, since the handler of a request may connect to Redis. */
+/** Only the direct caller counts, or a request's own createConnection(), since the handler of a request may connect to Redis. */
 export function isCalledByHttpClient(): boolean {
   const files = captureCallSites(isCalledByHttpClient, FRAMES).map((site) => site.getFileName() ?? '');
-  const caller = files.find((file) => !PLUMBING.test(file));
-  return HTTP_CLIENT.test(caller ?? '');
+  const [caller = '', next = ''] = files.filter((file) => !PLUMBING.test(file));
+  return HTTP_CLIENT.test(caller) || /^node:_http_(client|agent)$/.test(next);
 }
 
 /** Whether the bytes begin a command in RESP. */

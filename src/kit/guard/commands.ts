@@ -1,5 +1,5 @@
 /** What a child process is going to run, as far as its command line shows. */
-import { closeSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import type { Variables } from './environment.js';
 
@@ -43,16 +43,27 @@ function withoutPrefix(words: readonly string[]): readonly string[] {
 
 /** The scripts of package.json that `node --run` is asked for. It starts them in native code, where the guard does not see them. */
 export function scriptsOfNodeRun({ steps, folder }: Command): string[] {
-  return steps.flatMap((words) => {
-    const name = nameOfRunScript(words);
-    try {
-      return name === undefined
-        ? []
-        : String(JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8')).scripts[name]);
-    } catch {
-      return [];
-    }
-  });
+  return steps.flatMap((words) => packageScript(nameOfRunScript(words), folder) ?? []);
+}
+
+/** The script of package.json that a package manager or `node --run` is asked for. */
+export function scriptRunBy(words: readonly string[], folder: string): Command | undefined {
+  const [program = '', ...args] = words;
+  const names = args.filter((word) => !/^(-|run(-script)?$)/.test(word));
+  const name = /^(npm|pnpm|yarn)$/.test(nameOfProgram(program)) ? names[0] : nameOfRunScript(words);
+  const script = packageScript(name, folder);
+  if (script === undefined) return undefined;
+  const more = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
+  return commandOf('sh', ['sh', '-c', [script, ...more].join(' ')], folder);
+}
+
+function packageScript(name: string | undefined, folder: string): string | undefined {
+  try {
+    const script = name && JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8')).scripts[name];
+    return typeof script === 'string' ? script : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function nameOfRunScript([program = '', ...args]: readonly string[]): string | undefined {
@@ -68,7 +79,7 @@ export function runsOnlyNode({ steps, folder, scriptAt }: Command, variables: Va
   const isNode = ([program = '']: readonly string[]): boolean => {
     const path = pathOf(program, folder, variables);
     if (path === null) return false;
-    return /^node(js)?[\d.]*$/.test(nameOfProgram(path)) || /^#!.*\bnode\b/.test(firstLineOf(path));
+    return /^node(js)?[\d.]*$/.test(nameOfProgram(path)) || /^#!.*\bnode\b/.test(startOf(path, 128));
   };
   // Inside double quotes, a shell runs further programs.
   const hasMore = scriptAt >= 0 && steps.flat().some((word) => /\$\(|`/.test(word));
@@ -92,13 +103,15 @@ function pathOf(program: string, folder: string, variables: Variables): string |
   return null;
 }
 
-function firstLineOf(path: string): string {
-  const start = Buffer.alloc(128);
+/** The first bytes of a file; '' for anything else, since reading a pipe would block. */
+export function startOf(path: string, length: number): string {
   try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return '';
+    const start = Buffer.alloc(length);
     const file = openSync(path, 'r');
     try {
       // graceful-fs, which npm loads, reads nothing without all arguments.
-      return start.toString('latin1', 0, readSync(file, start, 0, start.length, 0)).split('\n')[0] as string;
+      return start.toString('latin1', 0, readSync(file, start, 0, start.length, 0));
     } finally {
       closeSync(file);
     }

@@ -43,7 +43,7 @@ export function addressesIn(variables: Variables): NamedAddress[] {
       ...address,
       isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
       variable,
-      isCertain: address.isOfSentinel !== true && address.isLoginInQuery !== true,
+      isCertain: address.isOfSentinel !== true,
     })),
   );
   const named = variablesOfRedis(variables);

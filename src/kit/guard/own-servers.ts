@@ -5,15 +5,15 @@ import type { Server, Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
-import { type Address, canonicalHost, UNIX } from '../routing/hosts.js';
+import { type Address, canonicalHost, isSame, UNIX } from '../routing/hosts.js';
 import { type AddressBook, keyOf } from './address-book.js';
-import { type Command, nameOfProgram } from './commands.js';
+import { type Command, nameOfProgram, scriptRunBy } from './commands.js';
 import type { Variables } from './environment.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
-/** The depth of nested configuration files that is followed. */
-const MAX_INCLUDES = 3;
+/** The depth of nested configuration files and package scripts that is followed. */
+const MAX_DEPTH = 3;
 const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
 export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
@@ -22,12 +22,16 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
   });
   patches.intercept('net.Server.prototype.listen', (real, self, args) => {
-    const own = bookOf()?.data.own;
+    const book = bookOf();
     const listener = self as Server;
-    if (own === undefined) return real.apply(self, args);
+    if (book === undefined) return real.apply(self, args);
+    const { own } = book.data;
+    const isChosen = Number(Object(args[0]).port ?? args[0]) > 0;
     listener.prependOnceListener('listening', () => {
-      const address = addressOf(listener, Number(Object(args[0]).port ?? args[0]) > 0);
+      const address = addressOf(listener, isChosen);
       if (address === undefined) return;
+      // An address that the environment has already is redirected again after a check that its port is free.
+      if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
       const key = keyOf(address);
       const before = own[key];
       own[key] = 'open';
@@ -42,7 +46,11 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
 }
 
 /** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
-export function serversStartedBy({ steps, folder, scriptAt }: Command, variables: Variables): Address[] {
+export function serversStartedBy(
+  { steps, folder, scriptAt }: Command,
+  variables: Variables,
+  depth = 0,
+): Address[] {
   const expanded = (word: string): string =>
     word.replace(
       /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
@@ -53,7 +61,8 @@ export function serversStartedBy({ steps, folder, scriptAt }: Command, variables
     .flatMap((given) => {
       const words = scriptAt < 0 ? given.map(String) : given.map(expanded);
       if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
-      return listenersOf(words, present);
+      const script = depth < MAX_DEPTH ? scriptRunBy(words, present) : undefined;
+      return script ? serversStartedBy(script, variables, depth + 1) : listenersOf(words, present);
     })
     .filter(({ host, port }) =>
       port === 0 ? !existsSync(host.slice(UNIX.length)) : !isLocalPortInUse(port),
@@ -124,7 +133,7 @@ function configurationIn(file: string, folder: string, depth = 0): string {
   try {
     return readFileSync(resolve(folder, file), 'utf8').replace(
       /^[ \t]*include[ \t]+["']?([^\r\n"']+).*/gim,
-      (_, other) => (depth < MAX_INCLUDES ? configurationIn(other.trim(), folder, depth + 1) : ''),
+      (_, other) => (depth < MAX_DEPTH ? configurationIn(other.trim(), folder, depth + 1) : ''),
     );
   } catch {
     return '';

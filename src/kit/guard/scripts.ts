@@ -1,5 +1,6 @@
 /** Keeps the guard in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do. */
-import { nameOfProgram } from './commands.js';
+import { resolve } from 'node:path';
+import { type Command, nameOfProgram, startOf } from './commands.js';
 import { INHERITED } from './inheritance.js';
 import { PRELOAD, withPreload } from './preload.js';
 
@@ -8,6 +9,11 @@ const CLEARING_ENV =
 /** Not behind a program that only prints or searches it. */
 const ASSIGNMENT = /(?<=^|[\s;&|("'])(?<!\b(?:echo|printf|grep|sed)\b[^;&|\n]{0,200})NODE_OPTIONS=/g;
 const UNSET = /\bunset NODE_OPTIONS(?=\s*($|[;&|\n)"']))/g;
+/** An assignment in a file that does not keep the present value. */
+const REPLACING = /^[^#\n]{0,200}?\b(NODE_OPTIONS=(?!.*\$\{?NODE_OPTIONS)|unset NODE_OPTIONS)/m;
+/** How much of a file is searched, and how many words of a command are taken for files. */
+const MAX_FILE_BYTES = 65_536;
+const MAX_WORDS = 50;
 
 /** @param inheritance the value of the variable INHERITED. */
 export function withGuardInScript(script: string, inheritance: string): string {
@@ -36,6 +42,16 @@ export function withGuardInArguments(args: readonly string[], inheritance: strin
     .map((arg) => arg.replace(/^NODE_OPTIONS=(.*)/s, (_, own) => `NODE_OPTIONS=${withPreload(own)}`));
   const restored = end === at + 1 ? [] : [`NODE_OPTIONS=${withPreload()}`, `${INHERITED}=${inheritance}`];
   return [...args.slice(0, end), ...restored, ...rest];
+}
+
+/** A script file or a .env file that the command names, and that replaces NODE_OPTIONS before Node.js starts. It cannot be rewritten. */
+export function fileThatRemovesGuard({ steps, folder }: Command): string | undefined {
+  const words = steps.flat().map(String);
+  return words.slice(0, MAX_WORDS).find((word) => {
+    if (/\.([cm]?[jt]sx?|json)$/.test(word)) return false;
+    const text = startOf(resolve(folder, word), MAX_FILE_BYTES);
+    return REPLACING.test(text) && startsNode(`${words.join(' ')} ${text}`);
+  });
 }
 
 /** Another program that gets an empty environment must find it empty. */

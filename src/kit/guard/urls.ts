@@ -13,8 +13,6 @@ export interface WrittenAddress extends Address {
   readonly login: Login | null;
   /** Its scheme is one such as `redis+sentinel://`. */
   readonly isOfSentinel?: boolean;
-  /** Its login is in the query, which only ioredis reads. */
-  readonly isLoginInQuery?: boolean;
 }
 
 /** Where a program that knows nothing of redirects has to connect instead; undefined to leave the address. */
@@ -79,7 +77,6 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
     port: Number.parseInt(port || (query.get('port') ?? ''), 10) || defaultPort(isOfSentinel),
     login,
     isOfSentinel,
-    isLoginInQuery: login !== null && password === '',
   };
 }
 
