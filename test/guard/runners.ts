@@ -141,7 +141,7 @@ export const guardedProjects: readonly Runner[] = [
       await new Promise((resolve) => process.once('warning', resolve));
       socket.destroy();
     });`,
-    /still waiting after.*"unreachable": \["wrong.test:6379"\].*# pass 1/s,
+    /# pass 1.*still waiting after.*"unreachable": \["wrong.test:6379"\]/s,
   ),
   ...[
     ['the function of Node.js', ''],

@@ -82,7 +82,7 @@ export const catalogueComparisons: readonly Runner[] = [
   {
     ...program('under run', "assertReplaced('guard', 'run');", 1),
     // The launcher's flag comes behind those that its own process has had in NODE_OPTIONS.
-    command: ['node_modules/redis-test-cluster/dist/src/cli.js', 'run', '--', process.execPath, 'a.mjs'],
+    command: ['../node_modules/redis-test-cluster/dist/src/cli.js', 'run', '--', process.execPath, 'a.mjs'],
     env: { NODE_OPTIONS: '--require ./comparison.cjs' },
   },
   {
