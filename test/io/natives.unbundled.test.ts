@@ -72,6 +72,22 @@ describe('natives that were taken before timers are faked', () => {
     expect(realNowMs()).toBeLessThan(real() + 1000);
   });
 
+  it('do not get ahead of the time of the day when the thread pauses while they read it', async () => {
+    const real = Date.now;
+    vi.stubGlobal(
+      'Date',
+      class extends Date {
+        override getTime(): number {
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
+          return real();
+        }
+      },
+    );
+    const { realNowMs } = await loadAnew();
+    realNowMs();
+    expect(realNowMs()).toBeLessThan(real() + 15);
+  });
+
   it('do not call a Date.now() that the test has replaced', () => {
     const before = natives.realNowMs();
     const now = vi.spyOn(Date, 'now').mockImplementation(() => natives.realNowMs() + 50);

@@ -123,6 +123,16 @@ describe('the common clock', LONG, () => {
     },
   );
 
+  it.runIf(process.platform === 'linux')(
+    'jumps while an executable script only waits for Node.js',
+    async () => {
+      const files = { 'job.sh': `#!/bin/sh\n"${node}" -e "setTimeout(() => {}, 3_600_000)"\necho done\n` };
+      const { stderr } = await project.start(['sh', '-c', 'chmod +x job.sh; exec ./job.sh'], { files })
+        .outcome;
+      expect(stderr).toContain('skipped 60 min');
+    },
+  );
+
   it('does not jump while the thread of module hooks loads a module', async () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0]);
   });
@@ -217,8 +227,9 @@ describe('a test runner', LONG, () => {
       '--test-reporter=tap',
       'a.test.mjs',
     ];
-    const { stdout, stderr } = await project.start(command, { files }).outcome;
+    const { stdout, stderr } = await project.start(command, { files, flags: ['--hazards'] }).outcome;
     expect(stdout).toMatch(/^# pass 1$/m);
+    expect(stderr).toContain('--hazards has not checked');
     expect(stderr).not.toMatch(/skipped \d+ min/);
   });
 });

@@ -1,10 +1,9 @@
 /** Projects that show what the clock of the setup entry says about itself, and who else sees it. */
 import type { Runner } from '../package/runners.js';
-import { failing, jest, nodeTest, vitest } from './runners.js';
+import { failing, jest, mocha, nodeTest, vitest } from './runners.js';
 
 const HEAD = `
   const assert = require('node:assert/strict');
-  const { Redis } = require('ioredis');
   const runner = 'it' in globalThis ? globalThis : require('node:test');
   const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;
   const within = (ms) => ('it' in globalThis ? ms : { timeout: ms });
@@ -28,7 +27,7 @@ const OVERRUN = `(?![^]*is quick" passed)[^]*waits for a lock" passed after 9000
 
 const hangingHook = project(
   'a hook that times out',
-  `const redis = new Redis();
+  `const redis = new (require('ioredis').Redis)();
   afterAll(() => redis.disconnect());
   describe('an application', () => {
     beforeAll(() => redis.blpop('never-filled', 0), within(20_000));
@@ -61,10 +60,18 @@ const fakesOfJest = project(
   1,
 );
 
+const slowImport = project(
+  'an import that takes longer than the timeout of the first test',
+  `for (const startMs = Date.now(); Date.now() < startMs + 2100; );
+  it('is quick', () => sleep(1)).timeout(2000);`,
+  1,
+);
+
 export const clockOfEntry: readonly Runner[] = [
   printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   failing(nodeTest(hangingHook), LISTS_BLPOP),
   jest(fakesOfJest),
+  printing(mocha(slowImport), '(?![^]*passed after)'),
 ];
 
 export const clockOfEntryInOtherModes: readonly Runner[] = [

@@ -1,4 +1,5 @@
 /** Decides whether every process and thread that has been started is accounted for. One that is no member runs in real time. */
+import { nameOfProgram } from '../../kit/guard/commands.js';
 import type { Journal } from '../../kit/tree/journal.js';
 import type { Answer, Child } from '../../kit/tree/protocol.js';
 import { isRunning, procFile } from '../starters.js';
@@ -76,7 +77,10 @@ function workingIn(pid: number, members: readonly Member[]): string | null {
   const [, name = '', state] = /^\d+ \((.*)\) (\w)/s.exec(procFile(pid, 'stat')) ?? [];
   if (state !== 'S') return name;
   if (FILTER.test(name)) return null;
-  const children = WRAPPER.test(name) ? (procFile(pid, `task/${pid}/children`).match(/\d+/g) ?? []) : [];
+  // A script that is started by its first line has its own name, and its shell as the first argument.
+  const isWrapper =
+    WRAPPER.test(name) || WRAPPER.test(nameOfProgram(procFile(pid, 'cmdline').split('\0')[0] ?? ''));
+  const children = isWrapper ? (procFile(pid, `task/${pid}/children`).match(/\d+/g) ?? []) : [];
   if (children.length === 0) return name;
   return children.map((child) => workingIn(Number(child), members)).find((found) => found !== null) ?? null;
 }

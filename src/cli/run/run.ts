@@ -61,7 +61,7 @@ function noteOptions(summary: Summary, { betweenTests }: SetupOptions, hasEngine
 /** Writes the reports and lists the hazards. @returns the launcher's exit code. */
 async function conclude(
   nodes: TreeNodes,
-  { isUnaccepted }: RunArguments,
+  { hazards, isUnaccepted }: RunArguments,
   code: number,
   summary: Summary,
 ): Promise<number> {
@@ -75,6 +75,7 @@ async function conclude(
     );
     if (text) summary.notice(text);
   }
+  if (hazards) summary.noteUncheckedNodes();
   return hasHazards && code === 0 ? HAZARDS_FOUND : code;
 }
 

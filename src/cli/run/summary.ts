@@ -72,6 +72,15 @@ export class Summary implements MemberListener {
       this.#names[entry.kind].add(entry.name);
   }
 
+  /** Call it after the list of hazards, which covers only the launcher's nodes. */
+  noteUncheckedNodes(): void {
+    const own = this.#names['own-nodes'];
+    if (own.size > 0)
+      this.notice(
+        `--hazards has not checked the test files in ${listOf(own)} that have started nodes of their own. Give those nodes the option hazards, or run the files without the setup entry.`,
+      );
+  }
+
   addJump(byMs: number): void {
     this.#skippedMs += byMs;
     this.#jumps++;

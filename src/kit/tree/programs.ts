@@ -8,9 +8,10 @@ import type { Child } from './protocol.js';
 
 /** Programs and words of shells that never connect to Redis. */
 const HARMLESS =
-  /^(\[|:|\d?[<>].*|awk|cat|cd|chmod|cp|cut|date|do|done|echo|else|esbuild|exit|export|false|fi|find|getconf|git|grep|head|kill|ldd|ln|ls|mkdir|mv|npm|npx|pgrep|pnpm|printf|ps|pwd|rm|sed|set|sleep|sort|tail|tar|taskkill|tee|test|then|touch|tr|true|uname|wait|watchman|wc|which|yarn|(redis|valkey)-(server|sentinel).*)$/;
+  /^(\[|:|awk|cat|cd|chmod|cp|cut|date|do|done|echo|else|esbuild|exit|export|false|fi|find|getconf|git|grep|head|kill|ldd|ln|ls|mkdir|mv|npm|npx|pgrep|pnpm|printf|ps|pwd|rm|sed|set|sleep|sort|tail|tar|taskkill|tee|test|then|touch|tr|true|uname|uniq|unset|wait|watchman|wc|which|yarn|(redis|valkey)-(server|sentinel).*)$/;
 /** In a script, these start programs that run at the same time. */
 const CONCURRENT = /(?<![&>])&(?![&>])|(?<!\|)\|(?!\|)/;
+const REDIRECTION = /^\d?[<>]/;
 const INCLUDES = /^(\.|source|eval)$/;
 
 export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
@@ -43,7 +44,10 @@ export function programOf(options: SpawnOptions): Program {
   return {
     name: nameOf(others[0] ?? command.steps[0] ?? [options.file]),
     waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
-    uncovered: others.map(nameOf).filter((name) => !HARMLESS.test(name) && !isTool(name)),
+    uncovered: others
+      .filter(([word = '']) => !REDIRECTION.test(word))
+      .map(nameOf)
+      .filter((name) => !HARMLESS.test(name) && !isTool(name)),
     isNode,
   };
 }

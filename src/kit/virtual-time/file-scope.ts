@@ -238,7 +238,8 @@ export class FileScope implements FileClockPolicy {
       // The hooks that clean up need the clock.
       this.#restartBudget();
     });
-    this.#timeouts.add(timeout, this.#passedMs);
+    // The nodes may have yet to follow the real time of a long import, which is no part of this test.
+    this.#timeouts.add(timeout, this.#passedMs + this.application.clock.aheadMs);
   }
 
   #noteOnRoundTrips(): string | null {

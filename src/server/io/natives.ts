@@ -45,8 +45,10 @@ const LARGEST_CORRECTION_MS = 100;
 export const realNowMs: () => number = fake === undefined ? monotonicNowMs : wallClockMs;
 
 function monotonicNowMs(): number {
+  // In this order, a pause of the thread between the two readings cannot move the origin ahead for good.
+  const wallMs = wallClockMs();
   const sinceOriginMs = nativeNow();
-  const behindMs = wallClockMs() - (originMs + sinceOriginMs);
+  const behindMs = wallMs - (originMs + sinceOriginMs);
   if (behindMs > 0 && behindMs < LARGEST_CORRECTION_MS) originMs += behindMs;
   return originMs + sinceOriginMs;
 }
