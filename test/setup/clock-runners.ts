@@ -71,7 +71,14 @@ export const clockOfEntry: readonly Runner[] = [
   printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   failing(nodeTest(hangingHook), LISTS_BLPOP),
   jest(fakesOfJest),
-  printing(mocha(slowImport), '(?![^]*passed after)'),
+  printing(
+    mocha({
+      ...slowImport,
+      files: { ...slowImport.files, 'setup.mjs': "export { mochaHooks } from 'redis-test-cluster/setup';" },
+      setup: './setup.mjs',
+    }),
+    '(?![^]*passed after)',
+  ),
 ];
 
 export const clockOfEntryInOtherModes: readonly Runner[] = [
