@@ -63,6 +63,10 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   const { realTime, quiet, hazards, accept, report, compose, standIns } = values;
   const explore = exploreArgumentsOf(values, args.slice(0, end));
   if (accept !== undefined && hazards !== true) throw new CommandLineError('--accept needs --hazards');
+  if (Number(flags.get('compose')?.length) > 1)
+    throw new CommandLineError(
+      '--compose takes one file. Merge several with "docker compose -f a.yml -f b.yml config", or list them under include in one',
+    );
   if (compose !== undefined && standIns === false)
     throw new CommandLineError(
       '--compose asks for stand-ins, and --no-stand-ins for none. For the real services, list their addresses in the option passThrough',

@@ -1,6 +1,7 @@
 /** The options of the setup entry, as the launcher applies them. */
 import { invalid, show } from '../../base/arguments.js';
 import { engineOf } from '../../kit/backends/process/engine.js';
+import { warnOnce } from '../../kit/guard/warnings.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import { REDIS_VERSIONS, RELEASES } from '../../server/releases/releases.js';
 import { readOptions, type SetupOptions } from '../../setup/options.js';
@@ -65,6 +66,11 @@ function composed(own: SetupOptions, { options }: Composition): SetupOptions {
       'its services are built-in nodes, but REDIS_TEST_CLUSTER_ENGINE asks for real servers. Remove one of the two',
     );
   const { server: _server, servers: _servers, cluster: _cluster, sentinel: _sentinel, ...rest } = own;
+  const replaced = Object.keys(own).filter((name) => !Object.hasOwn(rest, name));
+  if (replaced.length > 0)
+    warnOnce(
+      `run --compose: the services of the file are the only nodes, so these options are not applied: ${replaced.join(', ')}.`,
+    );
   const unreachable = (options.unreachable ?? []).filter((address) => !own.addresses?.includes(address));
   return { ...rest, ...options, unreachable: [...(own.unreachable ?? []), ...unreachable] };
 }

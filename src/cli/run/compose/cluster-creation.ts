@@ -8,7 +8,14 @@ export interface Creation {
   /** Those of the nodes, as far as they are written out. */
   readonly addresses: readonly (readonly [host: string, port: number])[];
   readonly isAllItDoes: boolean;
+  /** Set if redis-cli does it. */
+  readonly by: Service | null;
+  /** With which it logs in. Null if that is not written out. */
+  readonly password: string | null;
 }
+
+/** A name stands for the address that such a command finds. */
+const LOOKUP = /\$\(\s*(?:dig|getent\s+\w+|host|nslookup)(?:\s+\+\w+)*\s+["']?([\w.-]+)[^)]*\)/g;
 
 /** @returns null if it creates none. @throws Lacking */
 export function creationIn(service: Service, image: Image | null): Creation | null {
@@ -25,11 +32,16 @@ export function creationIn(service: Service, image: Image | null): Creation | nu
         : (/--cluster-replicas['"\s]+(\d+)/.exec(script)?.[1] ?? '0');
   if (replicas === undefined) return null;
   const words = (
-    command ??
+    command?.replace(LOOKUP, '$1').replace(/\$\w+/g, '') ??
     bitnami('NODES')?.replace(/(?<=[^\s,])(?<!:\d+)(?=[\s,]|$)/g, ':6379') ??
     ''
   ).toLowerCase();
+  const [, , given] = /\s(?:-a|--pass)\s+(["']?)(\S+?)\1(?=\s|$)/.exec(script) ?? [];
+  const password = given ?? variables.get('REDISCLI_AUTH') ?? variables.get('VALKEYCLI_AUTH') ?? '';
+  const isUnknown = /[$"'\\;]/.test(given ?? '') || /CLI_AUTH|\s(-u|--user)\s/.test(script);
   return {
+    by: command === undefined ? null : service,
+    password: isUnknown ? null : password,
     replicas: Number(replicas),
     addresses: [...words.matchAll(/([\w.-]*)["']?:(\d+)/g)].map(([, host = '', port]) => [
       host,

@@ -1,10 +1,12 @@
 /** Reads the services of a Compose file, with `include` and `extends`. https://docs.docker.com/reference/compose-file/ */
-import { readFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { escaped, isPlainObject, show } from '../../../base/arguments.js';
 import { systemWords } from '../../../server/io/system-words.js';
 import { Lacking } from '../images/lacking.js';
+import { assertSpelling, TOP_KEYS } from './keys.js';
+import { interpolate, type Lookup, parseEnvFile } from './variables.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -19,6 +21,8 @@ export interface Layer {
 
 export interface Declared {
   readonly name: string;
+  /** The variables of its project. */
+  readonly lookUp: Lookup;
   /** Those that it extends come first. @throws Lacking */
   layers(): Layer[];
 }
@@ -26,18 +30,48 @@ export interface Declared {
 /** Files that include files, and services that extend services. */
 const MAX_DEPTH = 20;
 
-/** @throws Lacking */
-export function declaredIn(file: string, depth = 0): Declared[] {
+/** @param folder its relative paths begin here. @throws Lacking */
+export function declaredIn(file: string, lookUp: Lookup, folder = dirname(file), depth = 0): Declared[] {
   if (depth > MAX_DEPTH) throw new Lacking('its files include each other without end');
   const document = documentOf(file);
-  const included = listOf(document['include'])
-    .flatMap((one) => listOf(isPlainObject(one) ? one['path'] : one))
-    .flatMap((path) => declaredIn(resolve(dirname(file), String(path)), depth + 1));
+  if (isPlainObject(document['services'])) assertSpelling(Object.keys(document), TOP_KEYS);
+  const included = listOf(document['include']).flatMap((one) =>
+    includedBy(isPlainObject(one) ? one : { path: one }, lookUp, folder, depth + 1),
+  );
   const own = Object.keys(servicesOf(document)).map((name) => ({
     name,
-    layers: () => layersOf(name, document, file, 0),
+    lookUp,
+    layers: () => layersOf(name, document, file, folder, 0),
   }));
-  return [...included.filter(({ name }) => !own.some((one) => one.name === name)), ...own];
+  // Two files may include the same one.
+  return [...new Map([...included, ...own].map((one) => [one.name, one])).values()];
+}
+
+/** An entry of `include` is a project with variables of its own. Its later files override the first. */
+function includedBy(entry: Fields, outer: Lookup, base: string, depth: number): Declared[] {
+  const paths = (field: string): string[] =>
+    listOf(entry[field]).map((path) =>
+      resolve(
+        base,
+        interpolate(String(path), outer, () => undefined),
+      ),
+    );
+  const [files, envFiles] = [paths('path'), paths('env_file')];
+  const [folder = dirname(files[0] ?? base)] = paths('project_directory');
+  const lookUp = withEnvFiles(outer, folder, envFiles);
+  const all = files.flatMap((file) => declaredIn(file, lookUp, folder, depth));
+  return all.map((one) => ({
+    ...one,
+    layers: () => all.flatMap(({ name, layers }) => (name === one.name ? layers() : [])),
+  }));
+}
+
+/** The outer variables, and then those of the given files, or else of the .env file in the folder. @throws Lacking */
+export function withEnvFiles(outer: Lookup, folder: string, given: readonly string[] = []): Lookup {
+  // Python projects have a folder of that name.
+  const usual = [join(folder, '.env')].filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
+  const values = parseEnvFile((given.length > 0 ? given : usual).map(readText).join('\n'), outer);
+  return (name) => outer(name) ?? values.get(name);
 }
 
 export function listOf(value: unknown): unknown[] {
@@ -55,16 +89,17 @@ export function readText(file: string): string {
   }
 }
 
-function layersOf(name: string, document: Fields, file: string, depth: number): Layer[] {
+function layersOf(name: string, document: Fields, file: string, folder: string, depth: number): Layer[] {
   const fields = servicesOf(document)[name];
   if (!isPlainObject(fields)) throw new Lacking(`the service ${show(name)} has no definition`);
   if (depth > MAX_DEPTH) throw new Lacking('it extends itself');
-  const own = { fields, folder: dirname(file), document };
+  const own = { fields, folder, document };
   const base = fields['extends'];
   if (base === undefined || base === null) return [own];
   const { service, file: other } = isPlainObject(base) ? base : { service: base, file: undefined };
   const path = other === undefined ? file : resolve(own.folder, String(other));
-  return [...layersOf(String(service), path === file ? document : documentOf(path), path, depth + 1), own];
+  const [itsDocument, itsFolder] = path === file ? [document, folder] : [documentOf(path), dirname(path)];
+  return [...layersOf(String(service), itsDocument, path, itsFolder, depth + 1), own];
 }
 
 function servicesOf(document: Fields): Fields {

@@ -1,17 +1,18 @@
 /** `run --compose FILE`: the launcher's nodes and their addresses, from the Redis services of a Compose file. */
-import { statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { escaped, invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { SetupOptions } from '../../../setup/options.js';
 import { imageOf, titleOf } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import { type Creation, creationIn } from './cluster-creation.js';
-import { type Declared, declaredIn, readText } from './compose-file.js';
+import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
 import { differencesIn, type Group, groupsOf } from './groups.js';
+import { assertSpelling, SERVICE_KEYS } from './keys.js';
+import { accepts, loginOf } from './links.js';
 import { type ComposedServer, serversOf } from './servers.js';
 import { Service } from './service.js';
-import { type Lookup, parseEnvFile } from './variables.js';
+import type { Lookup } from './variables.js';
 
 /** The addresses of one member of a deployment. */
 export interface Seat {
@@ -32,6 +33,7 @@ export interface Composition {
 }
 
 const USUAL_PORT = 6379;
+const ANNOUNCES = /announce-(ip|port|tls-port|hostnames?)$|^cluster-preferred-endpoint-type$/;
 /** The order in which the launcher starts them. */
 const KINDS = ['server', 'cluster', 'sentinel'];
 
@@ -40,8 +42,9 @@ export async function readCompose(file: string, environment = process.env): Prom
   const call = `run --compose ${escaped(file)}`;
   const reading = new Reading();
   try {
-    const lookUp = lookUpFor(resolve(file), environment);
-    for (const declared of declaredIn(resolve(file))) await reading.add(declared, lookUp);
+    const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
+    const lookUp = withEnvFiles(own, dirname(resolve(file)));
+    for (const declared of declaredIn(resolve(file), lookUp)) await reading.add(declared, lookUp);
   } catch (error) {
     if (!(error instanceof Lacking)) throw error;
     invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
@@ -81,18 +84,8 @@ export async function readCompose(file: string, environment = process.env): Prom
     },
     seats,
     usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
-    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...reading.skipped, ...notesOf(groups)])}`,
+    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...reading.skipped, ...notesOf(groups, reading.creations.length > 0)])}`,
   };
-}
-
-/** The variables of the launcher, and then those of the .env file beside it. */
-function lookUpFor(file: string, environment: NodeJS.ProcessEnv): Lookup {
-  const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
-  const path = join(dirname(file), '.env');
-  // Python projects have a folder of that name.
-  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
-  const values = parseEnvFile(isFile ? readText(path) : '', own);
-  return (name) => own(name) ?? values.get(name);
 }
 
 class Reading {
@@ -117,7 +110,7 @@ class Reading {
   async add(declared: Declared, lookUp: Lookup): Promise<void> {
     let service: Service | undefined;
     try {
-      service = new Service(declared, lookUp);
+      service = new Service(declared);
       const reference = service.text('image') ?? '';
       const image = imageOf(reference);
       if (image === null && !mayBeRedis(service)) return void this.#others.push(service.name);
@@ -125,13 +118,20 @@ class Reading {
       const { profiles } = service;
       if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
         throw new Lacking(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
+      assertSpelling(service.keys, SERVICE_KEYS);
       const creation = creationIn(service, image);
       if (creation !== null) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
       if (service.has('build')) throw new Lacking('it is built from a Dockerfile');
       if (image === null)
         throw new Lacking(`its image ${show(reference)} is none of those that have a stand-in`);
-      this.servers.push(...(await serversOf(service, image)));
+      const servers = await serversOf(service, image);
+      for (const port of servers.flatMap(({ published }) => published)) {
+        const other = this.servers.find(({ published }) => published.includes(port));
+        if (other !== undefined)
+          throw new Lacking(`${escaped(other.service.name)} has published port ${port} already`);
+      }
+      this.servers.push(...servers);
     } catch (error) {
       if (!(error instanceof Lacking)) throw error;
       this.skip(service ?? declared, error.message);
@@ -196,7 +196,7 @@ function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
 }
 
 /** What differs from the file. */
-function notesOf(groups: readonly Group[]): string[] {
+function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];
     const [first] = group.nodes;
@@ -206,15 +206,33 @@ function notesOf(groups: readonly Group[]): string[] {
     const monitors =
       group.sentinels[0]?.lines.filter(({ args }) => args[0]?.toLowerCase() === 'monitor') ?? [];
     const { quorum } = group.options as { quorum?: number };
+    const isPromotable =
+      group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
+    const lockedOut = group.nodes.filter((one) => group.nodes.length > 1 && !accepts(first, ...loginOf(one)));
+    const announced = members.flatMap(({ lines }) =>
+      lines.flatMap(({ name, args }) =>
+        [name === 'sentinel' ? `${name} ${args[0]}` : name].filter((one) => ANNOUNCES.test(one)),
+      ),
+    );
     return [
       first.image.notice,
+      group.kind === 'cluster' &&
+        !isClusterCreated &&
+        'No service is seen to create the cluster. It is formed here, but under Docker it has no slots until something creates it.',
+      isPromotable &&
+        lockedOut.length > 0 &&
+        `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
+      announced.length > 0 &&
+        `The nodes announce addresses that clients can reach, in place of their ${[...new Set(announced)].join(', ')}.`,
       differences.length > 0 &&
         `The members of the group of ${first.service.name} share the settings of its first node and its first Sentinel, so their own are not applied: ${differences.join(', ')}.`,
       monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
       Number(monitors[0]?.args[4]) > Number(quorum) &&
         `The quorum is lowered to ${quorum}, the number of Sentinels.`,
-      ...members.flatMap(({ service, hasTls, published }) => [
-        hasTls && `${service.name} has no TLS. The TLS connections of Node.js clients reach it all the same.`,
+      ...members.flatMap(({ service, hasTls, published, isDaemon }) => [
+        isDaemon && `What the script of ${service.name} does after the start of its server is not run.`,
+        hasTls &&
+          `${service.name} has no TLS. The TLS connections of Node.js clients reach it all the same, and so do plain ones.`,
         published.length === 0 &&
           service.ports.length > 0 &&
           `${service.name} publishes no port at which its server listens.`,
@@ -222,7 +240,17 @@ function notesOf(groups: readonly Group[]): string[] {
       ]),
     ];
   });
+  const ignored = new Set(
+    groups
+      .flatMap(({ nodes, sentinels }) => [...nodes, ...sentinels])
+      .flatMap(({ service }) => service.ignored),
+  );
+  if (ignored.size > 0) notes.push(`These keys have no effect: ${[...ignored].join(', ')}.`);
   return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
+}
+
+function namesOf(servers: readonly ComposedServer[]): string {
+  return [...new Set(servers.map(({ service }) => service.name))].join(', ');
 }
 
 function indented(lines: readonly string[]): string {

@@ -4,7 +4,9 @@ import type { ConfigLine, ConfigValue } from '../../../server/config/config.js';
 import { quoteArgument } from '../../../server/config/quote-argument.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { SetupOptions } from '../../../setup/options.js';
+import { settingIn } from '../images/server-mistakes.js';
 import type { Creation } from './cluster-creation.js';
+import { mistakeOfCreation, mistakeOfFollower } from './links.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 
 export interface Group {
@@ -31,8 +33,21 @@ export function groupsOf(
   creation: Creation | undefined,
   skip: Skip,
 ): Group[] {
+  const mistakeOf = (server: ComposedServer): string | null => {
+    const primary = server.follows === null ? undefined : serverAt(servers, ...server.follows);
+    if (primary === undefined) return null;
+    const [own, other] = [server, primary].map(({ lines }) => settingIn(lines, 'requirepass'));
+    const differs = server.role === 'data' && own !== '' && own !== other;
+    return (
+      mistakeOfFollower(server, primary) ??
+      (differs
+        ? `its password is not that of ${primary.service.name}, and the nodes of a group share one`
+        : null)
+    );
+  };
   const rootOf = (server: ComposedServer, depth = 0): ComposedServer | undefined => {
     if (server.follows === null) return server.role === 'data' ? server : undefined;
+    if (mistakeOf(server) !== null) return undefined;
     const primary = serverAt(servers, ...server.follows);
     return primary === undefined || depth > servers.length ? undefined : rootOf(primary, depth + 1);
   };
@@ -41,7 +56,8 @@ export function groupsOf(
       server,
       server.follows === null
         ? 'its configuration monitors no primary'
-        : `it follows ${show(server.follows.join(':'))}, which is none of the primaries that were taken`,
+        : (mistakeOf(server) ??
+            `it follows ${show(server.follows.join(':'))}, which is none of the primaries that were taken`),
     );
   const groups: Group[] = [];
   for (const primary of servers.filter((one) => rootOf(one) === one)) {
@@ -74,13 +90,18 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
       : published.includes(port);
   const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
   // A script may make its list in a loop, or from addresses that it looks up.
-  const isKnown = listed.length > 1 && !listed.includes(undefined);
+  const isKnown = listed.length > 1 && !listed.includes(undefined) && new Set(listed).size === listed.length;
   const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
   if (first === undefined) return [];
   const nodes = [first, ...rest] as const;
   for (const one of all.filter((server) => !nodes.includes(server)))
     skip(one, 'it is not part of the first cluster that the file creates, and the launcher has only one');
   const masters = nodes.length / (1 + replicas);
+  const mistake = creation === undefined ? null : mistakeOfCreation(creation, nodes);
+  if (mistake !== null) {
+    for (const one of nodes) skip(one, `${creation?.by?.name} cannot create the cluster: ${mistake}`);
+    return [];
+  }
   if (Number.isInteger(masters))
     return [{ kind: 'cluster', nodes, sentinels: [], options: { ...optionsOf(nodes), masters, replicas } }];
   for (const one of nodes)
@@ -92,11 +113,11 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
 export function differencesIn({ nodes, sentinels }: Group): string[] {
   const names = [nodes, sentinels].flatMap(([first, ...rest]) => {
     const own = configOf(first?.lines ?? []);
-    return rest.flatMap(({ lines }) =>
-      Object.entries(configOf(lines)).flatMap(([name, value]) =>
-        String(own[name]) === String(value) ? [] : name,
-      ),
-    );
+    return rest
+      .map(({ lines }) => configOf(lines))
+      .flatMap((other) =>
+        Object.keys({ ...own, ...other }).filter((name) => String(own[name]) !== String(other[name])),
+      );
   });
   return [...new Set(names)].filter((name) => !/^(master|primary)(auth|user)$/.test(name));
 }

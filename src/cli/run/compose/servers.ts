@@ -10,6 +10,7 @@ import { Lacking } from '../images/lacking.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { MountedFiles } from '../images/mounted-files.js';
 import { configurationOf, ServerCommand, serverCommandOf } from '../images/server-command.js';
+import { settingIn } from '../images/server-mistakes.js';
 import type { Service } from './service.js';
 
 export interface ComposedServer {
@@ -25,6 +26,10 @@ export interface ComposedServer {
   /** Only the first container of a service has its names. */
   readonly hosts: readonly string[];
   readonly hasTls: boolean;
+  /** The names that its script has turned into IP addresses. */
+  readonly lookedUp: readonly string[];
+  /** Whether its script goes on while the server runs. */
+  readonly isDaemon: boolean;
   /** The host and port that it replicates, or that it monitors. */
   readonly follows: readonly [host: string, port: number] | null;
   readonly aclFile: string | null;
@@ -35,7 +40,13 @@ const MAX_CLUSTER_NODES = 100;
 /** @throws Lacking */
 export async function serversOf(service: Service, image: Image): Promise<ComposedServer[]> {
   const { attachments, variables, scale } = service;
-  const files = new MountedFiles([...service.mounts, ...attachments.filter((one) => 'source' in one)]);
+  const hook = ['pre_start', 'post_start'].find((key) => service.has(key));
+  if (hook !== undefined) throw new Lacking(`its ${hook} commands cannot be run`);
+  const files = new MountedFiles(
+    [...service.mounts, ...attachments.filter((one) => 'source' in one)],
+    service.volumes,
+  );
+  files.makeFolder(service.text('working_dir') ?? '/');
   for (const one of attachments) if ('text' in one) files.write(one.target, toByteString(one.text));
   const start = {
     ...{ image, variables, folder: service.text('working_dir') },
@@ -59,26 +70,40 @@ function serverOf(
   command: ServerCommand,
   files: MountedFiles,
 ): ComposedServer {
-  const { version } = image;
+  const [{ version }, { isOnHost }, { way }] = [image, service, command];
   const missing = (path: string): never => {
     throw new Lacking(`it reads ${show(path)}, which is no file in its volumes`);
   };
   try {
-    const all = configurationOf(command, image, files, missing);
+    const all = configurationOf(command, image, files, missing, isOnHost);
     const loaded = all.flatMap((line) => moduleLoadedBy(line, version) ?? []);
-    const modules = [...new Set([...image.modules, ...loaded])];
-    const lines = all.filter(({ name }) => name !== 'loadmodule' && name !== 'dir');
+    const modules = [...new Set([...(way.hasModules ? image.modules : []), ...loaded])];
+    const lines = all
+      .filter(({ name }) => name !== 'loadmodule' && name !== 'dir')
+      .map((line) => (isOnHost ? line : seenFromOutside(line)));
     const { isSentinel } = command;
     const { values } = new Config(lines, version, isSentinel, modulesOf(version, modules));
     const ports = [values.port, values['tls-port']].filter((port) => port !== 0);
-    const isOnHost = service.text('network_mode') === 'host';
+    if (values.daemonize && !way.isFollowed)
+      throw new Lacking("with 'daemonize yes' its container exits at once");
     const [, , ...monitored] = lines.find((line) => isSentinelLine(line, 'monitor'))?.args ?? [];
     const primary = lines.findLast(({ name }) => /^(replica|slave)of$/.test(name))?.args ?? [];
     const [host, port] = isSentinel ? monitored : primary;
     const folder = posix.resolve(command.folder, all.findLast(({ name }) => name === 'dir')?.args[0] ?? '');
+    if (values['tls-port'] !== 0)
+      for (const name of ['tls-cert-file', 'tls-key-file', 'tls-ca-cert-file']) {
+        const given = fromByteString(settingIn(lines, name));
+        const path = posix.resolve(folder, given);
+        if (given === '' && name !== 'tls-ca-cert-file')
+          throw new Lacking(`it has a tls-port but no ${name}`);
+        // Another service may create them in a volume.
+        if (given !== '' && !files.isInVolume(path) && files.read(path) === null) missing(path);
+      }
     const acl = values.aclfile === '' ? null : posix.resolve(folder, fromByteString(values.aclfile));
     return {
       ...{ service, image, modules, lines, ports, hosts: service.hosts, hasTls: values['tls-port'] !== 0 },
+      lookedUp: way.lookedUp,
+      isDaemon: values.daemonize,
       role: isSentinel ? 'sentinel' : values['cluster-enabled'] ? 'cluster' : 'data',
       published: isOnHost
         ? ports
@@ -90,6 +115,14 @@ function serverOf(
     if (!(cause instanceof ConfigError)) throw cause;
     throw new Lacking(`its server would not start: ${fromByteString(cause.message)}`, { cause });
   }
+}
+
+/** No client of a container is local, but every client of the launcher is. */
+function seenFromOutside(line: ConfigLine): ConfigLine {
+  const isLocal =
+    /^enable-(debug-command|module-command|protected-configs)$/.test(line.name) &&
+    /^local$/i.test(line.args[0] ?? '');
+  return isLocal ? { ...line, args: ['no'] } : line;
 }
 
 export function isSentinelLine({ name, args }: ConfigLine, option: string): boolean {

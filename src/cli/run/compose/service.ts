@@ -6,6 +6,7 @@ import { isPlainObject, show } from '../../../base/arguments.js';
 import { Lacking } from '../images/lacking.js';
 import type { Mount } from '../images/mounted-files.js';
 import { type Declared, type Fields, type Layer, listOf, readText } from './compose-file.js';
+import { isIgnored } from './keys.js';
 import { interpolate, type Lookup, parseEnvFile } from './variables.js';
 
 export interface Published {
@@ -26,14 +27,46 @@ export class Service {
   readonly #layers: readonly Layer[];
   readonly #lookUp: Lookup;
 
-  constructor(declared: Declared, lookUp: Lookup) {
+  constructor(declared: Declared) {
     this.name = declared.name;
     this.#layers = declared.layers();
-    this.#lookUp = lookUp;
+    this.#lookUp = declared.lookUp;
   }
 
   has(field: string): boolean {
     return this.#layers.some(({ fields }) => fields[field] !== undefined && fields[field] !== null);
+  }
+
+  get keys(): string[] {
+    return [...new Set(this.#layers.flatMap(({ fields }) => Object.keys(fields)))];
+  }
+
+  /** The keys that have no effect, although a client may notice them under Docker. */
+  get ignored(): string[] {
+    const deploy = this.#layers.flatMap(({ fields }) => Object.keys(Object(fields['deploy'])));
+    return [
+      ...this.keys.filter((key) => key !== 'deploy' && isIgnored(key)),
+      ...deploy.flatMap((key) => (key === 'replicas' ? [] : `deploy.${key}`)),
+      ...(/^(host)?$/.test(this.text('network_mode') ?? '') ? [] : ['network_mode']),
+    ];
+  }
+
+  get isOnHost(): boolean {
+    return this.text('network_mode') === 'host';
+  }
+
+  /** Those in which its names are known. Null if it may resolve names in another way. */
+  get networks(): string[] | null {
+    if (this.has('extra_hosts')) return null;
+    if (this.has('network_mode')) return this.isOnHost ? [] : null;
+    const names = this.#all('networks').flatMap(([value, , document]) =>
+      (isPlainObject(value) ? Object.keys(value) : listOf(value).map(String)).map((key) =>
+        String(Object(document['networks'])[key]?.name ?? key),
+      ),
+    );
+    return names.length > 0
+      ? names
+      : [String(Object(this.#layers.at(-1)?.document['networks']).default?.name ?? 'default')];
   }
 
   text(field: string): string | undefined {
@@ -119,12 +152,28 @@ export class Service {
 
   /** Those of files and folders of this machine. */
   get mounts(): Mount[] {
-    return this.#items('volumes').flatMap(([item, folder]) => {
-      const [, short, target] = /^(.+?):(\/[^:]*)(?::[\w,]*)?$/s.exec(String(item)) ?? [];
-      const given = isPlainObject(item) ? item : { source: short, target, type: undefined };
+    return this.#volumes.filter(({ source }) => source !== '');
+  }
+
+  /** The targets of its other mounts. */
+  get volumes(): string[] {
+    return [
+      ...this.#volumes.flatMap(({ source, target }) => (source === '' ? target : [])),
+      ...this.#items('tmpfs').map(([item]) => String(item).replace(/:.*/s, '')),
+    ];
+  }
+
+  get #volumes(): Mount[] {
+    return this.#items('volumes').map(([item, folder]) => {
+      const [, short, target = item, mode = ''] = /^(.+?):(\/[^:]*)(?::([\w,]*))?$/s.exec(String(item)) ?? [];
+      const given: Fields = isPlainObject(item) ? item : { source: short, target };
       const source = String(given['source'] ?? '');
-      if (given['type'] !== 'bind' && !/^[.~]|[\\/]/.test(source)) return [];
-      return { source: resolve(folder, source.replace(/^~/, homedir())), target: String(given['target']) };
+      const isBind = given['type'] === 'bind' || /^[.~]|[\\/]/.test(source);
+      return {
+        source: isBind ? resolve(folder, source.replace(/^~/, homedir())) : '',
+        target: String(given['target']),
+        isReadOnly: given['read_only'] === 'true' || mode.split(',').includes('ro'),
+      };
     });
   }
 
@@ -137,7 +186,8 @@ export class Service {
           this.#replaced(Object(document[kind])[String(source)], 0),
         );
         const path = String(target).replace(/^(?!\/)/, kind === 'secrets' ? '/run/secrets/' : '/');
-        if (typeof file === 'string') return { source: resolve(folder, file), target: path };
+        if (typeof file === 'string')
+          return { source: resolve(folder, file), target: path, isReadOnly: true };
         const text: unknown = content ?? this.#lookUp(String(environment));
         return typeof text === 'string' ? { text, target: path } : [];
       }),

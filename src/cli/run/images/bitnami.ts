@@ -40,6 +40,7 @@ export function bitnamiArguments({ kind, version }: Image, shell: Surroundings):
     );
     return [
       file,
+      ...given('daemonize', 'no'),
       ...given('port', value('SENTINEL_PORT_NUMBER')),
       ...given('requirepass', value('SENTINEL_PASSWORD')),
       '--sentinel',
@@ -52,12 +53,13 @@ export function bitnamiArguments({ kind, version }: Image, shell: Surroundings):
   if (password === '' && !isOn(shell.variables.get('ALLOW_EMPTY_PASSWORD')))
     throw new Lacking(`its image starts only with ${prefix}_PASSWORD or ALLOW_EMPTY_PASSWORD=yes`);
   const isReplica = /^(slave|replica)$/.test(value('REPLICATION_MODE'));
+  const ownLogin = kind === 'bitnami-cluster' || value('REPLICATION_MODE') !== '' ? password : '';
   const [file] = mounted(`${name}.conf`);
   const settings = [
     ...given('port', value('PORT_NUMBER')),
     ...['--appendonly', value('AOF_ENABLED') || 'yes', '--save', value('RDB_POLICY').replaceAll('#', ' ')],
     ...given('requirepass', password),
-    ...given('masterauth', value('MASTER_PASSWORD')),
+    ...given('masterauth', isReplica ? value('MASTER_PASSWORD') : value('MASTER_PASSWORD') || ownLogin),
     ...given('aclfile', value('ACLFILE')),
     ...given('databases', value('DATABASES')),
     ...(isReplica ? ['--replicaof', value('MASTER_HOST'), value('MASTER_PORT_NUMBER') || '6379'] : []),
@@ -69,5 +71,8 @@ export function bitnamiArguments({ kind, version }: Image, shell: Surroundings):
     ]),
     ...mounted('overrides.conf').flatMap((path) => ['--include', path]),
   ];
-  return [...(file === undefined ? settings : [file]), ...(value('EXTRA_FLAGS').match(/\S+/g) ?? [])];
+  return [
+    ...(file === undefined ? settings : [file, '--daemonize', 'no']),
+    ...(value('EXTRA_FLAGS').match(/\S+/g) ?? []),
+  ];
 }

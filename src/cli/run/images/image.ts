@@ -11,6 +11,13 @@ export interface Image {
   readonly modules: readonly ModuleName[];
   /** Set if the tag names another release. */
   readonly notice: string | null;
+  /** What loads its modules: its entrypoint, or the command that a container may replace. */
+  readonly loader?: 'entrypoint' | 'command';
+  /** The release of its tag if that is older than all built-in ones, such as 6.2. */
+  readonly older?: number;
+  readonly isAlpine?: boolean;
+  /** A word of its tag that the makers of the image do not use. */
+  readonly strayWord?: string;
 }
 
 /** By the end of the name, so that a registry or a mirror may stand before it. The first match applies. */
@@ -24,6 +31,10 @@ const KINDS: readonly (readonly [RegExp, Image['kind']])[] = [
 ];
 /** The forerunners of Redis Stack. Their tags are the versions of modules. */
 const OF_MODULES = /(^|\/)redislabs\/(redismod|rejson|redisearch|rebloom|redistimeseries)$/;
+/** The images whose tags are known. Other registries and owners have their own. */
+const OF_MAKERS = /^(docker\.io\/)?((library|redis|valkey|bitnami\w*)\/)?[^/]+$/;
+const TAG_WORD =
+  /^(v?\d+(\.\d+){0,3}|(rc|m|r|v|beta)\d*|latest|unstable|edge|alpine[\d.]*|wheezy|jessie|stretch|buster|bullseye|bookworm|trixie|forky|duke|32bit|arm64|amd64|x86_64|debian|ol|centos|rhel|photon|windowsservercore|nanoserver)$/;
 /** The last release of Redis Stack, and the first release that can have modules. */
 const [LAST_STACK, FIRST_WITH_MODULES] = ['7.4', '7.2'] as const;
 
@@ -33,7 +44,13 @@ export function imageOf(reference: string): Image | null {
   const servedBy = (version: RedisVersion): string =>
     `${show(reference.replace(/@.*/, '@…'))} is served by ${titleOf(version)}, the nearest release that is built in.`;
   if (OF_MODULES.test(name))
-    return { kind: 'official', version: LAST_STACK, modules: MODULE_NAMES, notice: servedBy(LAST_STACK) };
+    return {
+      kind: 'official',
+      version: LAST_STACK,
+      modules: MODULE_NAMES,
+      notice: servedBy(LAST_STACK),
+      loader: 'command',
+    };
   const kind = KINDS.find(([pattern]) => pattern.test(name))?.[1];
   if (kind === undefined) return null;
   const family = /valkey[^/]*$/.test(name) ? 'valkey' : 'redis';
@@ -48,11 +65,17 @@ export function imageOf(reference: string): Image | null {
     kind === 'stack' || (kind === 'official' && family === 'redis' && Number(major ?? 8) >= 8);
   const version = hasModules && modulesProblem(MODULE_NAMES, nearest) !== null ? FIRST_WITH_MODULES : nearest;
   const isExact = major === undefined ? isNewest : version === named;
+  const strayWord =
+    OF_MAKERS.test(name) && digest === undefined && tag?.split('-').find((word) => !TAG_WORD.test(word));
   return {
     kind,
     version,
     modules: hasModules ? MODULE_NAMES : [],
     notice: isExact ? null : servedBy(version),
+    isAlpine: kind === 'official' && /alpine/.test(tag ?? ''),
+    ...(kind === 'official' && { loader: 'entrypoint' }),
+    ...(Number(major) < 7 && { older: Number(`${major}.${minor ?? 2}`) }),
+    ...(strayWord && { strayWord }),
   };
 }
 

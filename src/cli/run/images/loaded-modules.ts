@@ -12,8 +12,10 @@ const FILES: Readonly<Record<ModuleName, RegExp>> = {
 
 /** @returns undefined for any other line, and if the release cannot have that module. */
 export function moduleLoadedBy({ name, args }: ConfigLine, version: RedisVersion): ModuleName | undefined {
-  return (Object.keys(FILES) as ModuleName[]).find(
-    (one) =>
-      name === 'loadmodule' && FILES[one].test(args[0] ?? '') && modulesProblem([one], version) === null,
-  );
+  const module = name === 'loadmodule' ? moduleIn(args[0] ?? '') : undefined;
+  return module !== undefined && modulesProblem([module], version) === null ? module : undefined;
+}
+
+export function moduleIn(file: string): ModuleName | undefined {
+  return (Object.keys(FILES) as ModuleName[]).find((one) => FILES[one].test(file));
 }

@@ -1,5 +1,5 @@
 /** The files that a container is going to have, without any change to those of this machine. */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import type { Files } from './shell-tools.js';
 
@@ -7,14 +7,50 @@ export interface Mount {
   /** A file or folder of this machine. */
   readonly source: string;
   readonly target: string;
+  readonly isReadOnly?: boolean;
 }
+
+/** The folders that the images have, or may have. */
+const OF_IMAGES =
+  /^\/(data|tmp|etc|home|root|mnt|media|srv|opt|run(\/valkey)?|s?bin|lib|var(\/(log|lib|lib\/redis-stack|run|tmp|cache|local|opt))?|usr(\/local)?(\/(s?bin|etc|lib|share|src))?)?$|^\/(dev|proc|bitnami|opt\/bitnami|opt\/redis-stack)(\/|$)/;
 
 export class MountedFiles implements Files {
   readonly #mounts: readonly Mount[];
   readonly #written = new Map<string, string>();
+  readonly #volumes: readonly string[] | undefined;
+  readonly #made: string[] = [];
 
-  constructor(mounts: readonly Mount[]) {
+  /** @param volumes the targets of its other mounts, whose content is unknown. Without them, any folder may exist. */
+  constructor(mounts: readonly Mount[], volumes?: readonly string[]) {
     this.#mounts = mounts;
+    this.#volumes = volumes;
+  }
+
+  hasFolder(path: string): boolean {
+    if (this.#volumes === undefined || OF_IMAGES.test(path) || this.isInVolume(path)) return true;
+    const known = [
+      ...this.#mounts.map(({ target }) => target),
+      ...this.#volumes,
+      ...this.#made,
+      ...this.#written.keys(),
+    ];
+    const source = sourceOf(path, this.#mounts);
+    return known.some((one) => isWithin(one, path)) || (source !== null && existsSync(source));
+  }
+
+  makeFolder(path: string): void {
+    this.#made.push(path);
+  }
+
+  isInVolume(path: string): boolean {
+    return this.#volumes?.some((target) => isWithin(path, target)) ?? false;
+  }
+
+  isReadOnly(path: string): boolean {
+    const mount = innermost(path, this.#mounts);
+    const isCovered = (volume: string): boolean =>
+      isWithin(path, volume) && isWithin(volume, mount?.target ?? '/');
+    return mount?.isReadOnly === true && !this.#volumes?.some(isCovered);
   }
 
   read(path: string): string | null {
@@ -28,11 +64,22 @@ export class MountedFiles implements Files {
 
 /** Where the innermost mount has this path; null if none has. */
 export function sourceOf(path: string, mounts: readonly Mount[]): string | null {
-  const inside = mounts
-    .map(({ source, target }) => ({ source, rest: posix.relative(posix.resolve('/', target), path) }))
-    .filter(({ rest }) => !/^\.\.(\/|$)/.test(rest))
-    .sort((one, other) => one.rest.length - other.rest.length)[0];
-  return inside === undefined ? null : join(inside.source, inside.rest);
+  const mount = innermost(path, mounts);
+  return mount === undefined ? null : join(mount.source, restOf(path, mount.target));
+}
+
+function innermost(path: string, mounts: readonly Mount[]): Mount | undefined {
+  return mounts
+    .filter(({ target }) => isWithin(path, target))
+    .sort((one, other) => restOf(path, one.target).length - restOf(path, other.target).length)[0];
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return !/^\.\.(\/|$)/.test(restOf(path, folder));
+}
+
+function restOf(path: string, folder: string): string {
+  return posix.relative(posix.resolve('/', folder), posix.resolve('/', path));
 }
 
 /** With one character for each byte. Null for anything but a readable file, since reading a pipe would block. */

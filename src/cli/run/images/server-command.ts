@@ -5,9 +5,10 @@ import type { ConfigLine } from '../../../server/config/config.js';
 import { parseCommandLine, parseConfigFile } from '../../../server/config/config-file.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { bitnamiArguments } from './bitnami.js';
-import type { Image } from './image.js';
+import { type Image, titleOf } from './image.js';
 import { Lacking } from './lacking.js';
-import { moduleLoadedBy } from './loaded-modules.js';
+import { moduleIn, moduleLoadedBy } from './loaded-modules.js';
+import { assertServes } from './server-mistakes.js';
 import { Shell } from './shell.js';
 import type { Files, Program, Streams, Surroundings } from './shell-tools.js';
 
@@ -19,13 +20,25 @@ export interface ContainerStart {
   readonly folder: string | undefined;
 }
 
+/** What has happened on the way to the server. */
+interface Way {
+  /** False if the part of the image that loads its modules was replaced. */
+  readonly hasModules: boolean;
+  /** Whether its script has more to do. */
+  readonly isFollowed: boolean;
+  /** The names that stand for their IP addresses. */
+  readonly lookedUp: readonly string[];
+}
+
 export class ServerCommand {
   /** Those of redis-server. */
   readonly argv: readonly string[];
   /** In the container. */
   readonly folder: string;
+  readonly way: Way;
 
-  constructor(argv: readonly string[], folder: string) {
+  constructor(argv: readonly string[], folder: string, way: Partial<Way> = {}) {
+    this.way = { hasModules: true, isFollowed: false, lookedUp: [], ...way };
     this.argv = argv;
     this.folder = folder;
   }
@@ -39,13 +52,9 @@ export const DATA_FOLDER = '/data';
 /** Files that include files. */
 const MAX_INCLUDES = 100;
 
-/** With these, a start script waits for other services. They are ready in any case, and a name serves as their address. */
+/** With these, a start script waits for other services. They are ready in any case. */
 const WAITS: Readonly<Record<string, Program>> = {
   ...Object.fromEntries(['sleep', 'ping', 'nc', 'nslookup'].map((name) => [name, () => 0])),
-  getent([, name], { print }) {
-    print(`${name} ${name}\n`);
-    return 0;
-  },
   'redis-cli': ping,
   'valkey-cli': ping,
 };
@@ -56,39 +65,77 @@ function ping(args: readonly string[], { print }: Streams): number {
   return 0;
 }
 
+const missingBash: Program = (_, { printError }) => {
+  printError('bash: not found\n');
+  return 127;
+};
+
 export function shellOf(start: ContainerStart, files: Files, programs: Record<string, Program>): Shell {
   const variables = start.variables.map(([name, value]) => [name, toByteString(value)] as const);
-  return new Shell(files, variables, start.folder || DATA_FOLDER, programs);
+  return new Shell(files, variables, start.folder || DATA_FOLDER, {
+    ...programs,
+    ...(start.image.isAlpine && { bash: missingBash }),
+  });
 }
 
 /** @param files its script may write to them. @throws Lacking */
 export async function serverCommandOf(start: ContainerStart, files: Files): Promise<ServerCommand> {
   const { image } = start;
+  if (image.strayWord !== undefined)
+    throw new Lacking(`its tag has the word ${show(image.strayWord)}, which no known tag of that image has`);
+  const lookedUp: string[] = [];
   const serve =
-    (argvOf: (args: readonly string[], shell: Surroundings) => readonly string[]): Program =>
-    (args, _, shell) => {
-      throw new ServerCommand(argvOf(args, shell).map(fromByteString), shell.folder);
+    (
+      argvOf: (args: readonly string[], shell: Surroundings) => readonly string[],
+      hasModules = true,
+    ): Program =>
+    (args, { isFollowed = false }, shell) => {
+      const way = { hasModules, isFollowed, lookedUp };
+      throw new ServerCommand(argvOf(args, shell).map(fromByteString), shell.folder, way);
     };
   const words = (shell: Surroundings, name: string): string[] =>
     shell.variables.get(name)?.match(/\S+/g) ?? [];
   const stack = serve((args, shell) => [
-    ...['/redis-stack.conf'].filter((path) => files.read(path) !== null),
+    ...(files.read('/redis-stack.conf') === null
+      ? []
+      : ['/redis-stack.conf', '--protected-mode', 'no', '--daemonize', 'no']),
     // The script of the image passes them through a shell that does not remove quotes.
     ...words(shell, 'REDIS_ARGS'),
     ...args,
   ]);
   const ofBitnami = serve((args, shell) => [...bitnamiArguments(image, shell), ...args]);
-  const [server, sentinel] = [serve((args) => args), serve((args) => [...args, '--sentinel'])];
+  const argv = argvOf(start);
+  const hasOwnEntrypoint = isOwnEntrypoint(start);
+  const keepsModules =
+    image.loader === 'command'
+      ? start.entrypoint === undefined && !start.command?.length
+      : image.loader === 'entrypoint' && hasOwnEntrypoint && /(^|\/)redis-server$/.test(argv[0] ?? '');
+  const [server, sentinel] = [
+    serve((args) => args, keepsModules),
+    serve((args) => [...args, '--sentinel'], false),
+  ];
+  // A script may hand over to the entrypoint of the image.
+  const entrypoint: Program = (args, streams, shell) => {
+    const [program = '', ...rest] = withServer(args);
+    return /(^|\/)redis-server$/.test(program) && image.loader === 'entrypoint'
+      ? serve(() => rest)(rest, streams, shell)
+      : shell.run([program, ...rest], streams);
+  };
   const shell = shellOf(start, files, {
     'redis-server': server,
-    'valkey-server': server,
     'redis-sentinel': sentinel,
-    'valkey-sentinel': sentinel,
+    ...(image.version.startsWith('valkey') && { 'valkey-server': server, 'valkey-sentinel': sentinel }),
+    'docker-entrypoint.sh': entrypoint,
     ...WAITS,
+    // A name serves as its address.
+    getent([, name = ''], { print }) {
+      lookedUp.push(name.toLowerCase());
+      print(`${name} ${name}\n`);
+      return 0;
+    },
     ...(image.kind === 'stack' && { 'entrypoint.sh': stack, 'redis-stack-server': serve((args) => args) }),
     ...(image.kind.startsWith('bitnami') && { 'run.sh': ofBitnami }),
   });
-  const argv = argvOf(start);
   let errors = '';
   const printError = (text: string): void => {
     errors += text;
@@ -102,24 +149,37 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
   throw new Lacking(`its command starts no server${errors === '' ? '' : ` (${show(errors.trim())})`}`);
 }
 
-function argvOf({ image, entrypoint, command = [], variables }: ContainerStart): readonly string[] {
-  const isOwn = entrypoint === undefined || /^(.*\/)?docker-entrypoint\.sh$/.test(entrypoint.join(' '));
-  if (!isOwn) return [...entrypoint, ...command];
-  if (image.kind !== 'official')
-    return command.length > 0 ? command : [image.kind === 'stack' ? '/entrypoint.sh' : 'run.sh'];
-  // The entrypoint of the image puts the server before flags and before a configuration file.
-  const argv = /^-|\.conf$|^$/.test(command[0] ?? '') ? ['redis-server', ...command] : command;
-  const flags = image.version.startsWith('valkey') ? new Map(variables).get('VALKEY_EXTRA_FLAGS') : undefined;
-  return [...argv, ...(flags?.match(/\S+/g) ?? [])];
+function isOwnEntrypoint({ entrypoint }: ContainerStart): boolean {
+  return entrypoint === undefined || /^(.*\/)?docker-entrypoint\.sh$/.test(entrypoint.join(' '));
 }
 
-/** @param onMissing gives the text of a file that the container does not have. @throws Lacking, ConfigError */
+/** The entrypoint of the image puts the server before flags and before a configuration file. */
+function withServer(command: readonly string[]): readonly string[] {
+  return /^-|\.conf$|^$/.test(command[0] ?? '') ? ['redis-server', ...command] : command;
+}
+
+function argvOf(start: ContainerStart): readonly string[] {
+  const { image, entrypoint = [], command = [], variables } = start;
+  if (!isOwnEntrypoint(start)) return [...entrypoint, ...command];
+  if (image.kind !== 'official')
+    return command.length > 0 ? command : [image.kind === 'stack' ? '/entrypoint.sh' : 'run.sh'];
+  const flags = image.version.startsWith('valkey') ? new Map(variables).get('VALKEY_EXTRA_FLAGS') : undefined;
+  return [...withServer(command), ...(flags?.match(/\S+/g) ?? [])];
+}
+
+/**
+ * @param onMissing gives the text of a file that the container does not have.
+ * @param isOnHost whether it has the network of this machine, so that its clients are local.
+ * @throws Lacking, ConfigError
+ */
 export function configurationOf(
-  { argv, folder }: ServerCommand,
-  { version }: Image,
+  command: ServerCommand,
+  image: Image,
   files: Files,
   onMissing: (path: string) => string,
+  isOnHost = false,
 ): ConfigLine[] {
+  const [{ argv, folder }, { version }] = [command, image];
   let count = 0;
   const read = (path: string): string => {
     if (++count > MAX_INCLUDES) throw new Lacking('its configuration files include each other without end');
@@ -128,9 +188,14 @@ export function configurationOf(
   const { file, options } = parseCommandLine(argv);
   const text = `${file === null ? '' : read(file)}\n${options}`;
   const lines = parseConfigFile(text, (path) => [read(fromByteString(path))], version);
-  const foreign = lines.find(
-    (line) => line.name === 'loadmodule' && moduleLoadedBy(line, version) === undefined,
-  );
-  if (foreign !== undefined) throw new Lacking(`it loads the module ${show(foreign.args[0])}`);
+  for (const line of lines.filter(({ name }) => name === 'loadmodule')) {
+    const [path = ''] = line.args;
+    const release =
+      moduleIn(path) === undefined ? '' : `, which the built-in ${titleOf(version)} cannot have`;
+    if (moduleLoadedBy(line, version) === undefined)
+      throw new Lacking(`it loads the module ${show(path)}${release}`);
+    if (image.modules.length === 0) read(fromByteString(path));
+  }
+  assertServes({ command, image, files, lines, isOnHost, file });
   return lines;
 }

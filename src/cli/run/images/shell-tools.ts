@@ -7,11 +7,17 @@ import { Lacking } from './lacking.js';
 export interface Files {
   read(path: string): string | null;
   write(path: string, text: string): void;
+  /** Without these three, every folder exists and can be written. */
+  hasFolder?(path: string): boolean;
+  makeFolder?(path: string): void;
+  isReadOnly?(path: string): boolean;
 }
 
 export interface Streams {
   stdin: string;
   isTty: boolean;
+  /** Whether a script goes on after this program. */
+  isFollowed?: boolean;
   print(text: string): void;
   printError(text: string): void;
 }
@@ -21,6 +27,7 @@ export interface Surroundings {
   readonly variables: ReadonlyMap<string, string>;
   readonly folder: string;
   pathOf(path: string): string;
+  run(argv: readonly string[], streams: Streams): Promise<number>;
 }
 
 /** @returns the exit code. */
@@ -62,9 +69,8 @@ const cp: Program = (args, streams, shell) => {
   if (more !== undefined) throw lacksForm('cp', source);
   const text = read('cp', source, streams, shell);
   const isFolder = /(^|\/)\.?$|^\/(data|tmp|etc)$/.test(target);
-  if (text !== null)
-    shell.files.write(shell.pathOf(isFolder ? posix.join(target, posix.basename(source)) : target), text);
-  return text === null ? 1 : 0;
+  const path = isFolder ? posix.join(target, posix.basename(source)) : target;
+  return text !== null && write('cp', path, text, streams, shell) ? 0 : 1;
 };
 
 const grep: Program = (args, streams, shell) => {
@@ -103,8 +109,9 @@ const sed: Program = (args, streams, shell) => {
     lines = lines.map((line) => line.replace(expression, () => replacement.replace(/\\(.)/g, '$1')));
   }
   const result = lines.map((line) => `${line}\n`).join('');
-  if (text !== null && args.includes('-i')) shell.files.write(shell.pathOf(words[0] ?? ''), result);
-  else streams.print(result);
+  if (text !== null && args.includes('-i'))
+    return write('sed', words[0] ?? '', result, streams, shell) ? 0 : 4;
+  streams.print(result);
   return text === null ? 2 : 0;
 };
 
@@ -115,10 +122,18 @@ const awk: Program = ([script = '', more], { stdin, print }) => {
   return 0;
 };
 
-const tee: Program = (args, { stdin, print }, shell) => {
-  for (const path of args.filter((arg) => arg !== '-a').map((arg) => shell.pathOf(arg)))
-    shell.files.write(path, ((args.includes('-a') && shell.files.read(path)) || '') + stdin);
-  print(stdin);
+const tee: Program = (args, streams, shell) => {
+  const before = (path: string): string =>
+    (args.includes('-a') && shell.files.read(shell.pathOf(path))) || '';
+  const written = args
+    .filter((arg) => arg !== '-a')
+    .map((path) => write('tee', path, before(path) + streams.stdin, streams, shell));
+  streams.print(streams.stdin);
+  return Number(written.includes(false));
+};
+
+const mkdir: Program = (args, _, shell) => {
+  for (const path of args.filter((arg) => !arg.startsWith('-'))) shell.files.makeFolder?.(shell.pathOf(path));
   return 0;
 };
 
@@ -133,8 +148,8 @@ const test: Program = (given, _, shell) => {
 };
 
 export const TOOLS: Readonly<Record<string, Program>> = {
-  // Folders are created with their first file, and a stand-in has no owners or permissions.
-  ...Object.fromEntries([':', 'true', 'mkdir', 'chmod', 'chown'].map((name) => [name, succeed])),
+  // A stand-in has no owners or permissions.
+  ...Object.fromEntries([':', 'true', 'chmod', 'chown'].map((name) => [name, succeed])),
   false: () => 1,
   echo,
   printf,
@@ -144,6 +159,7 @@ export const TOOLS: Readonly<Record<string, Program>> = {
   sed,
   awk,
   tee,
+  mkdir,
   touch: (args, streams, shell) => tee(['-a', ...args], { ...streams, stdin: '' }, shell),
   test,
   '[': test,
@@ -155,6 +171,26 @@ function read(program: string, path: string, { printError }: Streams, shell: Sur
   const text = shell.files.read(shell.pathOf(path));
   if (text === null) printError(`${program}: ${path}: No such file or directory\n`);
   return text;
+}
+
+/** @returns the system's words if no file can be written there. */
+export function whyNotWritable(files: Files, path: string): string | null {
+  if (files.hasFolder?.(posix.dirname(path)) === false) return 'No such file or directory';
+  return files.isReadOnly?.(path) ? 'Read-only file system' : null;
+}
+
+/** @returns false after it has printed why it cannot. */
+export function write(
+  program: string,
+  path: string,
+  text: string,
+  streams: Streams,
+  shell: Surroundings,
+): boolean {
+  const problem = whyNotWritable(shell.files, shell.pathOf(path));
+  if (problem === null) shell.files.write(shell.pathOf(path), text);
+  else streams.printError(`${program}: ${path}: ${problem}\n`);
+  return problem === null;
 }
 
 function linesOf(text: string | null): string[] {

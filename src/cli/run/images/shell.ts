@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import { Lacking } from './lacking.js';
 import { type Block, parseScript, type Step } from './shell-syntax.js';
-import { type Files, type Program, type Streams, TOOLS } from './shell-tools.js';
+import { type Files, type Program, type Streams, TOOLS, write } from './shell-tools.js';
 
 const SHELLS = /^(sh|bash|ash|dash)$/;
 /** They run the words that follow. */
@@ -20,6 +20,10 @@ const QUOTED_PART = /\\["$\\`\n]|\$\((?:"[^"]*"|[^()"])*\)|\$\{[^}]*\}|\$(?:\d|\
 const MAX_DEPTH = 8;
 /** The rounds of all loops of one script. They pass no time, so a longer wait would never end. */
 const MAX_ROUNDS = 1000;
+/** The options of `set` that change a result, by their letters. */
+const OPTIONS: Readonly<Record<string, string>> = { e: 'errexit', u: 'nounset' };
+/** Docker, the shell or the image sets them. */
+const ALWAYS_SET = /^(0|HOME|HOSTNAME|PATH|PWD|RANDOM|(REDIS|VALKEY)_VERSION)$/;
 
 class Exit {
   readonly code: number;
@@ -38,7 +42,10 @@ export class Shell {
   readonly #depth: number;
   #status = 0;
   #rounds = 0;
-  #stopsAtFailure = false;
+  /** The exit code of the last `$(…)` in this step. */
+  #substituted = 0;
+  #isBash = false;
+  readonly #options = new Set<string>();
 
   /** @param programs by name, in addition to the usual tools. */
   constructor(
@@ -79,31 +86,56 @@ export class Shell {
   async run([program = ':', ...args]: readonly string[], streams: Streams): Promise<number> {
     const name = posix.basename(program);
     const own = this.files.read(this.pathOf(program));
-    if (own !== null && program.includes('/')) return await this.#runScript(own, args, streams);
+    if (own !== null && program.includes('/')) {
+      const [, shell = 'sh', flag = '--'] = /^#!.*\b(bash|sh)\b[ \t]*(-\w+)?/.exec(own) ?? [];
+      return await this.run([shell, flag, program, ...args], streams);
+    }
     if (Object.hasOwn(this.#programs, name))
       return await (this.#programs[name] as Program)(args, streams, this);
-    if (PREFIXES.test(name)) return await this.run(args, streams);
+    if (PREFIXES.test(name))
+      return await this.run(args, name === 'exec' ? { ...streams, isFollowed: false } : streams);
     if (!SHELLS.test(name)) throw lacksProgram(program);
-    const flags = args.filter((_, index) => args.slice(0, index + 1).every((arg) => arg.startsWith('-')));
+    const flags = args.filter((_, index) =>
+      args.slice(0, index + 1).every((arg, at) => arg.startsWith('-') || /^-\w*o$/.test(args[at - 1] ?? '')),
+    );
+    const isBash = name === 'bash';
     const [first = '', ...rest] = args.slice(flags.length);
     if (flags.some((flag) => /^-\w*c/.test(flag)))
-      return await this.#runScript(first, rest.slice(1), streams);
+      return await this.#runScript(first, rest.slice(1), streams, flags, isBash);
     const script = this.files.read(this.pathOf(first));
     if (script === null) throw lacksProgram(first || program);
-    return await this.#runScript(script, rest, streams);
+    return await this.#runScript(script, rest, streams, flags, isBash);
   }
 
-  async #runScript(script: string, args: readonly string[], streams: Streams): Promise<number> {
+  async #runScript(
+    script: string,
+    args: readonly string[],
+    streams: Streams,
+    flags: readonly string[],
+    isBash: boolean,
+  ): Promise<number> {
     if (this.#depth >= MAX_DEPTH) throw new Lacking('its shell scripts start each other without end');
     const shell = new Shell(this.files, this.variables, this.folder, this.#programs, {
       args,
       depth: this.#depth + 1,
     });
+    shell.#isBash = isBash;
+    shell.#set(flags);
     try {
       return await shell.#runSteps(parseScript(script), streams);
     } catch (error) {
       if (error instanceof Exit) return error.code;
       throw error;
+    }
+  }
+
+  #set(args: readonly string[]): void {
+    for (const [index, arg] of args.entries()) {
+      if (arg === '--') return;
+      for (const letter of /^[-+]\w+$/.test(arg) ? arg.slice(1) : '') {
+        const option = letter === 'o' ? args[index + 1] : OPTIONS[letter];
+        if (option !== undefined) this.#options[arg.startsWith('-') ? 'add' : 'delete'](option);
+      }
     }
   }
 
@@ -119,9 +151,12 @@ export class Shell {
         piped += text;
       };
       const output = next === '|' && { print: pipe, isTty: false };
-      this.#status = await this.#runStep(step, { ...streams, stdin, ...output });
+      const isFollowed = streams.isFollowed === true || index < steps.length - 1;
+      const status = await this.#runStep(step, { ...streams, stdin, isFollowed, ...output });
+      const keepsFailure = step.after === '|' && status === 0 && this.#options.has('pipefail');
+      if (!keepsFailure) this.#status = status;
       const isTested = isCondition || next !== ';' || step.words[0] === '!';
-      if (this.#status !== 0 && this.#stopsAtFailure && !isTested) throw new Exit(this.#status);
+      if (this.#status !== 0 && this.#options.has('errexit') && !isTested) throw new Exit(this.#status);
     }
     return this.#status;
   }
@@ -147,6 +182,7 @@ export class Shell {
     if (words[0] === '!')
       return Number((await this.#runStep({ ...step, words: words.slice(1) }, given)) === 0);
     const streams = { ...given };
+    this.#substituted = 0;
     for (const { operator, word } of redirections) {
       const text = (await this.#expand(word, given, false)).join('');
       if (!this.#redirect(streams, operator, text)) return 1;
@@ -154,18 +190,22 @@ export class Shell {
     const argv: string[] = [];
     const before = new Map(this.variables);
     const isExport = words[0] === 'export';
-    let hasAssigned = false;
+    const assignments: [name: string, value: string][] = [];
     for (const word of words.slice(isExport ? 1 : 0)) {
       const [, name, value = ''] = (argv.length === 0 && ASSIGNMENT.exec(word)) || [];
-      if (name !== undefined) this.variables.set(name, (await this.#expand(value, given, false)).join(''));
+      if (name !== undefined) assignments.push([name, value]);
       else if (!isExport) argv.push(...(await this.#expand(word, given, true)));
-      hasAssigned ||= name !== undefined;
     }
+    // The words of a program do not see the assignments before it.
+    for (const [name, value] of assignments)
+      this.variables.set(name, (await this.#expand(value, given, false)).join(''));
+    const hasAssigned = assignments.length > 0;
     const [program, first] = argv;
     if (program === 'exit') throw new Exit(Number(first ?? this.#status));
-    if (program === 'cd') this.folder = this.pathOf(first ?? '/');
-    if (program === 'set') this.#stopsAtFailure ||= /^-\w*e/.test(first ?? '');
-    if (program === undefined || BUILT_IN.test(program)) return 0;
+    if (program === 'cd') return this.#enter(first ?? '/', streams);
+    if (program === 'set') this.#set(argv.slice(1));
+    if (program === undefined) return isExport ? 0 : this.#substituted;
+    if (BUILT_IN.test(program)) return 0;
     const code = await this.run(argv, streams);
     // Assignments before a program apply only to it.
     if (hasAssigned) this.variables.clear();
@@ -173,7 +213,14 @@ export class Shell {
     return code;
   }
 
-  /** @returns false if a file is missing. */
+  #enter(folder: string, { printError }: Streams): number {
+    const isMissing = this.files.hasFolder?.(this.pathOf(folder)) === false;
+    if (isMissing) printError(`sh: cd: can't cd to ${folder}\n`);
+    else this.folder = this.pathOf(folder);
+    return isMissing ? 2 : 0;
+  }
+
+  /** @returns false if a file cannot be opened. */
   #redirect(streams: Streams, operator: string, text: string): boolean {
     const path = this.pathOf(text);
     if (operator.startsWith('<')) {
@@ -183,7 +230,8 @@ export class Shell {
       return input !== null;
     }
     const isFile = !operator.includes('>&') && path !== '/dev/null';
-    if (isFile && !operator.endsWith('>>')) this.files.write(path, '');
+    const kept = (operator.endsWith('>>') && this.files.read(path)) || '';
+    if (isFile && !write('sh', text, kept, streams, this)) return false;
     const toFile = (more: string): void => {
       if (isFile) this.files.write(path, (this.files.read(path) ?? '') + more);
     };
@@ -229,7 +277,11 @@ export class Shell {
       const print = (text: string): void => {
         output += text;
       };
-      await this.#runScript(part.slice(2, -1), this.#args, { ...streams, print, isTty: false });
+      const flags = [...this.#options].flatMap((one) =>
+        this.#isBash && one === 'errexit' ? [] : ['-o', one],
+      );
+      const inner = { ...streams, print, isTty: false };
+      this.#substituted = await this.#runScript(part.slice(2, -1), this.#args, inner, flags, this.#isBash);
       return output.replace(/\n+$/, '');
     }
     const [, name, colon, operator, other = ''] =
@@ -239,6 +291,10 @@ export class Shell {
     const value = special ?? (/^\d/.test(name) ? this.#args[Number(name) - 1] : this.variables.get(name));
     const isSet = value !== undefined && (colon !== ':' || value !== '');
     if (operator === '?' && !isSet) throw new Lacking(`its shell script needs the variable ${name}`);
+    if (operator === undefined && !isSet && this.#options.has('nounset') && !ALWAYS_SET.test(name)) {
+      streams.printError(`sh: ${name}: parameter not set\n`);
+      throw new Exit(this.#isBash ? 1 : 2);
+    }
     const usesOther = operator === (isSet ? '+' : '-');
     if (usesOther) return (await this.#expand(other, streams, false)).join('');
     return operator === '+' ? '' : (value ?? '');

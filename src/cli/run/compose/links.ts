@@ -1,0 +1,95 @@
+/** Whether one service could reach another and log in there under Docker. The launcher joins its nodes in any case. */
+import { createHash } from 'node:crypto';
+import { isIP } from 'node:net';
+import { show } from '../../../base/arguments.js';
+import { byteStringToBytes, toByteString } from '../../../server/resp/byte-string.js';
+import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
+import type { Creation } from './cluster-creation.js';
+import { type ComposedServer, isSentinelLine } from './servers.js';
+import type { Service } from './service.js';
+
+/** Why a replica or a Sentinel would not work with the server that it follows; null if it would. */
+export function mistakeOfFollower(follower: ComposedServer, primary: ComposedServer): string | null {
+  const { service, lines, role, follows, image, lookedUp } = follower;
+  const host = follows?.[0] ?? '';
+  const noRoute = mistakeInRoute(service, host, primary);
+  if (noRoute !== null) return noRoute;
+  const { name } = primary.service;
+  if (role === 'data') {
+    const [user, password] = loginOf(follower);
+    if (accepts(primary, user, password)) return null;
+    return password === ''
+      ? `it has no masterauth, and ${name} needs a password`
+      : `${name} does not accept its masterauth`;
+  }
+  const group = lines.find((line) => isSentinelLine(line, 'monitor'))?.args[1];
+  const option = (one: string): string =>
+    lines
+      .findLast((line) => isSentinelLine(line, one) && (line.args.length === 2 || line.args[1] === group))
+      ?.args.at(-1) ?? '';
+  // Until Redis 6.2, Sentinel resolved names without being told.
+  const resolves = /^yes$/i.test(option('resolve-hostnames')) || (image.older ?? 7) < 6.2;
+  if (!resolves && isIP(host) === 0 && !lookedUp.includes(host))
+    return `it monitors the name ${show(host)} without 'sentinel resolve-hostnames yes'`;
+  // A Sentinel ignores the reply to its AUTH.
+  if (accepts(primary, '', '') || accepts(primary, option('auth-user'), option('auth-pass'))) return null;
+  return option('auth-pass') === ''
+    ? `it has no 'sentinel auth-pass', and ${name} needs a password`
+    : `${name} does not accept its 'sentinel auth-pass'`;
+}
+
+/** Why redis-cli would not create the cluster; null if it would, as far as that is written out. */
+export function mistakeOfCreation(
+  { by, addresses, password }: Creation,
+  nodes: readonly ComposedServer[],
+): string | null {
+  if (by === null) return null;
+  for (const [host, port] of addresses) {
+    const named = nodes.filter(({ hosts }) => hosts.includes(host));
+    const node = named.find(({ ports }) => ports.includes(port));
+    if (named.length > 0 && node === undefined) return `nothing listens at ${show(`${host}:${port}`)}`;
+    const noRoute = node === undefined ? null : mistakeInRoute(by, host, node);
+    if (noRoute !== null) return noRoute;
+  }
+  const isLocked = (node: ComposedServer): boolean =>
+    password !== null && !accepts(node, '', '') && !accepts(node, '', toByteString(password));
+  const locked = nodes.find(isLocked);
+  return locked === undefined ? null : `it does not have the password of ${locked.service.name}`;
+}
+
+/** The user and the password with which it logs in to a primary. */
+export function loginOf({ lines }: ComposedServer): [user: string, password: string] {
+  const last = (ending: string): string =>
+    settingIn(lines, `primary${ending}`) || settingIn(lines, `master${ending}`);
+  return [last('user'), last('auth')];
+}
+
+function mistakeInRoute(from: Service, host: string, { service, hosts }: ComposedServer): string | null {
+  if (from === service) return null;
+  if (LOOPBACK.test(host) && !from.has('network_mode'))
+    return `${show(host)} is its own container, and not that of ${service.name}`;
+  const [own, other] = [from.networks, service.networks];
+  if (!hosts.includes(host) || own === null || other === null) return null;
+  return own.some((one) => other.includes(one)) ? null : `it shares no network with ${service.name}`;
+}
+
+/** Without a password, no AUTH is sent. */
+export function accepts({ lines, aclFile }: ComposedServer, user: string, password: string): boolean {
+  const name = (password !== '' && user) || 'default';
+  const ofFile = toByteString(aclFile ?? '')
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/).slice(1));
+  const users = [
+    ...lines.filter((line) => line.name === 'user').map(({ args }) => args.flatMap((arg) => arg.split(' '))),
+    ...ofFile,
+  ];
+  const required = settingIn(lines, 'requirepass');
+  const usual = name === 'default' ? ['', 'on', required === '' ? 'nopass' : `>${required}`] : [];
+  const [, ...rules] = users.findLast(([one]) => one === name) ?? usual;
+  if (rules.findLast((rule) => /^(on|off)$/i.test(rule))?.toLowerCase() !== 'on') return false;
+  // AUTH with one argument is an error for a default user without a password.
+  if (/^nopass$/i.test(rules.findLast((rule) => /^(nopass$|[>#])/i.test(rule)) ?? ''))
+    return password === '' || user !== '';
+  const hash = createHash('sha256').update(byteStringToBytes(password)).digest('hex');
+  return rules.includes(`>${password}`) || rules.includes(`#${hash}`);
+}

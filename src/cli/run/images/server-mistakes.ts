@@ -1,0 +1,64 @@
+/** The directives with which a server would not start in its container, or would serve no client outside of it. */
+import { posix } from 'node:path';
+import { show } from '../../../base/arguments.js';
+import type { ConfigLine } from '../../../server/config/config.js';
+import { fromByteString } from '../../../server/resp/byte-string.js';
+import type { Image } from './image.js';
+import { Lacking } from './lacking.js';
+import type { ServerCommand } from './server-command.js';
+import { type Files, whyNotWritable } from './shell-tools.js';
+
+interface Configured {
+  readonly command: ServerCommand;
+  readonly image: Image;
+  readonly files: Files;
+  readonly lines: readonly ConfigLine[];
+  readonly isOnHost: boolean;
+  /** Its configuration file. */
+  readonly file: string | null;
+}
+
+export const LOOPBACK = /^-?(localhost|127\.[\d.]+|::1)$/i;
+
+/** The first argument of the last such line; empty without one. */
+export function settingIn(lines: readonly ConfigLine[], name: string): string {
+  return lines.findLast((line) => line.name === name)?.args[0] ?? '';
+}
+
+/** @throws Lacking */
+export function assertServes(server: Configured): void {
+  const mistake = mistakeInFiles(server) ?? (server.isOnHost ? null : mistakeInNetwork(server));
+  if (mistake !== null) throw new Lacking(mistake);
+}
+
+function mistakeInFiles({ command, files, lines, file }: Configured): string | null {
+  const last = (name: string): string => fromByteString(settingIn(lines, name));
+  const folder = posix.resolve(command.folder, last('dir'));
+  if (files.hasFolder?.(folder) === false) return `its dir ${show(folder)} is no folder of the container`;
+  const written = [
+    command.isSentinel && file !== null && posix.resolve(command.folder, file),
+    last('logfile'),
+    /^yes$/i.test(last('appendonly')) && (last('appenddirname') || 'appendonlydir'),
+    /^yes$/i.test(last('cluster-enabled')) && (last('cluster-config-file') || 'nodes.conf'),
+  ].flatMap((path) => (path ? posix.resolve(folder, path) : []));
+  for (const path of written) {
+    const problem = whyNotWritable(files, path);
+    if (problem !== null) return `its server has to write ${show(path)}: ${problem}`;
+  }
+  return null;
+}
+
+function mistakeInNetwork({ command, image, lines }: Configured): string | null {
+  const bound = lines.findLast(({ name }) => name === 'bind')?.args.flatMap((arg) => arg.split(' ')) ?? [];
+  if (bound.length > 0 && bound.every((address) => LOOPBACK.test(address)))
+    return `with ${show(`bind ${bound.join(' ')}`)} nothing outside of its container reaches it`;
+  // The other images turn it off. Redis Stack does so only in its own command.
+  const usual = image.kind === 'stack' && !command.way.hasModules && !command.isSentinel ? 'yes' : 'no';
+  const isProtected = /^yes$/i.test(settingIn(lines, 'protected-mode') || usual);
+  const hasLogin =
+    settingIn(lines, 'requirepass') !== '' || lines.some(({ name }) => /^(user|aclfile)$/.test(name));
+  // Before Redis 7, any bind turned it off.
+  if (isProtected && !hasLogin && !(image.older !== undefined && bound.length > 0))
+    return 'in protected mode and without a password it refuses every client outside of its container';
+  return null;
+}
