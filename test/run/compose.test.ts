@@ -1,16 +1,20 @@
 /** Reading a Compose file for `run --compose`. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { parseRunArguments } from '../../src/cli/run/arguments.js';
 import { readCompose } from '../../src/cli/run/compose/compose.js';
+import { optionsOf } from '../../src/cli/run/options.js';
 
 function read(text: string | Buffer, files: Record<string, string> = {}, environment = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-compose-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const [name, content] of Object.entries({ ...files, 'compose.yml': text }))
+  for (const [name, content] of Object.entries({ ...files, 'compose.yml': text })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content);
+  }
   return readCompose(join(folder, 'compose.yml'), environment);
 }
 
@@ -68,9 +72,183 @@ describe('a service', () => {
     ['command: --replicaof other 6379', "it follows 'other:6379'"],
     ['ports: [redis]', "'redis' in its ports is no port mapping"],
     ['extends: cache', 'it extends itself'],
+    ['comand: --requirepass p', "Compose has no key 'comand' (did you mean command?)"],
+    ['post_start: [{ command: redis-cli set a 1 }]', 'its post_start commands cannot be run'],
+    [
+      'command: --bind 127.0.0.1 ::1',
+      "with 'bind 127.0.0.1 ::1' nothing outside of its container reaches it",
+    ],
+    ['command: --protected-mode yes', 'in protected mode and without a password it refuses'],
+    ['command: --daemonize yes', "with 'daemonize yes' its container exits at once"],
+    ['command: sh -c "redis-server --daemonize yes"', "with 'daemonize yes' its container exits at once"],
+    ['command: --dir /var/lib/redis', "its dir '/var/lib/redis' is no folder of the container"],
+    [
+      'command: --logfile /var/log/redis/r.log',
+      "its server has to write '/var/log/redis/r.log': No such file",
+    ],
+    [
+      'command: --appendonly yes\n    volumes: [.:/data:ro]',
+      "its server has to write '/data/appendonlydir': Read-only",
+    ],
+    [
+      'command: redis-sentinel /s.conf\n    volumes: [./s.conf:/s.conf:ro]',
+      "its server has to write '/s.conf': Read-only",
+    ],
+    [
+      `command: sh -ec 'echo >> /s.conf; redis-server'\n    volumes: [./s.conf:/s.conf:ro]`,
+      "its command starts no server ('sh: /s.conf: Read-only file system')",
+    ],
+    [
+      `command: sh -c 'echo > /etc/redis/r.conf && redis-server'`,
+      "its command starts no server ('sh: /etc/redis/r.conf: No such file",
+    ],
+    [`command: sh -c 'cd /app && redis-server'`, "its command starts no server ('sh: cd: can't cd to /app')"],
+    ['command: --tls-port 1 --tls-cert-file /r.crt', "it reads '/r.crt', which is no file in its volumes"],
+    ['command: --tls-port 1', 'it has a tls-port but no tls-cert-file'],
+    ['command: --loadmodule /rejson.so', "it reads '/rejson.so', which is no file in its volumes"],
   ])('with %j is skipped with its cause', (fields, cause) =>
-    expect(read(service(fields))).rejects.toThrow(`\n  skipped cache, because ${cause}`),
+    expect(read(service(fields), { 's.conf': '' })).rejects.toThrow(`\n  skipped cache, because ${cause}`),
   );
+
+  it.each([
+    'command: --bind 127.0.0.1 --protected-mode yes\n    network_mode: host',
+    'command: --protected-mode yes --requirepass p',
+    'command: --dir /var/lib/redis\n    volumes: [data:/var/lib/redis]',
+    'command: --dir /cache\n    tmpfs: /cache:size=1m',
+    'command: --dir /app\n    working_dir: /app',
+    `command: sh -c 'mkdir -p /a/b && echo > /a/b/r.conf && redis-server /a/b/r.conf --dir /a'`,
+    'command: --tls-port 1 --tls-cert-file /tls/r.crt --tls-key-file /tls/r.key\n    volumes: [certs:/tls]',
+  ])('with %j is taken', async (fields) =>
+    expect((await read(service(fields))).report).toContain('took cache:'),
+  );
+
+  it.each([
+    [
+      'restart: always\n    deploy: { replicas: 1, resources: {} }\n    x-own: 1',
+      'These keys have no effect: restart, deploy.resources.',
+    ],
+    ['command: --replica-announce-ip 10.0.0.1', 'in place of their replica-announce-ip.'],
+    ['command: --cluster-enabled yes', 'No service is seen to create the cluster.'],
+    [
+      `command: sh -c 'redis-server --daemonize yes && tail -f /dev/null'`,
+      'after the start of its server is not run.',
+    ],
+  ])('with %j gets a notice', async (fields, notice) =>
+    expect((await read(service(fields))).report).toContain(notice),
+  );
+
+  it('takes no client as a local one', async () => {
+    const { options } = await read(service('command: --enable-debug-command local'));
+    expect(options.servers).toMatchObject([{ config: { 'enable-debug-command': 'no' } }]);
+  });
+
+  it.each([
+    ['image: redis:8, command: --save 1 1', 4],
+    ['image: redis:8, command: sh -c redis-server', 0],
+    ['image: redis:8, command: sh -c "exec docker-entrypoint.sh redis-server"', 4],
+    ['image: redis:8, entrypoint: redis-server', 0],
+    ['image: redis/redis-stack, command: redis-stack-server', 4],
+    ['image: redis/redis-stack, command: redis-server --protected-mode no', 0],
+    ['image: redislabs/rejson', 4],
+    ['image: redislabs/rejson, command: redis-server', 0],
+    ['image: redislabs/rejson, command: redis-server --loadmodule /usr/lib/redis/modules/rejson.so', 1],
+  ])('with %j has %i modules', async (fields, length) => {
+    const { options } = await read(`services: { cache: { ${fields} } }`);
+    expect(options.servers).toMatchObject([{ modules: { length } }]);
+  });
+});
+
+describe('a group', () => {
+  const reportOf = async (primary: string, other: string, image = 'redis:7.2'): Promise<string> =>
+    (
+      await read(
+        `services: { m: { image: redis:7.2, command: redis-server ${primary} }, r: { image: ${image}, ${other} } }`,
+      )
+    ).report;
+  const replica = (flags = ''): string => `command: --replicaof m 6379 ${flags}`;
+  const sentinel = (lines: string, host = 'm'): string =>
+    `command: [sh, -c, 'echo "sentinel monitor g ${host} 6379 1\\n${lines}" > s.conf; redis-sentinel s.conf']`;
+  const RESOLVES = 'sentinel resolve-hostnames yes\\n';
+
+  it.each([
+    ['--requirepass p', replica(), 'it has no masterauth, and m needs a password'],
+    ['--requirepass p', replica('--masterauth q'), 'm does not accept its masterauth'],
+    ['', replica('--masterauth p'), 'm does not accept its masterauth'],
+    ['--user u on >p', replica('--masteruser u --masterauth q'), 'm does not accept its masterauth'],
+    ['', replica('--requirepass p'), 'its password is not that of m'],
+    ['', `${replica()}, networks: [other]`, 'it shares no network with m'],
+    [', ports: [6379:6379]', 'command: --replicaof localhost 6379', "'localhost' is its own container"],
+    [', ports: [6379:6379]', 'ports: [6379:6379]', 'm has published port 6379 already'],
+    ['', sentinel(''), "it monitors the name 'm' without 'sentinel resolve-hostnames yes'"],
+    ['--requirepass p', sentinel(RESOLVES), "it has no 'sentinel auth-pass'"],
+    [
+      '--requirepass p',
+      sentinel(`${RESOLVES}sentinel auth-pass g q`),
+      "m does not accept its 'sentinel auth-pass'",
+    ],
+  ])('with %j does not get %j', async (primary, other, cause) =>
+    expect(await reportOf(primary, other)).toContain(`skipped r, because ${cause}`),
+  );
+
+  it.each([
+    ['--user u on >p', replica('--masteruser u --masterauth p'), undefined],
+    [', ports: [6380:6379]', 'command: --replicaof localhost 6380, network_mode: host', undefined],
+    ['', sentinel(`${RESOLVES}sentinel auth-pass g p`), undefined],
+    ['', sentinel('', '$$(getent hosts m | awk "{ print \\$$1 }")'), undefined],
+    ['', sentinel(''), 'redis:6.0'],
+  ])('with %j gets %j', async (primary, other, image) =>
+    expect(await reportOf(primary, other, image)).toContain('took r:'),
+  );
+
+  it('names a password that only its first node has', async () =>
+    expect(await reportOf('--requirepass p', replica('--masterauth p'))).toContain(
+      'are not applied: requirepass.',
+    ));
+
+  const clusterWith = (create: string) => {
+    const nodes = [...'abc'].map(
+      (name, index) =>
+        `${name}: { image: redis, command: --cluster-enabled yes --requirepass p, ports: [${6379 + index}:6379] }`,
+    );
+    return read(
+      `services: { ${nodes.join(', ')}, init: { image: redis, command: sh -c 'redis-cli --cluster create ${create}' } }`,
+    );
+  };
+
+  it.each([
+    ['a:6379 b:6379 c:6379 --cluster-yes', 'it does not have the password of a'],
+    ['a:6379 b:6379 c:6381 -a p --cluster-yes', "'c:6381' is none of the nodes that were taken"],
+    ['a:6379 b:6379 d:6379 -a p --cluster-yes', "'d:6379' is none of the nodes that were taken"],
+    ['a:6379 b:6379 -a p --cluster-yes', 'redis-cli needs at least 3 masters'],
+    ['a:6379 b:6379 c:6379 -a p', 'nothing answers the question of redis-cli'],
+  ])('is no cluster after --cluster create %s', (create, cause) =>
+    expect(clusterWith(create)).rejects.toThrow(`init cannot create the cluster: ${cause}`),
+  );
+
+  it.each([
+    '$$(dig a +short):6379 $$(dig +short b):6379 $$(dig c +short):6379',
+    '$$A:6379 $$B:6379 $$C:6379',
+  ])('is a cluster after --cluster create %s', async (addresses) =>
+    expect((await clusterWith(`${addresses} -a p --cluster-yes`)).options.cluster?.masters).toBe(3),
+  );
+});
+
+describe('the flag --compose', () => {
+  it('takes one file', () =>
+    expect(() => parseRunArguments(['--compose', 'a.yml', '--compose=b.yml', '--', 'npm'])).toThrow(
+      'takes one file',
+    ));
+
+  it('names the deployments of the options that it replaces', async () => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"server":{"replicas":2}}');
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      warn.mockRestore();
+    });
+    optionsOf(parseRunArguments(['--', 'npm']), await read(service('')));
+    expect(warn.mock.calls[0]?.[0]).toContain('these options are not applied: server.');
+  });
 });
 
 describe('a file', () => {
@@ -79,10 +257,10 @@ describe('a file', () => {
       primary: { image: bitnami/redis:7.4, environment: { REDIS_PASSWORD: p } }
       replica:
         image: bitnami/redis:7.4
-        environment: { REDIS_PASSWORD: p, REDIS_REPLICATION_MODE: slave, REDIS_MASTER_HOST: primary, REDIS_AOF_ENABLED: no }
+        environment: { REDIS_PASSWORD: p, REDIS_REPLICATION_MODE: slave, REDIS_MASTER_HOST: primary, REDIS_MASTER_PASSWORD: p, REDIS_AOF_ENABLED: no }
       sentinel:
         image: bitnami/redis-sentinel:7.4
-        environment: { REDIS_MASTER_HOST: primary, REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS: 5000 }
+        environment: { REDIS_MASTER_HOST: primary, REDIS_MASTER_PASSWORD: p, REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS: 5000 }
         ports: [26379-26381:26379]
         deploy: { replicas: 3 }`);
     expect(options.sentinel).toMatchObject({
@@ -100,11 +278,27 @@ describe('a file', () => {
   it('gives the first cluster that it creates, and refuses the addresses of other nodes', async () => {
     const nodes = [...'abcdefg'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
     const create =
-      'redis-cli --cluster create a:6379 b:6379 c:6379 d:6379 e:6379 f:6379 --cluster-replicas 1';
+      'redis-cli --cluster create a:6379 b:6379 c:6379 d:6379 e:6379 f:6379 --cluster-replicas 1 --cluster-yes';
     const { options } = await read(
       `services: { ${nodes.join(', ')}, init: { image: redis, command: ${create} } }`,
     );
     expect(options).toMatchObject({ cluster: { masters: 3, replicas: 1 }, unreachable: ['g:6379'] });
+  });
+
+  it.each([
+    ['sub/a.yml', 'beside it'],
+    ['{ path: sub/a.yml, env_file: other.env }', 'other'],
+    ['{ path: sub/a.yml, project_directory: third }', 'third'],
+    ['{ path: [sub/a.yml, override.yml] }', 'overridden'],
+  ])('includes %s with its variables', async (entry, requirepass) => {
+    const { options } = await read(`include: [${entry}]`, {
+      'sub/a.yml': service('command: --requirepass "$P"'),
+      'sub/.env': 'P=beside it',
+      'other.env': 'P=other',
+      'third/.env': 'P=third',
+      'override.yml': 'services: { cache: { command: --requirepass overridden } }',
+    });
+    expect(options.servers).toMatchObject([{ config: { requirepass } }]);
   });
 
   it('may be in UTF-16, and needs no variables of other services', async () => {
@@ -120,6 +314,7 @@ describe('a file', () => {
       'services:\n\tcache: secret',
       'it is not valid YAML: Tabs are not allowed as indentation at line 2, column 1.',
     ],
+    ['services: {}\nincludes: [a.yml]', "Compose has no key 'includes'"],
     ['include: [compose.yml]', 'its files include each other without end'],
   ])('%j is refused', (text, cause) => expect(read(text)).rejects.toThrow(cause));
 });

@@ -74,6 +74,19 @@ describe('the command of a container', () => {
   ])('%j is refused with its cause', (command, cause) =>
     expect(argvOf('redis', command)).rejects.toThrow(cause),
   );
+
+  it.each([
+    ['redis:7-alpin', undefined, "its tag has the word 'alpin'"],
+    ['redis:lastest', undefined, "its tag has the word 'lastest'"],
+    ['redis:7-alpine', ['bash', '-c', 'redis-server'], 'bash: not found'],
+    ['redis:7-alpine', ['sh', '-c', 'echo "#!/bin/bash\nredis-server" > /s; /s'], 'bash: not found'],
+    ['redis:7', ['valkey-server'], "it runs 'valkey-server'"],
+  ])('of %s with %j is refused', (name, command, cause) =>
+    expect(argvOf(name, command)).rejects.toThrow(cause),
+  );
+
+  it('may have any tag in another registry', async () =>
+    expect(await argvOf('example.com/redis:prod')).toEqual([]));
 });
 
 describe('the shell of a container', () => {
@@ -89,6 +102,12 @@ describe('the shell of a container', () => {
     'if false\nthen echo 1\nelif true; then\n if true; then echo 2; fi\nfi && echo 3',
     `printf 'a $H\\n\${P}\\n' | sed -e 's/$H/h/g' -e 's|\${P}|1 2|' | awk '{ print $2 }'`,
     'A=; while [ "$A" != xx ]; do A=x$A; echo $A; done',
+    'set -eu; echo ${A:-a}; echo "$A"; echo off',
+    'set -o nounset; set +u; echo "$A" on',
+    'set -e; export A=$(false); echo on; A=$(false); echo off',
+    'A=$(exit 3); echo $?; set -o errexit; echo $(false; echo off) on',
+    'P=old; P=new echo $P; P=new sh -c "echo \\$P"; A=1 B=$A; echo $P $B',
+    'sh -ec "false; echo off"; echo $?',
   ];
   // biome-ignore-end lint/suspicious/noTemplateCurlyInString: see above.
 
@@ -105,10 +124,11 @@ describe('the shell of a container', () => {
         stdin: '',
         isTty: false,
         print,
-        printError: print,
+        printError: () => undefined,
       });
       const real = execFileSync('sh', ['-c', '/bin/sh -c "$0"; echo $?', script], {
         env: { PATH: process.env['PATH'] },
+        stdio: 'pipe',
       });
       expect(`${output}${code}\n`, script).toBe(String(real));
     }

@@ -65,7 +65,7 @@ describe('a Compose file', LONG, () => {
       replica: { image: 'valkey/valkey:9', command: --replicaof primary 6379, ports: ['16382:6379'] }
       watcher:
         image: valkey/valkey:9
-        command: sh -c 'echo "sentinel monitor orders primary 6379 1" > s.conf && valkey-sentinel s.conf'
+        command: sh -c 'echo "sentinel monitor orders primary 6379 1" > s.conf && echo "sentinel resolve-hostnames yes" >> s.conf && valkey-sentinel s.conf'
       built: { build: ., image: redis }
       database: { image: postgres }`;
     const settings = { files: { 'compose.yml': compose }, flags: ['--compose', 'compose.yml'] };

@@ -12,6 +12,8 @@ export interface Creation {
   readonly by: Service | null;
   /** With which it logs in. Null if that is not written out. */
   readonly password: string | null;
+  /** Whether it answers the question that redis-cli asks. */
+  readonly isConfirmed: boolean;
 }
 
 /** A name stands for the address that such a command finds. */
@@ -41,6 +43,7 @@ export function creationIn(service: Service, image: Image | null): Creation | nu
   const isUnknown = /[$"'\\;]/.test(given ?? '') || /CLI_AUTH|\s(-u|--user)\s/.test(script);
   return {
     by: command === undefined ? null : service,
+    isConfirmed: /yes/i.test([script, ...variables.keys()].join(' ')) || service.has('stdin_open'),
     password: isUnknown ? null : password,
     replicas: Number(replicas),
     addresses: [...words.matchAll(/([\w.-]*)["']?:(\d+)/g)].map(([, host = '', port]) => [

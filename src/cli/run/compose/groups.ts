@@ -1,5 +1,5 @@
 /** Joins the servers of a Compose file to the launcher's deployments: servers with their replicas, a Sentinel group, and a cluster. */
-import { show } from '../../../base/arguments.js';
+import { escaped, show } from '../../../base/arguments.js';
 import type { ConfigLine, ConfigValue } from '../../../server/config/config.js';
 import { quoteArgument } from '../../../server/config/quote-argument.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
@@ -41,7 +41,7 @@ export function groupsOf(
     return (
       mistakeOfFollower(server, primary) ??
       (differs
-        ? `its password is not that of ${primary.service.name}, and the nodes of a group share one`
+        ? `its password is not that of ${escaped(primary.service.name)}, and the nodes of a group share one`
         : null)
     );
   };
@@ -90,7 +90,8 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
       : published.includes(port);
   const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
   // A script may make its list in a loop, or from addresses that it looks up.
-  const isKnown = listed.length > 1 && !listed.includes(undefined) && new Set(listed).size === listed.length;
+  const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
+  const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
   const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
   if (first === undefined) return [];
   const nodes = [first, ...rest] as const;
@@ -99,7 +100,8 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
   const masters = nodes.length / (1 + replicas);
   const mistake = creation === undefined ? null : mistakeOfCreation(creation, nodes);
   if (mistake !== null) {
-    for (const one of nodes) skip(one, `${creation?.by?.name} cannot create the cluster: ${mistake}`);
+    for (const one of nodes)
+      skip(one, `${escaped(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
     return [];
   }
   if (Number.isInteger(masters))

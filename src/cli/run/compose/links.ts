@@ -1,12 +1,14 @@
 /** Whether one service could reach another and log in there under Docker. The launcher joins its nodes in any case. */
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
-import { show } from '../../../base/arguments.js';
+import { escaped, show } from '../../../base/arguments.js';
 import { byteStringToBytes, toByteString } from '../../../server/resp/byte-string.js';
 import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
 import type { Creation } from './cluster-creation.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 import type { Service } from './service.js';
+
+const MIN_MASTERS = 3;
 
 /** Why a replica or a Sentinel would not work with the server that it follows; null if it would. */
 export function mistakeOfFollower(follower: ComposedServer, primary: ComposedServer): string | null {
@@ -14,7 +16,7 @@ export function mistakeOfFollower(follower: ComposedServer, primary: ComposedSer
   const host = follows?.[0] ?? '';
   const noRoute = mistakeInRoute(service, host, primary);
   if (noRoute !== null) return noRoute;
-  const { name } = primary.service;
+  const name = escaped(primary.service.name);
   if (role === 'data') {
     const [user, password] = loginOf(follower);
     if (accepts(primary, user, password)) return null;
@@ -40,21 +42,27 @@ export function mistakeOfFollower(follower: ComposedServer, primary: ComposedSer
 
 /** Why redis-cli would not create the cluster; null if it would, as far as that is written out. */
 export function mistakeOfCreation(
-  { by, addresses, password }: Creation,
+  { by, addresses, password, replicas, isConfirmed }: Creation,
   nodes: readonly ComposedServer[],
 ): string | null {
   if (by === null) return null;
+  const hasNames = addresses.some(([host]) => nodes.some(({ hosts }) => hosts.includes(host)));
   for (const [host, port] of addresses) {
     const named = nodes.filter(({ hosts }) => hosts.includes(host));
     const node = named.find(({ ports }) => ports.includes(port));
-    if (named.length > 0 && node === undefined) return `nothing listens at ${show(`${host}:${port}`)}`;
+    if (node === undefined && (named.length > 0 || (hasNames && /^[a-z][\w-]*$/.test(host))))
+      return `${show(`${host}:${port}`)} is none of the nodes that were taken`;
     const noRoute = node === undefined ? null : mistakeInRoute(by, host, node);
     if (noRoute !== null) return noRoute;
   }
   const isLocked = (node: ComposedServer): boolean =>
     password !== null && !accepts(node, '', '') && !accepts(node, '', toByteString(password));
   const locked = nodes.find(isLocked);
-  return locked === undefined ? null : `it does not have the password of ${locked.service.name}`;
+  if (locked !== undefined) return `it does not have the password of ${escaped(locked.service.name)}`;
+  const isOfRedis = !by.text('image')?.includes('valkey');
+  if (isOfRedis && nodes.length < MIN_MASTERS * (1 + replicas))
+    return `redis-cli needs at least ${MIN_MASTERS} masters`;
+  return isConfirmed ? null : 'nothing answers the question of redis-cli, so it needs --cluster-yes';
 }
 
 /** The user and the password with which it logs in to a primary. */
@@ -67,10 +75,10 @@ export function loginOf({ lines }: ComposedServer): [user: string, password: str
 function mistakeInRoute(from: Service, host: string, { service, hosts }: ComposedServer): string | null {
   if (from === service) return null;
   if (LOOPBACK.test(host) && !from.has('network_mode'))
-    return `${show(host)} is its own container, and not that of ${service.name}`;
+    return `${show(host)} is its own container, and not that of ${escaped(service.name)}`;
   const [own, other] = [from.networks, service.networks];
   if (!hosts.includes(host) || own === null || other === null) return null;
-  return own.some((one) => other.includes(one)) ? null : `it shares no network with ${service.name}`;
+  return own.some((one) => other.includes(one)) ? null : `it shares no network with ${escaped(service.name)}`;
 }
 
 /** Without a password, no AUTH is sent. */

@@ -5,11 +5,14 @@ import type { ConfigLine } from '../../../server/config/config.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Image } from './image.js';
 import { Lacking } from './lacking.js';
-import type { ServerCommand } from './server-command.js';
 import { type Files, whyNotWritable } from './shell-tools.js';
 
 interface Configured {
-  readonly command: ServerCommand;
+  readonly command: {
+    readonly folder: string;
+    readonly isSentinel: boolean;
+    readonly way: { readonly hasModules: boolean };
+  };
   readonly image: Image;
   readonly files: Files;
   readonly lines: readonly ConfigLine[];

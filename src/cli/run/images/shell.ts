@@ -44,7 +44,7 @@ export class Shell {
   #rounds = 0;
   /** The exit code of the last `$(…)` in this step. */
   #substituted = 0;
-  #isBash = false;
+  readonly #isBash: boolean;
   readonly #options = new Set<string>();
 
   /** @param programs by name, in addition to the usual tools. */
@@ -53,9 +53,14 @@ export class Shell {
     variables: Iterable<readonly [string, string]>,
     folder: string,
     programs: Readonly<Record<string, Program>>,
-    { args = [], depth = 0 }: { readonly args?: readonly string[]; readonly depth?: number } = {},
+    {
+      args = [],
+      depth = 0,
+      isBash = false,
+    }: { readonly args?: readonly string[]; readonly depth?: number; readonly isBash?: boolean } = {},
   ) {
     this.#args = args;
+    this.#isBash = isBash;
     this.#depth = depth;
     this.files = files;
     this.variables = new Map(variables);
@@ -118,8 +123,8 @@ export class Shell {
     const shell = new Shell(this.files, this.variables, this.folder, this.#programs, {
       args,
       depth: this.#depth + 1,
+      isBash,
     });
-    shell.#isBash = isBash;
     shell.#set(flags);
     try {
       return await shell.#runSteps(parseScript(script), streams);
