@@ -56,6 +56,8 @@ describe('a service', () => {
     ],
     ['ports: [{ target: 6379, published: 6380 }]', ['localhost:6380', 'cache:6379']],
     ['ports: [7000-7002:6378-6380]', ['localhost:7001', 'cache:6379']],
+    ['ports: [6380:6379]\n    networks: [n]\nnetworks: { n: { internal: true } }', ['cache:6379']],
+    ['ports: [6380:6379]\n    network_mode: none', ['cache:6379']],
     ['network_mode: host\n    command: --port 7000', ['localhost:7000', 'cache:7000']],
     ['container_name: One\n    networks: { n: { aliases: [two] } }', ['cache:6379', 'one:6379', 'two:6379']],
   ])('has its addresses from %j', async (fields, addresses) => {

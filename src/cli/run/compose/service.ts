@@ -55,6 +55,13 @@ export class Service {
     return this.text('network_mode') === 'host';
   }
 
+  /** Docker publishes no port of a container that has no network, or only internal ones. */
+  get isCutOff(): boolean {
+    if (this.has('network_mode')) return this.text('network_mode') === 'none';
+    const declared = Object(this.#layers.at(-1)?.document['networks']);
+    return this.networks?.every((name) => declared[name]?.internal === 'true') ?? false;
+  }
+
   /** Those in which its names are known. Null if it may resolve names in another way. */
   get networks(): string[] | null {
     if (this.has('extra_hosts')) return null;
