@@ -107,7 +107,9 @@ function serverOf(
       role: isSentinel ? 'sentinel' : values['cluster-enabled'] ? 'cluster' : 'data',
       published: isOnHost
         ? ports
-        : service.ports.flatMap((one) => (ports.includes(one.container) && !service.isCutOff ? one.host : [])),
+        : service.ports.flatMap((one) =>
+            ports.includes(one.container) && !service.isCutOff ? one.host : [],
+          ),
       follows: Number(port) > 0 ? [String(host).toLowerCase(), Number(port)] : null,
       aclFile: acl === null ? null : fromByteString(files.read(acl) ?? missing(acl)),
     };
