@@ -4,7 +4,7 @@ import type { Cluster, TestNode } from '../../src/index.js';
 import type { BusMessage } from '../../src/server/cluster/bus/message.js';
 import type { NodeStorage } from '../../src/server/node/ports.js';
 import { startStill } from '../testkit/testkit.js';
-import { World } from './world.js';
+import { type Client, World } from './world.js';
 
 /** Calls back before each write of nodes.conf. */
 function onSave(storage: NodeStorage, saved: (text: string) => void): void {
@@ -121,5 +121,32 @@ describe('a node that cannot save', () => {
     expect(machine.process.state).toBe('stopped');
     expect([client.take(), client.closed]).toEqual(['', 'destroyed']);
     expect(machine.logs.at(-1)).toContain("can't update cluster config file");
+  });
+});
+
+describe('replies of one command on several connections', () => {
+  /** Records the names of the clients in the order in which the node writes to them. */
+  function orderOfWrites(clients: Readonly<Record<string, Client>>): string[] {
+    const order: string[] = [];
+    for (const [name, { writes }] of Object.entries(clients)) writes.push = () => order.push(name);
+    return order;
+  }
+
+  it('reach the publisher before the subscribers', () => {
+    const machine = new World().start();
+    const [subscriber, publisher] = [machine.connect(), machine.connect()];
+    subscriber.send('SUBSCRIBE news');
+    const order = orderOfWrites({ subscriber, publisher });
+    publisher.send('PUBLISH news text');
+    expect(order).toEqual(['publisher', 'subscriber']);
+  });
+
+  it('reach a blocked client before the client that pushed', () => {
+    const machine = new World().start();
+    const [worker, producer] = [machine.connect(), machine.connect()];
+    worker.send('BLPOP jobs 0');
+    const order = orderOfWrites({ worker, producer });
+    producer.send('LPUSH jobs job');
+    expect(order).toEqual(['worker', 'producer']);
   });
 });

@@ -130,3 +130,13 @@ describe('a process that ends by a command', () => {
     expect(machine.ask('CLUSTER SLOTS')).toContain(':16383\r\n');
   });
 });
+
+describe('a process that loads without a file', () => {
+  it('estimates the remaining time in INFO, which clients wait for', () => {
+    const machine = new World().start();
+    machine.process.kill();
+    machine.process.start(6000);
+    machine.world.pass(2000);
+    expect(machine.ask('INFO persistence')).toContain('loading_eta_seconds:4\r\n');
+  });
+});

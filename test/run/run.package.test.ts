@@ -61,6 +61,11 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual({ early: true, session: null, lagHours: 0, pause: 'UNSUPPORTED' });
   });
 
+  it('advance for the whole duration when they have been idle', async () => {
+    const { result } = await project.run('nodes.cjs', 'firstAdvance');
+    expect(result).toEqual([true]);
+  });
+
   it('make the run exit with 3 for a hazard, with a report', async () => {
     const { code, stderr } = await project.run('nodes.cjs', 'hazard', {
       flags: ['--hazards', '--report', 'reports'],

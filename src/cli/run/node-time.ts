@@ -37,14 +37,17 @@ export class NodeTime {
     this.#clocks = new NodeClocks(kits);
     for (const [index, { pump, time, log }] of kits.entries()) {
       const waits = this.#clocks.waits[index] as Waits;
-      const armed = (wait: Promise<void>): Promise<void> => {
+      const begin = (start: () => Promise<void>): Promise<void> => {
+        // The clock of an idle node still shows its last input or timer.
+        pump.sync();
+        const wait = start();
         this.#arm();
         return wait;
       };
       time.idle.expireOnTime(true);
       clockOwners.set(pump, {
-        sleep: (durationMs, skipsIdle) => armed(waits.sleep(durationMs, skipsIdle)),
-        nextInstant: (limitMs) => armed(waits.nextInstant(limitMs)),
+        sleep: (durationMs, skipsIdle) => begin(() => waits.sleep(durationMs, skipsIdle)),
+        nextInstant: (limitMs) => begin(() => waits.nextInstant(limitMs)),
         assertCanPause: refusePause,
       });
       log.onEvent(() => {

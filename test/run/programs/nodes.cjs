@@ -98,6 +98,13 @@ const scenarios = {
     return { early, session, lagHours, pause: await codeOf(shared.pause()) };
   },
 
+  async firstAdvance() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const hasFired = sleep(HOUR_MS - 20, true);
+    await shared.advance('1h');
+    return [await Promise.race([hasFired, false])];
+  },
+
   async hazard() {
     return [await connect().mget('one', 'other')];
   },

@@ -28,6 +28,16 @@ interface LoopNode {
   onInternalError(error: unknown, command: string): void;
 }
 
+/**
+ * Redis writes last to the client that had output first (putClientInPendingWriteQueue in networking.c), so PUBLISH returns
+ * before the subscriber has its message. Links between nodes keep their places: their order decides the draws of a seeded run.
+ */
+function inOrderOfWriting(sessions: ClientSession[]): ClientSession[] {
+  if (sessions.length < 2) return sessions;
+  const clients = sessions.filter((session) => session.isIntercepted);
+  return sessions.map((session) => (session.isIntercepted ? (clients.pop() ?? session) : session));
+}
+
 export class EventLoop {
   readonly #node: LoopNode;
   /** Sessions to flush after the current input. */
@@ -111,7 +121,7 @@ export class EventLoop {
     while (this.#toFlush.length > 0) {
       const sessions = this.#toFlush;
       this.#toFlush = [];
-      for (const session of sessions) session.flush();
+      for (const session of inOrderOfWriting(sessions)) session.flush();
     }
     if (this.#doomed.length > 0) for (const session of this.#doomed.splice(0)) session.close('limit');
     if (this.#node.limits.isEvicting) this.#node.limits.evict();

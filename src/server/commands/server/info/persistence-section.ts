@@ -72,7 +72,10 @@ function loadingLines({ lastLoad, loadDurationMs }: Persistence, nowMs: number):
   const part = loadDurationMs === 0 ? 1 : Math.min(1, elapsedMs / loadDurationMs);
   const loaded = Math.floor(lastLoad.bytes * part);
   const elapsedS = seconds(nowMs) - seconds(lastLoad.startedAtMs);
-  const etaS = elapsedS === 0 ? 1 : Math.floor((elapsedS * (lastLoad.bytes - loaded)) / (loaded + 1));
+  // Loading that only takes time has no bytes to estimate from. Clients such as ioredis wait for this long.
+  const left =
+    lastLoad.bytes === 0 && part > 0 ? (1 - part) / part : (lastLoad.bytes - loaded) / (loaded + 1);
+  const etaS = elapsedS === 0 ? 1 : Math.floor(elapsedS * left);
   return [
     ['loading_start_time', seconds(lastLoad.startedAtMs)],
     ['loading_total_bytes', lastLoad.bytes],
