@@ -141,6 +141,23 @@ describe('replies of one command on several connections', () => {
     expect(order).toEqual(['publisher', 'subscriber']);
   });
 
+  it.each([
+    ['7.2', 'PSUBSCRIBE *', 'SET key 1', 'writer'],
+    ['7.2', 'PSUBSCRIBE *', 'HSET hash field 1', 'listener'],
+    ['7.2', 'PSUBSCRIBE *', 'INCR key', 'writer'],
+    ['8.8', 'PSUBSCRIBE *', 'INCR key', 'listener'],
+    ['valkey-9.0', 'PSUBSCRIBE *', 'HSET hash field 1', 'writer'],
+    ['7.2', 'MONITOR', 'GET key', 'listener'],
+    ['7.2', 'MONITOR', 'EVAL return 0', 'writer'],
+  ] as const)('on %s, after %s and %s, reach the %s first', (version, listen, command, first) => {
+    const machine = new World().start({ version, config: { 'notify-keyspace-events': 'EA' } });
+    const [listener, writer] = [machine.connect(), machine.connect()];
+    listener.send(listen);
+    const order = orderOfWrites({ listener, writer });
+    writer.send(command);
+    expect(order).toEqual(first === 'writer' ? ['writer', 'listener'] : ['listener', 'writer']);
+  });
+
   it('reach a blocked client before the client that pushed', () => {
     const machine = new World().start();
     const [worker, producer] = [machine.connect(), machine.connect()];

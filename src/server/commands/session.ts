@@ -112,6 +112,8 @@ export interface Session {
   heldBytes: number;
   /** Queues raw bytes (replication stream). @param isBuffered false: they are not subject to the limits of output buffers. */
   sendRaw(bytes: ByteString | Uint8Array, isBuffered?: boolean): void;
+  /** Takes its place in the order of writes now, although its reply is queued only when the command returns. */
+  beginReply(): void;
   /** Closes the connection now. */
   close(reason: string): void;
   /** Holds the session's further input until unblock() or the timeout. @param timeoutAtMs 0 = none. */

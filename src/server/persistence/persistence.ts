@@ -20,6 +20,8 @@ export interface LastLoad {
   readonly bytes: number;
   readonly keys: number;
   readonly expired: number;
+  /** A test has asked for loading to take this long. */
+  readonly atLeastMs?: number;
 }
 
 export class Persistence {
@@ -76,7 +78,13 @@ export class Persistence {
 
   /** Virtual time that loading takes: key-load-delay for each key. */
   get loadDurationMs(): number {
-    return this.#host.keyspace.totalKeys * keyDelayMs(this.#host.config['key-load-delay']);
+    const keysMs = this.#host.keyspace.totalKeys * keyDelayMs(this.#host.config['key-load-delay']);
+    return Math.max(keysMs, this.lastLoad.atLeastMs ?? 0);
+  }
+
+  /** Lets the load that has just begun take at least that long, also without a file. */
+  prolongLoad(atLeastMs: number): void {
+    this.lastLoad = { ...this.lastLoad, startedAtMs: this.#host.clock.nowMs(), atLeastMs };
   }
 
   /** Opens the AOF for appending, after loading. @throws StartError if it cannot be written. */

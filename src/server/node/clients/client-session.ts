@@ -362,6 +362,10 @@ export class ClientSession implements Session {
     else if (this.queuedBytes > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
   }
 
+  beginReply(): void {
+    if (this.queuedBytes === 0 && this.isIntercepted) this.#owner.onOutput(this);
+  }
+
   get #sentBytes(): number {
     return this.bytesOut + this.queuedBytes;
   }

@@ -10,7 +10,7 @@ import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NO_REPLY, RawReply, type Reply } from '../../resp/reply.js';
 import { encodeReply } from '../../resp/reply-encoder.js';
-import { placeOf } from '../notifications/event-places.js';
+import { placeOf, repliesFirst } from '../notifications/event-places.js';
 import type { ClientSession } from './client-session.js';
 
 const reportsAfterReply = since('7.2');
@@ -46,6 +46,8 @@ export class OwnOutput {
   push(session: Session, bytes: ByteString): void {
     const { runsFor, command, argv, event } = this.#running();
     if (session !== runsFor) {
+      if (event !== null && command !== null && repliesFirst(event, command, argv, this.#version))
+        runsFor?.beginReply();
       session.sendRaw(bytes);
       return;
     }
@@ -68,7 +70,10 @@ export class OwnOutput {
   /** Sends a MONITOR line. Unlike a push, it is silenced by CLIENT REPLY. */
   print(session: Session, bytes: ByteString): void {
     if (session.replyMode !== 'on') return;
-    if (session !== this.#running().runsFor) {
+    const { runsFor, command } = this.#running();
+    if (session !== runsFor) {
+      // A script is shown before it runs, and other commands after their reply.
+      if (command !== null && !/^(?:eval|fcall)/.test(command.fullName)) runsFor?.beginReply();
       session.sendRaw(bytes);
       return;
     }

@@ -34,8 +34,8 @@ interface LoopNode {
  */
 function inOrderOfWriting(sessions: ClientSession[]): ClientSession[] {
   if (sessions.length < 2) return sessions;
-  const clients = sessions.filter((session) => session.isIntercepted);
-  return sessions.map((session) => (session.isIntercepted ? (clients.pop() ?? session) : session));
+  const clients = [...new Set(sessions)].filter((session) => session.isIntercepted);
+  return sessions.flatMap((session) => (session.isIntercepted ? (clients.pop() ?? []) : session));
 }
 
 export class EventLoop {

@@ -53,7 +53,8 @@ export class NodeStart {
     node.log(lifecycleLogLevel(node.version), 'Server initialized');
     this.#refuseModules();
     node.persistence.load();
-    this.#loadingMs = Math.max(atLeastMs, node.persistence.loadDurationMs);
+    if (atLeastMs > 0) node.persistence.prolongLoad(atLeastMs);
+    this.#loadingMs = node.persistence.loadDurationMs;
     if (this.#loadingMs === 0) node.persistence.open();
     else node.loading = true;
   }

@@ -5,6 +5,8 @@
 
 import type { KnownCommand } from '../../commands/known-command.js';
 import { keywordOf } from '../../commands/word-at.js';
+import type { RedisVersion } from '../../releases/releases.js';
+import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 
 /** By command, the events that come after its reply. */
@@ -96,4 +98,19 @@ export function placeOf(
   }
   if (EVENTS_AFTER_REPLY.get(fullName)?.includes(event) === true) return 'after';
   return EVENTS_INSIDE_REPLY.get(fullName)?.[event] ?? 'before';
+}
+
+const notifiesFirst = since({ valkey: '8.1' });
+const countsFirst = since({ redis: '8.0' });
+
+/** Whether the command has begun its reply before the event. That decides whether its client or a subscriber is written to first. */
+export function repliesFirst(
+  event: ByteString,
+  command: KnownCommand,
+  argv: readonly ByteString[],
+  version: RedisVersion,
+): boolean {
+  if (notifiesFirst(version) && !command.fullName.startsWith('get')) return false;
+  if (event === 'incrby' && countsFirst(version)) return true;
+  return placeOf(event, command, argv) !== 'before';
 }
