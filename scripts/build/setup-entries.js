@@ -40,6 +40,12 @@ export = setUp;
   load('guard.cjs').followParent((link) => load('member.cjs').joinLauncher(link)),
 );
 `,
+  // It runs in place of the file of a worker thread whose class was saved before the entry: see src/kit/guard/workers.ts.
+  'setup-thread.cjs': `require('./setup-child.cjs');
+process.argv.splice(1, 1);
+process.mainModule = undefined;
+require('node:module').runMain(process.argv[1]);
+`,
 };
 
 /** Stands before the machine's redis-cli or valkey-cli on the PATH of a child: see src/kit/guard/cli-wrappers.ts. */

@@ -61,6 +61,7 @@ export const CATALOGUE = [
       'child_process.ChildProcess.prototype.spawn',
       'spawn_sync.spawn',
       'worker_threads.Worker',
+      'worker_threads.MessagePort.prototype.postMessage',
       'module.register',
     ],
   },

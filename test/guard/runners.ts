@@ -94,6 +94,43 @@ export const cliProjects: readonly Runner[] = [
 ];
 
 export const guardedProjects: readonly Runner[] = [
+  project(
+    'worker threads whose class was saved before the entry',
+    {
+      'early.cjs': `const { MessagePort, Worker } = require('node:worker_threads');
+        globalThis.early = { Worker, postMessage: MessagePort.prototype.postMessage };`,
+      'thread.cjs': `const redis = new (require('ioredis').Redis)(process.env.REDIS_URL);
+        module.exports = redis.get('owner').finally(() => redis.disconnect());
+        const report = (...more) => module.exports.then((owner) => require('node:worker_threads').parentPort.postMessage([owner, ...more]));
+        if (require.main === module) report(process.argv[1] === __filename, ...process.argv.slice(2));
+        else globalThis.report = report;`,
+      'thread.mjs': "import './thread.cjs'; report('module');",
+      'a.cjs': `${HEAD}
+        const url = JSON.stringify(require('node:url').pathToFileURL('thread.cjs'));
+        const run = async (...args) => (await once(new early.Worker(...args), 'message'))[0];
+        it('leads each kind of script to the nodes', async () => {
+          await ask(6379, 'SET', 'owner', 'nodes');
+          for (const options of [{}, { execArgv: [] }]) {
+            assert.deepEqual(await run('./thread.cjs', { ...options, argv: ['a'] }), ['nodes', true, 'a']);
+            const strict = "// note\\n'use strict'\\nrequire('./thread.cjs'); report((function () { return !this; })())";
+            assert.deepEqual(await run(strict, { ...options, eval: true }), ['nodes', true]);
+          }
+          assert.deepEqual(await run('./thread.mjs', { execArgv: [] }), ['nodes', 'module']);
+          const code = 'import ' + url + '; report()';
+          assert.deepEqual(await run(new URL('data:text/javascript,' + code), { execArgv: [] }), ['nodes']);
+          if (parseInt(process.versions.node) >= 22) assert.deepEqual(await run(code, { eval: true, execArgv: [] }), ['nodes']);
+        });
+        it('warns if it cannot', async () => {
+          MessagePort.prototype.postMessage = early.postMessage;
+          const warned = once(process, 'warning');
+          await once(new early.Worker('', { eval: true, execArgv: [] }), 'exit');
+          assert.match((await warned)[0].message, /did not get the redirects.* run -- /);
+        });`,
+    },
+    ['--require', './early.cjs', '--import', ENTRY, '--test-reporter=tap', 'a.cjs'],
+    /# pass 2/,
+    { NAMED: '1' },
+  ),
   nodeTest(
     'what only the child of a test knows',
     `const child = (code) => node(['-e', \`const { Redis } = require('ioredis'); const ask = \${ask}; \${code}\`]);
