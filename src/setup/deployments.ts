@@ -55,6 +55,7 @@ export class Deployments implements Nodes {
   readonly #lists = new Map<string, () => readonly TestNode[]>();
   readonly #usualLists: (() => readonly TestNode[])[] = [];
   #knownLogins: Logins | undefined;
+  #isInTest = false;
 
   /** Enters the addresses of the options in the book, so that they are guarded while the nodes start. */
   constructor(boundary: Boundary, options: SetupOptions) {
@@ -112,6 +113,17 @@ export class Deployments implements Nodes {
     this.#book.list(addresses, list);
   }
 
+  /** A password that a test puts into the environment is required until the test has ended and has removed it. @returns what ends the test. */
+  watchLogins(): () => void {
+    // vitest's option unstubEnvs restores the variables only before the next test.
+    this.#knownLogins?.withdraw(process.env, true);
+    this.#isInTest = true;
+    return () => {
+      this.#isInTest = false;
+      this.#knownLogins?.withdraw(process.env, false);
+    };
+  }
+
   // Nodes
 
   get rules(): Rule[] {
@@ -146,7 +158,7 @@ export class Deployments implements Nodes {
     if (found === undefined) return undefined;
     const { route, place } = found;
     if (place !== undefined) this.onRedirect?.(address, place);
-    if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, variables);
+    if (route !== 'refused') this.#allow(route, address, variables);
     if (route !== 'refused' && isName(address.host)) {
       const relocations = this.#relocationsOf(route);
       if ((relocation ?? relocations.publishedOf(route)) < relocations.latestOf(route))
@@ -193,10 +205,10 @@ export class Deployments implements Nodes {
     };
   }
 
-  /** Its code is loaded with that of the nodes. */
-  get #logins(): Logins {
+  #allow(node: TestNode, address: Address, variables: Variables): void {
+    // Its code is loaded with that of the nodes.
     this.#knownLogins ??= new Logins();
-    return this.#knownLogins;
+    this.#knownLogins.allow(this.#handleOf(node), address, variables, this.#isInTest);
   }
 
   get #withStandIn(): Deployment[] {
@@ -222,10 +234,10 @@ export class Deployments implements Nodes {
   #allowLogins(environment: Variables): void {
     // Its code may have a fixed address, and take only the password from a variable.
     for (const node of this.#lists.get(USUAL)?.() ?? [])
-      this.#logins.allow(this.#handleOf(node), { host: '', port: -1 }, environment);
+      this.#allow(node, { host: '', port: -1 }, environment);
     for (const address of addressesIn(environment)) {
       const route = this.#find(address)?.route ?? 'refused';
-      if (route !== 'refused') this.#logins.allow(this.#handleOf(route), address, environment);
+      if (route !== 'refused') this.#allow(route, address, environment);
     }
   }
 

@@ -156,10 +156,12 @@ export class Installation {
   #aroundTests(): () => Promise<void> {
     const repairers = this.options.betweenTests === 'nothing' ? null : this.#running.map(repairerOf);
     this.#repairers = repairers;
+    const endLogins = this.#deployments.watchLogins();
     return async () => {
       if (this.#repairers === repairers) this.#repairers = null;
       await this.#lender.recall();
       for (const repair of repairers ?? []) await repair();
+      endLogins();
     };
   }
 }

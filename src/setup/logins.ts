@@ -6,6 +6,7 @@ import { type Login, REDIS_PORT } from '../kit/guard/urls.js';
 import { warnOnce } from '../kit/guard/warnings.js';
 import { type Address, isSame, textOf } from '../kit/routing/hosts.js';
 import { pipelineOn } from '../kit/testkit/nodes/operator.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import type { AccessControl } from '../server/commands/acl/access-control.js';
 import { toByteString } from '../server/resp/byte-string.js';
 
@@ -14,15 +15,27 @@ interface Wanted extends Login {
   readonly isRequired: boolean;
 }
 
-/** The addresses for which a user has got its passwords. It is empty for a user that the options or a test have set up. */
-type Added = Set<string>;
+/** The addresses for which a user has got its passwords. It is null for a user that the options or a test have set up. */
+type Added = Set<string> | null;
+
+/** The passwords that a user of one process has got for an address. */
+interface Grant {
+  readonly parts: Deployment['parts'];
+  readonly node: TestNode;
+  readonly server: object;
+  readonly address: Address;
+  readonly name: string;
+  readonly passwords: readonly string[];
+}
 
 export class Logins {
   /** By process, because a restart forgets them. Each user is added once, so that a test can change or delete it. */
   readonly #added = new WeakMap<object, Map<string, Added>>();
+  /** Those of the latest test. */
+  #grants: Grant[] = [];
 
   /** Call it before a connection to the address is accepted. A user that the options or a test have set up is left alone. */
-  allow({ parts }: Deployment, address: Address, variables: Variables): void {
+  allow({ parts }: Deployment, address: Address, variables: Variables, isInTest: boolean): void {
     // Sentinels would lose the nodes without a password of their own.
     const mayRequire = parts.nodes.nodes.length === parts.members.length;
     const logins: Wanted[] = [
@@ -42,15 +55,49 @@ export class Logins {
         const own = logins.filter(({ username }) => username === name);
         if (name !== 'default' && !isData) return [];
         const addresses = added.get(name);
-        if (addresses !== undefined) return furtherPasswords(server.acl, name, own, addresses, address);
-        const found = commandsFor(server.acl, name, own);
+        const found =
+          addresses === undefined
+            ? commandsFor(server.acl, name, own)
+            : furtherPasswords(server.acl, name, own, addresses, address);
         // A password that is only accepted may still become required.
-        if (found !== null) added.set(name, new Set(found.length > 0 ? [keyOf(address)] : []));
+        if (found !== null && addresses === undefined)
+          added.set(name, found.length > 0 ? new Set([keyOf(address)]) : null);
+        const passwords = own.filter(({ isRequired }) => isRequired).map(({ password }) => password);
+        if (isInTest && found?.length && passwords.length > 0)
+          this.#grants.push({ parts, node, server, address, name, passwords });
         return found ?? [];
       });
       // If the node refuses, the client's own login fails and shows why.
       if (commands.length > 0) pipelineOn(node, parts.pump, commands).catch(() => undefined);
     }
+  }
+
+  /**
+   * Stops requiring the passwords that the latest test has brought, if the environment no longer has them. They are still accepted,
+   * because a client of that test may reconnect.
+   * @param isFinal the remaining ones stay.
+   */
+  withdraw(variables: Variables, isFinal: boolean): void {
+    const named = this.#grants.length === 0 ? [] : addressesIn(variables);
+    const isPresent = ({ address, name, passwords }: Grant): boolean =>
+      named.some(
+        (one) => isSame(one, address) && one.login?.username === name && passwords.includes(one.login.password),
+      );
+    for (const grant of this.#grants) if (!isPresent(grant)) this.#revoke(grant);
+    this.#grants = isFinal ? [] : this.#grants.filter(isPresent);
+  }
+
+  #revoke({ parts, node, server: granter, address, name, passwords }: Grant): void {
+    const server = !parts.isStopped && node.state === 'running' ? node.instance.builtIn?.node : undefined;
+    const added = this.#added.get(granter);
+    const addresses = added?.get(name);
+    addresses?.delete(keyOf(address));
+    if (server !== granter || name !== 'default' || addresses?.size !== 0) return;
+    // The test has set a password of its own since then.
+    if (!passwords.map(toByteString).includes(server.config.values.requirepass)) return;
+    added?.delete(name);
+    for (const password of passwords) server.acl.optionalPasswords.add(toByteString(password));
+    pipelineOn(node, parts.pump, requiring('')).catch(() => undefined);
   }
 
   #warnOfPassword({ members }: Deployment['parts'], address: Address, variables: Variables): void {
@@ -76,7 +123,7 @@ function furtherPasswords(
 ): string[][] {
   const passwords = logins.filter(({ isRequired }) => isRequired).map(({ password }) => `>${password}`);
   const isOpen = name === 'default' ? !acl.authRequired : !acl.userOf(toByteString(name));
-  if (passwords.length === 0 || isOpen || addresses.size === 0 || addresses.has(keyOf(address))) return [];
+  if (passwords.length === 0 || isOpen || addresses === null || addresses.has(keyOf(address))) return [];
   addresses.add(keyOf(address));
   return [['ACL', 'SETUSER', name, ...passwords]];
 }
@@ -95,7 +142,12 @@ function commandsFor(acl: AccessControl, name: string, logins: readonly Wanted[]
   }
   const others = passwords.filter((rule) => rule !== `>${required}`);
   return [
-    ...['masterauth', 'requirepass'].map((directive) => ['CONFIG', 'SET', directive, required]),
+    ...requiring(required),
     ...(others.length === 0 ? [] : [['ACL', 'SETUSER', name, ...others]]),
   ];
+}
+
+/** @param password empty for none. */
+function requiring(password: string): string[][] {
+  return ['masterauth', 'requirepass'].map((directive) => ['CONFIG', 'SET', directive, password]);
 }

@@ -336,6 +336,46 @@ for (const virtualTime of [true, false])
       expect(await handle.primary.command('GET', 'key')).toBe('value');
     });
 
+    it.each([
+      ['no password', 'redis://cache.test', 'redis://:brief@cache.test'],
+      ['another password', 'redis://:usual@cache.test', 'redis://:brief@cache.test'],
+      ['a user', 'redis://app:usual@cache.test', 'redis://app:brief@cache.test'],
+    ])('serves a URL with %s after a test that has replaced it for a while', async (_, usual, brief) => {
+      const installation = await install({ server: { replicas: 1 } });
+      const inTest = async (run: () => Promise<unknown>) => {
+        const test = new RunningTest();
+        await installation.beginTest(test, true);
+        await run();
+        await test.end();
+      };
+      const isServed = async (url: string) => expect(await ioredis(url).set('key', 'value')).toBe('OK');
+      for (const isRestoredInTest of [true, false]) {
+        await inTest(async () => {
+          vi.stubEnv('REDIS_URL', brief);
+          await isServed(brief);
+          if (isRestoredInTest) vi.stubEnv('REDIS_URL', usual);
+        });
+        vi.stubEnv('REDIS_URL', usual);
+        await inTest(async () => {
+          await isServed(usual);
+          vi.stubEnv('REDIS_URL', undefined);
+        });
+      }
+    });
+
+    it('still requires a password that a test has left in the environment', async () => {
+      const installation = await install();
+      const [first, second] = [new RunningTest(), new RunningTest()];
+      await installation.beginTest(first, true);
+      vi.stubEnv('REDIS_URL', 'redis://:right@cache.test');
+      await ioredis('redis://:right@cache.test').ping();
+      await first.end();
+      await installation.beginTest(second, true);
+      vi.stubEnv('REDIS_URL', 'redis://:wrong@cache.test');
+      await expect(ioredis('redis://:wrong@cache.test').ping()).rejects.toThrow('WRONGPASS');
+      await second.end();
+    });
+
     it.each(['flush', 'reset'] as const)('runs %s before each test but the first', async (betweenTests) => {
       const installation = await install({ betweenTests });
       const { primary } = currentDeployment('server');
