@@ -205,6 +205,7 @@ export const CATALOGUE = [
       'child_process.ChildProcess.prototype.ref',
       'child_process.ChildProcess.prototype.kill',
       'Atomics.wait',
+      'Atomics.waitAsync',
     ],
   },
   {

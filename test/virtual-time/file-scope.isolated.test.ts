@@ -2,7 +2,9 @@ import { execFile, execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { createServer, get } from 'node:http';
+import http2 from 'node:http2';
+import { type AddressInfo, connect, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { runInThisContext } from 'node:vm';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
@@ -11,13 +13,24 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
-import { realMonotonicMs } from '../../src/server/io/natives.js';
+import { realMonotonicMs, startRealTimer } from '../../src/server/io/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep, timed } from './helpers.js';
 
 const HOUR = 3_600_000;
 const RealDate = Date;
 const constructedMs = () => Date.parse(new Date().toISOString());
+/** Needs the clock to move by 20 ms, and then real time, which a jump would overtake. */
+const slowly = (answer: () => void) => void sleep(20).then(() => startRealTimer(40, answer));
+/** Peers whose sockets the clock does not take for those of the test's own servers. */
+const peers = [
+  createServer((request, response) => {
+    if (request.url === '/body') response.flushHeaders();
+    slowly(() => response.end());
+  }),
+  http2.createServer((_, response) => slowly(() => response.end())),
+].map((peer) => peer.on('connection', (socket: Socket) => socket.unref()).listen(0).unref());
+const [http1Url, http2Url] = peers.map((peer) => `http://127.0.0.1:${(peer.address() as AddressInfo).port}`);
 const [first, second] = [await startServer(), await startServer()];
 const file = await FileScope.open([first.parts, second.parts], { maxHold: '1m' });
 
@@ -111,6 +124,32 @@ describe('a whole file in virtual time', () => {
     expect(await Promise.race([child.then(() => 'child'), sleep(HOUR, 'timeout', { ref: false })])).toBe(
       'child',
     );
+  });
+
+  const request = (path: string) =>
+    new Promise((resolve) =>
+      get(`${http1Url}${path}`, { agent: false }, (response) => response.resume().on('end', resolve)).on('socket', (socket) => socket.unref()),
+    );
+  it.for<[string, () => Promise<unknown>]>([
+    ['a response on an unref()ed socket', () => request('/')],
+    ['the body of such a response', () => request('/body')],
+    [
+      'a response in an unref()ed session of HTTP/2',
+      async () => {
+        const session = http2.connect(http2Url as string);
+        onTestFinished(() => session.destroy());
+        session.unref();
+        await once(session.request().end().resume(), 'end');
+      },
+    ],
+    ['Atomics.waitAsync()', () => {
+ const cell = new Int32Array(new SharedArrayBuffer(4));
+ slowly(() => Atomics.notify(cell, 0));
+ return Reflect.get(Atomics, 'waitAsync')(cell, 0, 0, HOUR).value; }],
+  ])('lets %s take its real time, and jumps afterwards', async ([, wait]) => {
+    const tookMs = await timed(() => Promise.race([wait(), sleep(HOUR / 2)]));
+    expect(tookMs).toBeLessThan(HOUR / 2);
+    await sleep(HOUR / 4);
   });
 
   it('jumps after a synchronous call to an unref()ed worker', async () => {

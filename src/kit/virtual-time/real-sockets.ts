@@ -1,6 +1,7 @@
 /** The sockets of the operating system that code inside virtual time uses: to its own servers, and to peers outside. */
 import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
+import { hasHttpRequest } from '../../runtime/internals/http.js';
 import { type WireState, wireStateOf } from '../../runtime/internals/sockets.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -123,7 +124,7 @@ export class RealSockets {
         // The other end has closed.
         if (awaitsEnd(one)) result.work.push(IN_FLIGHT);
       } else if (this.rule !== 'databases' || !this.#addDatabase(result, ends)) {
-        addOutsidePeer(result, client ?? one, this.rule);
+        addOutsidePeer(result, client ?? one, ends, this.rule);
       }
     }
     return result;
@@ -182,14 +183,19 @@ function nameOf({ remoteAddress, remotePort }: Socket): string {
   return remotePort === undefined ? 'a pipe' : `${remoteAddress}:${remotePort}`;
 }
 
-/** An unref()ed socket is idle in a pool, as those of fetch() are. No reply can come on the stdin of a child, which is not readable. */
+/** An unref()ed socket that is owed nothing is idle in a pool, as those of fetch() are. No reply can come on the stdin of a child, which is not readable. */
 function addOutsidePeer(
   { work, peers }: SocketWork,
   { socket, tracked, state }: End,
+  ends: readonly End[],
   rule: OutsidePeers,
 ): void {
   const name = nameOf(socket);
-  if (state.hasRef && rule !== 'replies-only') peers.push(`an open connection to ${name}`);
-  else if (!tracked.isAccepted && tracked.readAtLastWrite === state.bytesRead && socket.readable)
-    work.push({ what: `a reply from ${name}`, isSelfContained: false });
+  const takesTime = rule !== 'replies-only';
+  const isOwed = (): boolean =>
+    (tracked.readAtLastWrite === state.bytesRead && socket.readable) ||
+    (takesTime && ends.some((end) => hasHttpRequest(end.socket)));
+  if (state.hasRef && takesTime) peers.push(`an open connection to ${name}`);
+  else if (!tracked.isAccepted && isOwed())
+    work.push({ what: `a reply from ${name}`, isSelfContained: false, hasOwnClock: takesTime });
 }

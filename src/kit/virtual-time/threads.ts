@@ -5,6 +5,7 @@ import { vitestWorker } from '../../runners/vitest-worker.js';
 import type { Target } from '../../runtime/catalogue.js';
 import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
+import type { Handler } from '../../runtime/registry.js';
 import { current, ownPorts, siblingPorts } from './context.js';
 import { WORKER_REPLY } from './real-speed.js';
 
@@ -22,6 +23,7 @@ export function patchThreads(patches: Patches): void {
   for (const method of ['ref', 'kill'] as const)
     holdWhileReferenced(`child_process.ChildProcess.prototype.${method}`, 'a child process');
   countReplies(patches);
+  patches.intercept('Atomics.waitAsync', holdDuringWait);
   subscribe('worker_threads', onWorkerStarted);
   subscribe('child_process', onChildStarted);
   patches.onUndo(() => {
@@ -36,6 +38,19 @@ export function patchThreads(patches: Patches): void {
     return real.apply(self, args);
   });
 }
+
+/** Its timeout is real. A wait without one is how a thread idles, as in the runtime of Emscripten, so that holds nothing. */
+const holdDuringWait: Handler = (real, self, args) => {
+  const result = real.apply(self, args) as { readonly async: boolean; readonly value: Promise<string> };
+  const work = current()?.work;
+  if (work === undefined || !result.async || !Number.isFinite(Number(args[3]))) return result;
+  let isWaiting = true;
+  void result.value.then(() => {
+    isWaiting = false;
+  });
+  work.holdWhile(result, 'Atomics.waitAsync()', () => isWaiting, true);
+  return result;
+};
 
 function holdUntilUnref(target: object, what: string): void {
   current()?.work.holdWhile(target, what, () => keepsProcessAlive(handleOf(target)), true);

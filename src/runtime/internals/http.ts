@@ -4,12 +4,16 @@ import type { Http2Stream } from 'node:http2';
 import net, { type Socket } from 'node:net';
 import { hidden } from './handles.js';
 
+/** By socket, the client sessions that socketOfHttp2Request() has seen. */
+const sessions = new WeakMap<object, object>();
+
 /** `kSocket` in lib/internal/http2/core.js, 20 to 26. @returns null for a stream of a server. */
 export function socketOfHttp2Request(streamHandle: object): Socket | null {
   const { session } = (hidden(streamHandle, 'owner_symbol') ?? {}) as Partial<Http2Stream>;
-  return session === undefined || !('request' in session)
-    ? null
-    : ((hidden(session, 'socket') as Socket) ?? null);
+  if (session === undefined || !('request' in session)) return null;
+  const socket = (hidden(session, 'socket') as Socket | undefined) ?? null;
+  if (socket !== null) sessions.set(socket, session);
+  return socket;
 }
 
 /** The socket below a server's HTTP/1 request, HTTP/2 request or HTTP/2 stream. That of HTTP/2 is otherwise behind a proxy: `kSocket` as above. */
@@ -65,4 +69,15 @@ export function addDateHeader(response: object, date: string, store: () => void)
   }
   if (sendDate && !/\r\ndate:/i.test(fields._header))
     fields._header = fields._header.replace(/\r\n(connection:|\r\n$)/i, `\r\nDate: ${date}$&`);
+}
+
+/**
+ * Whether a client waits for a response on the socket, or for the rest of one. `_httpMessage` in lib/_http_client.js,
+ * and `kState` in lib/internal/http2/core.js, 20 to 24.
+ */
+export function hasHttpRequest(socket: object): boolean {
+  const request = Reflect.get(socket, '_httpMessage') as { readonly res?: { readonly complete: boolean } | null } | null;
+  if (request) return request.res?.complete !== true;
+  const state = hidden(sessions.get(socket), 'state') as { readonly streams?: Map<number, unknown> } | undefined;
+  return (state?.streams?.size ?? 0) > 0;
 }
