@@ -376,6 +376,19 @@ for (const virtualTime of [true, false])
       await second.end();
     });
 
+    it('lists what a test that timed out was waiting for once, with several deployments', async () => {
+      const installation = await install({ servers: 3 });
+      const test = new RunningTest();
+      await installation.beginTest(test, true);
+      const handles = [0, 2].map((index) => currentDeployment('server', index));
+      handles[1]?.inject({ error: 'BUSY' }, { command: 'EVAL' });
+      for (const handle of handles) handle.whenCommand('GET').catch(() => undefined);
+      const text = test.fail(true);
+      await test.end();
+      for (const part of ['pending calls', 'whenCommand', 'blocked commands', 'BUSY'])
+        expect(text.split(part), text).toHaveLength(2);
+    });
+
     it.each(['flush', 'reset'] as const)('runs %s before each test but the first', async (betweenTests) => {
       const installation = await install({ betweenTests });
       const { primary } = currentDeployment('server');

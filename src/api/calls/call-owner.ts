@@ -32,9 +32,8 @@ export class CallOwner implements Owner {
 
   /** What it may be waiting for, on those of its handles where something is pending. */
   describe(): string {
-    const all = [...this.#handles].map((calls) => calls.describe());
-    const busy = all.filter((text) => text.split('\n').some((line) => !line.endsWith(': none')));
-    return busy.length > 0 ? busy.join('\n') : (all[0] ?? '');
+    const [first, ...others] = this.#handles;
+    return first?.describe(others) ?? '';
   }
 
   /** Cancels its calls now, so that they do not disturb its after-hooks. */

@@ -106,13 +106,17 @@ export class PendingCalls {
     });
   }
 
-  /** What a test that has timed out may be waiting for. */
-  describe(): string {
-    const lines = [...this.#pending.keys()]
+  /** What a test that has timed out may be waiting for, here and at `others`. What handles with one clock share is said once. */
+  describe(others: readonly PendingCalls[] = []): string {
+    const handles = [this, ...others];
+    const lines = handles
+      .flatMap((handle) => [...handle.#pending.keys()])
       .filter((call) => call.cancellation === null && !call.isStep)
       .map(({ name, site }) => `  ${name} ${callerLineOf(site)}`);
     const calls = lines.length === 0 ? ['pending calls: none'] : ['pending calls:', ...new Set(lines)];
-    return [...calls, (this.describeVirtualTime ?? this.#describeNodes)()].join('\n').trimEnd();
+    const all = [...new Set(handles.map((handle) => (handle.describeVirtualTime ?? handle.#describeNodes)()))].filter(Boolean);
+    const busy = all.filter((text) => text.split('\n').some((line) => !line.endsWith(': none')));
+    return [...calls, ...(busy.length > 0 ? busy : all.slice(0, 1))].join('\n').trimEnd();
   }
 
   /** Where the runner does not tell which test is calling, a call belongs to all that are running. */
