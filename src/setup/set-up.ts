@@ -67,7 +67,7 @@ export function guardUntilCalled(hooks: TestHooks | undefined, isCalled: () => b
     await Promise.reject(
       new RedisTestClusterError(
         'NOT_STARTED',
-        `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv, or let your own setup file export it: module.exports = require('${ENTRY}/jest').`,
+        `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29), or let your own setup file export it: module.exports = require('${ENTRY}/jest').`,
       ),
     );
   };
@@ -93,7 +93,7 @@ function optionsFor(runner: Runner | 'launcher' | null, given: unknown): SetupOp
     if (runner !== null || options.virtualTime === false) return options;
     throw new RedisTestClusterError(
       'UNSUPPORTED',
-      `${ENTRY}: this test runner is not recognised, so its timeouts would run in virtual time. The entry knows vitest (setupFiles), Mocha (--require), node:test (node --import ... --test) and Jest (${ENTRY}/jest in setupFilesAfterEnv). Elsewhere set virtualTime: false, which only redirects the addresses.`,
+      `${ENTRY}: this test runner is not recognised, so its timeouts would run in virtual time. The entry knows vitest (setupFiles), Mocha (--require), node:test (node --import ... --test) and Jest (${ENTRY}/jest in setupFilesAfterEnv, or in setupFiles with Jest 29). Elsewhere set virtualTime: false, which only redirects the addresses.`,
     );
   } catch (error) {
     if (installed === null) guardFile(globalThis).close();

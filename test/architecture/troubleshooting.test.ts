@@ -29,6 +29,14 @@ it('every message that is a heading of the troubleshooting page occurs in the so
   expect(messages.filter((message) => !occurs(message))).toEqual([]);
 });
 
+it('a message that advises setupFilesAfterEnv names the release of Jest, since Jest 29 needs setupFiles', () => {
+  const lines = ['src/setup/set-up.ts', 'src/kit/start/current-deployment.ts']
+    .flatMap((file) => read(file).split('\n'))
+    .filter((line) => line.includes('setupFilesAfterEnv'));
+  expect(lines.length).toBeGreaterThan(0);
+  expect(lines.filter((line) => !/Jest (29|30)/.test(line))).toEqual([]);
+});
+
 it('the troubleshooting page has a row for every error code', () => {
   const namesIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name);
   const codes = namesIn(read('src/base/error.ts'), /^ {2}\| '([A-Z_]+)'/gm);
