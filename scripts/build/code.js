@@ -122,7 +122,7 @@ export async function buildCode(plugins) {
   await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
   for (const [name, code] of Object.entries(SETUP_ENTRIES)) await writeFile(`${TARGET}/${name}`, code);
   await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
-  for (const name of ['redis-cli', 'valkey-cli']) {
+  for (const name of ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark']) {
     await mkdir(`${TARGET}/wrappers/${name}`, { recursive: true });
     await writeFile(`${TARGET}/wrappers/${name}/${name}`, CLI_WRAPPER, { mode: 0o755 });
   }

@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { withCliAddressReplaced } from '../../src/kit/guard/cli-arguments.js';
 import { beginsCommand } from '../../src/kit/guard/clients.js';
 
-function replaced(line: string, isSecure = false): string {
+function replaced(line: string, isSecure = false, program?: string): string {
   const args = line.split(' ');
   const words = withCliAddressReplaced(args, ({ port }) =>
     [0, 6379].includes(port) ? { host: 'node', port: 1, isSecure } : undefined,
+    program,
   );
   return words.map((word) => (typeof word === 'number' ? args[word] : word)).join(' ');
 }
@@ -26,6 +27,15 @@ describe('the arguments of redis-cli', () => {
     expect(replaced('--tls PING', true)).toBe('-h node -p 1 --tls --insecure PING');
     expect(replaced('PING', true)).toBe('-h node -p 1 PING');
   });
+});
+
+describe('the arguments of redis-benchmark', () => {
+  it.each([
+    ['-q', '-q -h node -p 1'],
+    ['-c 2 -P 4 -k 1 --dbnum 3 -p 6379 -x SET a', '-c 2 -P 4 -k 1 --dbnum 3 -x -h node -p 1 SET a'],
+    ['--cluster -t set -h cache', '--cluster -t set -h node -p 1'],
+    ['--threads 2 -c 2 -p 7', '--threads 2 -c 2 -p 7'],
+  ])('%s become %s', (given, expected) => expect(replaced(given, false, 'redis-benchmark')).toBe(expected));
 });
 
 describe('the first bytes of a connection', () => {

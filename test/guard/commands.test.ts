@@ -90,6 +90,7 @@ it.each([
   [true, '/usr/bin/redis-cli ping'],
   [true, 'PATH=/usr/bin:/bin redis-cli ping'],
   [true, 'bash -lc "valkey-cli ping"'],
+  [true, '/usr/bin/redis-benchmark -q'],
   [true, 'make clean'],
   [false, 'redis-cli ping'],
   [false, 'sh seed'],

@@ -1,4 +1,4 @@
-/** The program behind the wrappers of redis-cli. It gets their arguments, and prints the words of a shell that take their place. */
+/** The program behind the wrappers of redis-cli and redis-benchmark. It gets their name and arguments, and prints the words of a shell that take their place. */
 import type { Address } from '../routing/hosts.js';
 import { presentRules } from '../routing/router.js';
 import { firstAnswer, type Outcome } from '../routing/rule.js';
@@ -25,9 +25,9 @@ const replace: Replacement = (address) => {
   return { host, port, isSecure: tls !== 'plain' };
 };
 
-async function main(args: readonly string[]): Promise<void> {
+async function main([program, ...args]: readonly string[]): Promise<void> {
   await nodesStarted();
-  const words = withCliAddressReplaced(args, replace).map((word) =>
+  const words = withCliAddressReplaced(args, replace, program).map((word) =>
     // The shell keeps the bytes of its own arguments, which need not be UTF-8.
     typeof word === 'number' ? `"\${${word + 1}}"` : `'${word.replaceAll("'", "'\\''")}'`,
   );

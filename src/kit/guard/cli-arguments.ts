@@ -1,4 +1,4 @@
-/** Finds the address in the arguments of redis-cli, and replaces it. */
+/** Finds the address in the arguments of redis-cli or redis-benchmark, and replaces it. */
 import { type Address, canonicalHost, socketAt } from '../routing/hosts.js';
 import {
   addressOfClient,
@@ -11,18 +11,21 @@ import {
 /** The options that the next word belongs to, in Redis up to 8 and in Valkey. */
 const WITH_VALUE =
   /^(-[hpsuanridDXt]|--(user|pass|name|rdb|functions-rdb|pipe-timeout|pattern|quoted-pattern|count|cursor|top|eval|lru-test|intrinsic-latency|(memkeys|keystats)-samples|show-pushes|sni|cacert|cacertdir|cert|key|tls-ciphers|tls-ciphersuites|vset-recall(-\w+)?))$/;
+const WITH_VALUE_IN_BENCHMARK =
+  /^(-[hpsuacndkrPt]|--(user|dbnum|threads|precision|seed|rps|rfr|warmup|duration|num-functions|num-keys-in-fcall|sni|cacert|cacertdir|cert|key|tls-ciphers|tls-ciphersuites))$/;
 const WITHOUT_SERVER = /^(-v|--version|--help|--intrinsic-latency)$/;
 
 /** A word as it was given, by its index, or a new one. */
 export type Word = number | string;
 
-export function withCliAddressReplaced(args: readonly string[], replace: Replacement): Word[] {
-  const options = optionsIn(args);
+export function withCliAddressReplaced(args: readonly string[], replace: Replacement, program = 'redis-cli'): Word[] {
+  const isBenchmark = program.endsWith('-benchmark');
+  const options = optionsIn(args, isBenchmark ? WITH_VALUE_IN_BENCHMARK : WITH_VALUE);
   const unchanged = args.map((_, index) => index);
   const names = options.map(({ name }) => name);
   if (names.some((name) => WITHOUT_SERVER.test(name)) || args.join() === '-h') return unchanged;
   // The cluster manager takes its nodes as arguments of its own.
-  if (names.includes('--cluster'))
+  if (!isBenchmark && names.includes('--cluster'))
     return args.map((word, index) => {
       const replaced = withHostsAndPortsReplaced(word, replace);
       return replaced === word ? index : replaced;
@@ -49,11 +52,11 @@ interface Option {
 }
 
 /** They end at the command. */
-function optionsIn(args: readonly string[]): Option[] {
+function optionsIn(args: readonly string[], withValue: RegExp): Option[] {
   const options: Option[] = [];
   for (let index = 0; args[index]?.startsWith('-'); index++) {
     const name = args[index] as string;
-    const value = WITH_VALUE.test(name) ? args[index + 1] : undefined;
+    const value = withValue.test(name) ? args[index + 1] : undefined;
     options.push({ name, value: value ?? '', words: value === undefined ? [index] : [index, ++index] });
   }
   return options;

@@ -1,6 +1,7 @@
 /**
- * Puts a wrapper before the machine's redis-cli and valkey-cli on the PATH of a child. It changes the address in their arguments, wherever
- * in a script or a Makefile they are called. scripts/build/setup-entries.js writes the wrappers, and cli-address.ts answers them.
+ * Puts a wrapper before the machine's redis-cli, redis-benchmark and their Valkey forms on the PATH of a child. It changes the address
+ * in their arguments, wherever in a script or a Makefile they are called. scripts/build/setup-entries.js writes the wrappers,
+ * and cli-address.ts answers them.
  */
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -13,7 +14,7 @@ const NODE = 'REDIS_TEST_CLUSTER_NODE';
 const WRAPPERS =
   PRELOAD === null || process.platform === 'win32'
     ? []
-    : ['redis-cli', 'valkey-cli'].map((name) => ({
+    : ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark'].map((name) => ({
         name,
         folder: join(dirname(PRELOAD as string), 'wrappers', name),
       }));

@@ -15,10 +15,10 @@ const REPLACING_SHEBANG = /^#!.*\bNODE_OPTIONS=(?!.*\$\{NODE_OPTIONS)/;
 const NO_SCRIPT = /\.([cm]?[jt]sx?|json)$/;
 const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
 /** A URL in its arguments or variables has been rewritten. */
-const CLI = /\b(redis|valkey)-cli\b(?!.* -u )/;
+const CLI = /\b(redis|valkey)-(cli|benchmark)\b(?!.* -u )/;
 /** A full path, a PATH that begins with a folder of the system, a login shell, and programs that reset the environment. */
 const PAST_WRAPPER =
-  /\/(redis|valkey)-cli(?![\w./-])|\bPATH\s*:?=\s*["']?\/(usr|s?bin|opt|snap|home\/linuxbrew)\b|\b(ba|z|da)?sh +(-[a-z]*l|--login)|\bsudo\s|\bcommand +-p\s|\benv +(-i?|--ignore-environment)\s/;
+  /\/(redis|valkey)-(cli|benchmark)(?![\w./-])|\bPATH\s*:?=\s*["']?\/(usr|s?bin|opt|snap|home\/linuxbrew)\b|\b(ba|z|da)?sh +(-[a-z]*l|--login)|\bsudo\s|\bcommand +-p\s|\benv +(-i?|--ignore-environment)\s/;
 /** How much of a file is searched, and how many words of a command are taken for files. */
 const MAX_FILE_BYTES = 65_536;
 const MAX_WORDS = 50;
@@ -65,7 +65,7 @@ export function fileThatRemovesGuard({ steps, folder }: Command): string | undef
   });
 }
 
-/** Whether the command, or a script or Makefile that it names, calls redis-cli in a way that passes its wrapper on the PATH. */
+/** Whether the command, or a script or Makefile that it names, calls redis-cli or redis-benchmark in a way that passes its wrapper on the PATH. */
 export function missesCliWrapper({ steps, folder }: Command, args: readonly string[]): boolean {
   const words = steps.flat().map(String).slice(0, MAX_WORDS);
   const files = words.some((word) => nameOfProgram(word) === 'make') ? [...words, ...MAKEFILES] : words;
