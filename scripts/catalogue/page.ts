@@ -20,6 +20,10 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
     'During virtual time',
     'These parts are replaced while `inVirtualTime()` runs, and while a test file or `explore()` is in virtual time. Code that runs outside virtual time meanwhile gets the usual results from them.',
   ],
+  runner: [
+    'In a test runner',
+    "These methods of a runner's own classes are replaced from the first hook of this package until the process ends.",
+  ],
   cancellation: [
     'After a cancelled call',
     'This function is replaced from the first [cancelled call](runners.md#when-a-test-ends) until the process ends.',

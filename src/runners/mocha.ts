@@ -1,6 +1,8 @@
 /** Mocha. The running test is known from `this` of a hook. Mocha never runs two tests at once. */
 import { isMainThread } from 'node:worker_threads';
 import { runAs } from '../api/calls/caller.js';
+import { Patches } from '../runtime/patches.js';
+import type { Handler } from '../runtime/registry.js';
 import type { MochaHooks, RunnerAdapter } from './adapter.js';
 import { mainFile } from './main-file.js';
 import { addToError, RunningTest } from './running-test.js';
@@ -60,17 +62,18 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
   while (prototype !== null && !Object.hasOwn(prototype, 'run')) prototype = Object.getPrototypeOf(prototype);
   if (prototype === null || timed.has(prototype)) return;
   timed.add(prototype);
-  const { run } = prototype;
-  prototype.run = function (this: Runnable, done) {
+  const timing: Handler = (run, self, args) => {
+    const [runnable, done] = [self as Runnable, args[0] as Done];
     const stopwatch = [...stopwatches].at(-1);
-    if (stopwatch === undefined) return run.call(this, done);
+    if (stopwatch === undefined) return run.call(runnable, done);
     const startMs = stopwatch.nowMs;
-    return run.call(this, (error) => {
-      const [timeoutMs, tookMs] = [this.timeout(), stopwatch.nowMs - startMs];
-      const isLate = !error && !this.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
-      done(isLate && stopwatch.onOverrun(timeoutMs, tookMs) ? this._timeoutError(timeoutMs) : error);
+    return run.call(runnable, (error: unknown) => {
+      const [timeoutMs, tookMs] = [runnable.timeout(), stopwatch.nowMs - startMs];
+      const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
+      done(isLate && stopwatch.onOverrun(timeoutMs, tookMs) ? runnable._timeoutError(timeoutMs) : error);
     });
   };
+  new Patches().intercept('Runnable.run', timing, prototype);
 }
 
 /** @param context of a beforeEach hook. */

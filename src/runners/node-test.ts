@@ -5,6 +5,8 @@
 import { executionAsyncResource } from 'node:async_hooks';
 import { readFileSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { Patches } from '../runtime/patches.js';
+import type { Handler } from '../runtime/registry.js';
 import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { mainFile } from './main-file.js';
@@ -22,8 +24,8 @@ interface NodeTestContext {
 /** The class `Test` of Node.js, from which that of the hooks derives. */
 interface NodeTest {
   readonly timeout?: number | null;
+  readonly hookType?: string;
   readonly error?: { readonly failureType?: string } | null;
-  run(...args: unknown[]): Promise<unknown>;
   runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
 }
 
@@ -152,20 +154,19 @@ export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> 
 }
 
 function holdHooks(prototype: NodeTest, starting: Promise<unknown>): void {
-  const own = Object.getOwnPropertyDescriptor(prototype, 'run');
-  const { run } = prototype;
+  const patches = new Patches();
   let previous: Promise<unknown> = starting.catch(() => undefined);
   heldHooks = previous.then(() => {
     heldHooks = null;
-    if (own === undefined) Reflect.deleteProperty(prototype, 'run');
-    else Object.defineProperty(prototype, 'run', own);
+    patches.undo();
   });
-  prototype.run = function (this: NodeTest & { readonly hookType?: string }, ...args) {
-    if (heldHooks === null || this.hookType !== 'before') return run.apply(this, args);
-    const ran = previous.then(() => run.apply(this, args));
+  const holding: Handler = (run, self, args) => {
+    if (heldHooks === null || (self as NodeTest).hookType !== 'before') return run.apply(self, args);
+    const ran = previous.then(() => run.apply(self, args));
     previous = ran.catch(() => undefined);
     return ran;
   };
+  patches.intercept('TestHook.run', holding, prototype);
 }
 
 function hookPrototype(): NodeTest | undefined {
@@ -179,9 +180,12 @@ function ownFunctions(): void {
   ownsFunctions = true;
   const ofTests = Object.getPrototypeOf(ofHooks) as NodeTest;
   const inherited = Object.getPrototypeOf(ofTests) as NodeTest;
-  ofTests.runInAsyncScope = function (this: NodeTest, fn, self, ...args) {
-    const runTest = Object.getPrototypeOf(this) === ofTests ? functions.get(Object(self)) : undefined;
-    const run = runTest === undefined ? fn : () => runTest(this, () => fn.apply(self, args));
-    return inherited.runInAsyncScope.call(this, run, self, ...args);
+  const owning: Handler = (_next, resource, given) => {
+    const [fn, self, ...args] = given as [Callable, unknown, ...unknown[]];
+    const runTest = Object.getPrototypeOf(resource) === ofTests ? functions.get(Object(self)) : undefined;
+    const run = runTest === undefined ? fn : () => runTest(resource as NodeTest, () => fn.apply(self, args));
+    // The inherited method gets and loses a wrapper of its own later.
+    return inherited.runInAsyncScope.call(resource, run, self, ...args);
   };
+  new Patches().intercept('Test.runInAsyncScope', owning, ofTests);
 }

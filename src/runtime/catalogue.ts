@@ -9,8 +9,9 @@ import { threadGlobals } from './thread.js';
  * - `connections`: from a deployment's first virtual time until it stops.
  * - `virtual time`: while code runs in virtual time.
  * - `cancellation`: from the first cancelled call until the process ends.
+ * - `runner`: from the first hook of this package in a test runner until the process ends.
  */
-export type Period = 'guard' | 'run' | 'connections' | 'virtual time' | 'cancellation';
+export type Period = 'guard' | 'run' | 'connections' | 'virtual time' | 'cancellation' | 'runner';
 
 export interface Group {
   readonly purpose: string;
@@ -20,6 +21,13 @@ export interface Group {
   /** Set if not every run on Node.js 20 to 26 replaces the targets. */
   readonly only?: string;
 }
+
+// What both virtual time and the clock of `run` replace.
+const DATES = ['Date', 'Date.now', 'Date.prototype.constructor', 'Intl.DateTimeFormat.prototype.format', 'Intl.DateTimeFormat.prototype.formatToParts'] as const;
+const MONOTONIC_CLOCKS = ['performance.now', 'performance.timeOrigin', 'performance.mark', 'performance.measure', 'process.uptime', 'process.hrtime'] as const;
+const TEMPORAL = ['Temporal.Now.instant', 'Temporal.Now.zonedDateTimeISO', 'Temporal.Now.plainDateTimeISO', 'Temporal.Now.plainDateISO', 'Temporal.Now.plainTimeISO'] as const;
+const STAMPS = ['Event.prototype.timeStamp', 'File', 'File.prototype.constructor', 'buffer.File'] as const;
+const HIDDEN_WORK = ['WebAssembly.compile', 'WebAssembly.compileStreaming', 'WebAssembly.instantiate', 'WebAssembly.instantiateStreaming', 'SubtleCrypto.*'] as const;
 
 export const CATALOGUE = [
   {
@@ -91,11 +99,7 @@ export const CATALOGUE = [
     purpose: 'Dates are virtual.',
     periods: ['virtual time'],
     targets: [
-      'Date',
-      'Date.now',
-      'Date.prototype.constructor',
-      'Intl.DateTimeFormat.prototype.format',
-      'Intl.DateTimeFormat.prototype.formatToParts',
+      ...DATES,
       'http.ServerResponse.prototype._storeHeader',
     ],
   },
@@ -121,25 +125,14 @@ export const CATALOGUE = [
   {
     purpose: 'Temporal is virtual.',
     periods: ['virtual time'],
-    targets: [
-      'Temporal.Now.instant',
-      'Temporal.Now.zonedDateTimeISO',
-      'Temporal.Now.plainDateTimeISO',
-      'Temporal.Now.plainDateISO',
-      'Temporal.Now.plainTimeISO',
-    ],
+    targets: TEMPORAL,
     only: 'from Node.js 26 on',
   },
   {
     purpose: 'Monotonic clocks are virtual.',
     periods: ['virtual time'],
     targets: [
-      'performance.now',
-      'performance.timeOrigin',
-      'performance.mark',
-      'performance.measure',
-      'process.uptime',
-      'process.hrtime',
+      ...MONOTONIC_CLOCKS,
       'process.hrtime.bigint',
     ],
   },
@@ -147,10 +140,7 @@ export const CATALOGUE = [
     purpose: 'Events and new files show virtual time, and skipped time counts as idle.',
     periods: ['virtual time'],
     targets: [
-      'Event.prototype.timeStamp',
-      'File',
-      'File.prototype.constructor',
-      'buffer.File',
+      ...STAMPS,
       'performance.eventLoopUtilization',
       'perf_hooks.eventLoopUtilization',
     ],
@@ -184,13 +174,7 @@ export const CATALOGUE = [
   {
     purpose: 'The clock waits for work on the threads of V8 and of Web Crypto.',
     periods: ['virtual time'],
-    targets: [
-      'WebAssembly.compile',
-      'WebAssembly.compileStreaming',
-      'WebAssembly.instantiate',
-      'WebAssembly.instantiateStreaming',
-      'SubtleCrypto.*',
-    ],
+    targets: HIDDEN_WORK,
   },
   {
     purpose: 'The clock waits for worker threads and child processes.',
@@ -245,27 +229,15 @@ export const CATALOGUE = [
     purpose: 'Clocks show real time plus the time that the launcher has skipped.',
     periods: ['run'],
     targets: [
-      'Date',
-      'Date.now',
-      'Date.prototype.constructor',
-      'Intl.DateTimeFormat.prototype.format',
-      'Intl.DateTimeFormat.prototype.formatToParts',
-      'performance.now',
-      'performance.timeOrigin',
-      'performance.mark',
-      'performance.measure',
-      'process.uptime',
-      'process.hrtime',
+      ...DATES,
+      ...MONOTONIC_CLOCKS,
     ],
   },
   {
     purpose: 'Events, new files and measurements show the same.',
     periods: ['run'],
     targets: [
-      'Event.prototype.timeStamp',
-      'File',
-      'File.prototype.constructor',
-      'buffer.File',
+      ...STAMPS,
       'performance.timerify',
       'performance.eventLoopUtilization',
       'perf_hooks.PerformanceObserver.prototype.takeRecords',
@@ -282,11 +254,7 @@ export const CATALOGUE = [
     purpose: 'Temporal and the Date header of a response show the same.',
     periods: ['run'],
     targets: [
-      'Temporal.Now.instant',
-      'Temporal.Now.zonedDateTimeISO',
-      'Temporal.Now.plainDateTimeISO',
-      'Temporal.Now.plainDateISO',
-      'Temporal.Now.plainTimeISO',
+      ...TEMPORAL,
       'http.ServerResponse.prototype._storeHeader',
       'net.Server.prototype.emit',
       'ServerHttp2Stream.respond',
@@ -320,11 +288,7 @@ export const CATALOGUE = [
       'The clock waits for work that no callback shows, and a blocked thread still answers the launcher.',
     periods: ['run'],
     targets: [
-      'WebAssembly.compile',
-      'WebAssembly.compileStreaming',
-      'WebAssembly.instantiate',
-      'WebAssembly.instantiateStreaming',
-      'SubtleCrypto.*',
+      ...HIDDEN_WORK,
       'Atomics.notify',
       'Atomics.wait',
       'Atomics.waitAsync',
@@ -337,6 +301,24 @@ export const CATALOGUE = [
     purpose: 'The error of a cancelled call is no unhandled rejection.',
     periods: ['cancellation'],
     targets: ['process.emit'],
+  },
+  {
+    purpose: 'The timeout of a test or a hook also counts virtual time.',
+    periods: ['runner'],
+    targets: ['Runnable.run'],
+    only: 'in Mocha',
+  },
+  {
+    purpose: 'A test owns the calls that its function makes.',
+    periods: ['runner'],
+    targets: ['Test.runInAsyncScope'],
+    only: 'in node:test',
+  },
+  {
+    purpose: 'The before() hooks at the top of a file wait for the nodes.',
+    periods: ['runner'],
+    targets: ['TestHook.run'],
+    only: 'in node:test, while the nodes start',
   },
 ] as const satisfies readonly Group[];
 

@@ -119,7 +119,9 @@ function wrappingOf(owner: object, name: string, present: Callable): Wrapping {
   }
   const original = real === present ? own : { ...own, value: real };
   const wrapping: Wrapping = { real, wrapped, original, uses: [], first: undefined, next: real };
-  Object.defineProperties(wrapped, Object.getOwnPropertyDescriptors(real));
+  // Outside strict mode, these two describe a running call, and cannot be redefined.
+  const { arguments: _arguments, caller: _caller, ...properties } = Object.getOwnPropertyDescriptors(real);
+  Object.defineProperties(wrapped, properties);
   originals.set(wrapped, real);
   return wrapping;
 }
