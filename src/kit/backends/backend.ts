@@ -168,8 +168,11 @@ export interface Instance extends ClientHost {
   /** The paused node counts as running from now on, but handles nothing until resume(). */
   beginResume?(): void;
   resume(): void;
-  /** Makes the next start load the data that it has now, or had when it stopped. */
-  saveData(): void;
+  /**
+   * Makes the next start load the data that it has now, or had when it stopped.
+   * @param isForOneStart without save points, its RDB file is as before once that start has loaded the data.
+   */
+  saveData(isForOneStart?: boolean): void;
   /** Deletes its nodes.conf, or the state of a Sentinel. It must be stopped. */
   loseIdentity(): void;
   /** What a real Sentinel knew at the last poll; undefined if it does not monitor its primary. */

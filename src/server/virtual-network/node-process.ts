@@ -101,6 +101,8 @@ export class NodeProcess implements NodeHost {
   #node: Node | null = null;
   /** The node of the previous run, whose memory can still be saved. */
   #ended: Node | null = null;
+  /** The RDB file that saveData() has replaced for one start. */
+  #formerRdb: { readonly name: string; readonly content: Uint8Array | null } | null = null;
   /** Replaced at each start, so that nothing queued for one run reaches the next. */
   #inputs: ProcessInputs | null = null;
   #stopListening: (() => void)[] = [];
@@ -231,7 +233,13 @@ export class NodeProcess implements NodeHost {
     const config = readConfig(this.options);
     this.storage.changeDirectory(config.values.dir);
     const node = new Node(this, { version, config, sentinel, modules: this.options.modules });
+    const former = this.#formerRdb;
+    this.#formerRdb = null;
     node.load(loadingMs);
+    if (former !== null && config.values.save.length === 0) {
+      if (former.content === null) this.storage.remove(former.name);
+      else this.storage.write(former.name, former.content, true);
+    }
     this.#ended = null;
     this.#node = node;
     this.#inputs = new ProcessInputs(node, this);
@@ -299,9 +307,16 @@ export class NodeProcess implements NodeHost {
     return false;
   }
 
-  /** Writes the data that the process has, or had when it ended, to its disk, as if it had just saved them. */
-  saveData(): void {
-    (this.#node ?? this.#ended)?.persistence.rdb.saveNow();
+  /**
+   * Writes the data that the process has, or had when it ended, to its disk, as if it had just saved them.
+   * @param isForOneStart without save points, the file is as before once the next start has loaded it.
+   */
+  saveData(isForOneStart = false): void {
+    const node = this.#node ?? this.#ended;
+    if (!node) return;
+    const name = node.config.values.dbfilename;
+    const former = isForOneStart ? { name, content: this.storage.read(name) } : null;
+    if (node.persistence.rdb.saveNow()) this.#formerRdb = former;
   }
 
   /** Deletes nodes.conf, or a Sentinel's rewritten file, so that it restarts as a new node. The process must be stopped. */

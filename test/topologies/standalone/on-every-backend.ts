@@ -48,6 +48,21 @@ export function behavesAsServer(backend: () => ServerOptions): void {
     },
   );
 
+  it('keeps the data for one restart, after which the disk has only what the node has saved', async () => {
+    const { primary } = await start({});
+    const afterRestart = async (options = {}) => {
+      await primary.restart(options);
+      return primary.command('GET', 'a');
+    };
+    await primary.command('SET', 'a', 'unsaved');
+    expect([await afterRestart({ data: 'kept' }), await afterRestart()]).toEqual(['unsaved', null]);
+    await primary.command('SET', 'a', 'saved');
+    await primary.command('SAVE');
+    await primary.command('SET', 'a', 'unsaved');
+    await primary.kill();
+    expect([await afterRestart({ data: 'kept' }), await afterRestart()]).toEqual(['unsaved', 'saved']);
+  });
+
   it('restarts nodes in their current roles, and reset() brings back the first ones', async () => {
     const server = await start({ replicas: 1, config: { requirepass: 'secret', masterauth: 'secret' } });
     await server.primary.command('SET', 'a', 1);

@@ -19,10 +19,14 @@ export async function saveLastData(disk: ServerDisk, control: ServerCommands): P
   else if (data !== null) disk.erase(DATA_FILE);
 }
 
-/** Makes the next start load the backup. */
-export function restoreLastData(disk: ServerDisk): void {
-  const data = disk.find(BACKUP_FILE);
+/** Makes the next start load the backup. @returns what puts the former file back. */
+export function restoreLastData(disk: ServerDisk): () => void {
+  const [data, former] = [disk.find(BACKUP_FILE), disk.find(DATA_FILE)];
   if (data !== null) disk.save(DATA_FILE, data);
+  return () => {
+    disk.erase(DATA_FILE);
+    if (former !== null) disk.save(DATA_FILE, former);
+  };
 }
 
 async function save(control: ServerCommands): Promise<boolean> {

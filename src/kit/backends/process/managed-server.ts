@@ -34,6 +34,7 @@ interface ServerPlan extends Pick<NodePlan, 'sentinel' | 'monitoring'> {
 
 /** The number of log lines in an error. */
 const SHOWN_LINES = 12;
+const HAS_SAVE_POINTS = /^save +"?\d/m;
 
 export class ManagedServer extends ServerProcess implements Instance {
   readonly disk: ServerDisk;
@@ -47,6 +48,9 @@ export class ManagedServer extends ServerProcess implements Instance {
   #isResuming = false;
   /** What happens to its data when it is killed. A `backup` is loaded only if saveData() is called later. */
   #dataAtKill: 'backup' | 'keep' | 'discard' = 'backup';
+  #isKeptForOneStart = false;
+  /** Puts back the RDB file that the kept data have replaced for one start. */
+  #restoreRdb: (() => void) | null = null;
   #lines: string[] = [];
 
   constructor(backend: ServerOwner, plan: ServerPlan) {
@@ -78,20 +82,21 @@ export class ManagedServer extends ServerProcess implements Instance {
     const data = this.#isPaused || this.#isSentinel ? 'discard' : this.#dataAtKill;
     this.#dataAtKill = 'backup';
     this.disconnect(data === 'discard' ? undefined : (control) => saveLastData(this.disk, control));
-    if (data === 'keep') this.enqueue(() => restoreLastData(this.disk));
+    if (data === 'keep') this.#loadLastData();
     this.enqueue(() => this.#runner.end());
   }
 
   /** A running server saves when it is killed, because more data may arrive until then. */
-  saveData(): void {
+  saveData(isForOneStart = false): void {
     if (this.#isSentinel) return;
     if (this.#isPaused)
       throw unsupported(
         'Keeping the data of a paused node',
         'Call resume() before the node is killed or restarted.',
       );
+    this.#isKeptForOneStart = isForOneStart;
     if (this.isRunning) this.#dataAtKill = 'keep';
-    else this.enqueue(() => restoreLastData(this.disk));
+    else this.#loadLastData();
   }
 
   /** Skips the backup at the next kill. */
@@ -131,6 +136,8 @@ export class ManagedServer extends ServerProcess implements Instance {
   protected async launch(control: ServerCommands, loadingMs: number, onExit: () => void): Promise<void> {
     const runner = this.#runner;
     const configuration = prepareLoading(this.disk, this.#configuration(), loadingMs);
+    const restoreRdb = HAS_SAVE_POINTS.test(configuration) ? null : this.#restoreRdb;
+    this.#restoreRdb = null;
     const proof = {
       isOwn: () => isOwnServer(control, this.disk, this.backend.ownUser),
       hasPidFile: () => pidOf(this.disk) !== null,
@@ -149,7 +156,16 @@ export class ManagedServer extends ServerProcess implements Instance {
       throw new RedisTestClusterError('START_FAILED', message);
     }
     runner.onServing?.();
-    if (loadingMs > 0) endSlowLoading(control).catch(() => undefined);
+    if (loadingMs === 0) restoreRdb?.();
+    else endSlowLoading(control).then(restoreRdb).catch(() => undefined);
+  }
+
+  #loadLastData(): void {
+    const isForOneStart = this.#isKeptForOneStart;
+    this.enqueue(() => {
+      const restore = restoreLastData(this.disk);
+      this.#restoreRdb = isForOneStart ? restore : null;
+    });
   }
 
   get #isSentinel(): boolean {

@@ -245,7 +245,7 @@ export class TestNode extends ShownNode {
     const { data, nodesConf } = options;
     const loadingMs = toMilliseconds(options.loadingFor ?? 0, 'loadingFor');
     this.#suspension.finishResume();
-    if (data === 'kept') this.#instance.saveData();
+    if (data === 'kept') this.#instance.saveData(true);
     await this.kill();
     // The cluster may be stopped while this waits; its ports must not come back then.
     this.#owner.assertRunning();
