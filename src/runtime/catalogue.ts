@@ -23,11 +23,36 @@ export interface Group {
 }
 
 // What both virtual time and the clock of `run` replace.
-const DATES = ['Date', 'Date.now', 'Date.prototype.constructor', 'Intl.DateTimeFormat.prototype.format', 'Intl.DateTimeFormat.prototype.formatToParts'] as const;
-const MONOTONIC_CLOCKS = ['performance.now', 'performance.timeOrigin', 'performance.mark', 'performance.measure', 'process.uptime', 'process.hrtime'] as const;
-const TEMPORAL = ['Temporal.Now.instant', 'Temporal.Now.zonedDateTimeISO', 'Temporal.Now.plainDateTimeISO', 'Temporal.Now.plainDateISO', 'Temporal.Now.plainTimeISO'] as const;
+const DATES = [
+  'Date',
+  'Date.now',
+  'Date.prototype.constructor',
+  'Intl.DateTimeFormat.prototype.format',
+  'Intl.DateTimeFormat.prototype.formatToParts',
+] as const;
+const MONOTONIC_CLOCKS = [
+  'performance.now',
+  'performance.timeOrigin',
+  'performance.mark',
+  'performance.measure',
+  'process.uptime',
+  'process.hrtime',
+] as const;
+const TEMPORAL = [
+  'Temporal.Now.instant',
+  'Temporal.Now.zonedDateTimeISO',
+  'Temporal.Now.plainDateTimeISO',
+  'Temporal.Now.plainDateISO',
+  'Temporal.Now.plainTimeISO',
+] as const;
 const STAMPS = ['Event.prototype.timeStamp', 'File', 'File.prototype.constructor', 'buffer.File'] as const;
-const HIDDEN_WORK = ['WebAssembly.compile', 'WebAssembly.compileStreaming', 'WebAssembly.instantiate', 'WebAssembly.instantiateStreaming', 'SubtleCrypto.*'] as const;
+const HIDDEN_WORK = [
+  'WebAssembly.compile',
+  'WebAssembly.compileStreaming',
+  'WebAssembly.instantiate',
+  'WebAssembly.instantiateStreaming',
+  'SubtleCrypto.*',
+] as const;
 
 export const CATALOGUE = [
   {
@@ -98,10 +123,7 @@ export const CATALOGUE = [
   {
     purpose: 'Dates are virtual.',
     periods: ['virtual time'],
-    targets: [
-      ...DATES,
-      'http.ServerResponse.prototype._storeHeader',
-    ],
+    targets: [...DATES, 'http.ServerResponse.prototype._storeHeader'],
   },
   {
     purpose: 'Dates are virtual again after the fake timers of vitest.',
@@ -131,19 +153,12 @@ export const CATALOGUE = [
   {
     purpose: 'Monotonic clocks are virtual.',
     periods: ['virtual time'],
-    targets: [
-      ...MONOTONIC_CLOCKS,
-      'process.hrtime.bigint',
-    ],
+    targets: [...MONOTONIC_CLOCKS, 'process.hrtime.bigint'],
   },
   {
     purpose: 'Events and new files show virtual time, and skipped time counts as idle.',
     periods: ['virtual time'],
-    targets: [
-      ...STAMPS,
-      'performance.eventLoopUtilization',
-      'perf_hooks.eventLoopUtilization',
-    ],
+    targets: [...STAMPS, 'performance.eventLoopUtilization', 'perf_hooks.eventLoopUtilization'],
     only: 'where Node.js has them, and no simulated browser has its own',
   },
   {
@@ -228,10 +243,7 @@ export const CATALOGUE = [
   {
     purpose: 'Clocks show real time plus the time that the launcher has skipped.',
     periods: ['run'],
-    targets: [
-      ...DATES,
-      ...MONOTONIC_CLOCKS,
-    ],
+    targets: [...DATES, ...MONOTONIC_CLOCKS],
   },
   {
     purpose: 'Events, new files and measurements show the same.',

@@ -81,7 +81,8 @@ export class Logins {
     const named = this.#grants.length === 0 ? [] : addressesIn(variables);
     const isPresent = ({ address, name, passwords }: Grant): boolean =>
       named.some(
-        (one) => isSame(one, address) && one.login?.username === name && passwords.includes(one.login.password),
+        (one) =>
+          isSame(one, address) && one.login?.username === name && passwords.includes(one.login.password),
       );
     for (const grant of this.#grants) if (!isPresent(grant)) this.#revoke(grant);
     this.#grants = isFinal ? [] : this.#grants.filter(isPresent);
@@ -141,10 +142,7 @@ function commandsFor(acl: AccessControl, name: string, logins: readonly Wanted[]
     return null;
   }
   const others = passwords.filter((rule) => rule !== `>${required}`);
-  return [
-    ...requiring(required),
-    ...(others.length === 0 ? [] : [['ACL', 'SETUSER', name, ...others]]),
-  ];
+  return [...requiring(required), ...(others.length === 0 ? [] : [['ACL', 'SETUSER', name, ...others]])];
 }
 
 /** @param password empty for none. */

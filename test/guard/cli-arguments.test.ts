@@ -4,8 +4,9 @@ import { beginsCommand } from '../../src/kit/guard/clients.js';
 
 function replaced(line: string, isSecure = false, program?: string): string {
   const args = line.split(' ');
-  const words = withCliAddressReplaced(args, ({ port }) =>
-    [0, 6379].includes(port) ? { host: 'node', port: 1, isSecure } : undefined,
+  const words = withCliAddressReplaced(
+    args,
+    ({ port }) => ([0, 6379].includes(port) ? { host: 'node', port: 1, isSecure } : undefined),
     program,
   );
   return words.map((word) => (typeof word === 'number' ? args[word] : word)).join(' ');

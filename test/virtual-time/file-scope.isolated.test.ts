@@ -29,7 +29,12 @@ const peers = [
     slowly(() => response.end());
   }),
   http2.createServer((_, response) => slowly(() => response.end())),
-].map((peer) => peer.on('connection', (socket: Socket) => socket.unref()).listen(0).unref());
+].map((peer) =>
+  peer
+    .on('connection', (socket: Socket) => socket.unref())
+    .listen(0)
+    .unref(),
+);
 const [http1Url, http2Url] = peers.map((peer) => `http://127.0.0.1:${(peer.address() as AddressInfo).port}`);
 const [first, second] = [await startServer(), await startServer()];
 const file = await FileScope.open([first.parts, second.parts], { maxHold: '1m' });
@@ -128,7 +133,10 @@ describe('a whole file in virtual time', () => {
 
   const request = (path: string) =>
     new Promise((resolve) =>
-      get(`${http1Url}${path}`, { agent: false }, (response) => response.resume().on('end', resolve)).on('socket', (socket) => socket.unref()),
+      get(`${http1Url}${path}`, { agent: false }, (response) => response.resume().on('end', resolve)).on(
+        'socket',
+        (socket) => socket.unref(),
+      ),
     );
   it.for<[string, () => Promise<unknown>]>([
     ['a response on an unref()ed socket', () => request('/')],
@@ -142,10 +150,14 @@ describe('a whole file in virtual time', () => {
         await once(session.request().end().resume(), 'end');
       },
     ],
-    ['Atomics.waitAsync()', () => {
- const cell = new Int32Array(new SharedArrayBuffer(4));
- slowly(() => Atomics.notify(cell, 0));
- return Reflect.get(Atomics, 'waitAsync')(cell, 0, 0, HOUR).value; }],
+    [
+      'Atomics.waitAsync()',
+      () => {
+        const cell = new Int32Array(new SharedArrayBuffer(4));
+        slowly(() => Atomics.notify(cell, 0));
+        return Reflect.get(Atomics, 'waitAsync')(cell, 0, 0, HOUR).value;
+      },
+    ],
   ])('lets %s take its real time, and jumps afterwards', async ([, wait]) => {
     const tookMs = await timed(() => Promise.race([wait(), sleep(HOUR / 2)]));
     expect(tookMs).toBeLessThan(HOUR / 2);

@@ -114,7 +114,9 @@ export class PendingCalls {
       .filter((call) => call.cancellation === null && !call.isStep)
       .map(({ name, site }) => `  ${name} ${callerLineOf(site)}`);
     const calls = lines.length === 0 ? ['pending calls: none'] : ['pending calls:', ...new Set(lines)];
-    const all = [...new Set(handles.map((handle) => (handle.describeVirtualTime ?? handle.#describeNodes)()))].filter(Boolean);
+    const all = [
+      ...new Set(handles.map((handle) => (handle.describeVirtualTime ?? handle.#describeNodes)())),
+    ].filter(Boolean);
     const busy = all.filter((text) => text.split('\n').some((line) => !line.endsWith(': none')));
     return [...calls, ...(busy.length > 0 ? busy : all.slice(0, 1))].join('\n').trimEnd();
   }

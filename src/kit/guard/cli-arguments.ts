@@ -18,7 +18,11 @@ const WITHOUT_SERVER = /^(-v|--version|--help|--intrinsic-latency)$/;
 /** A word as it was given, by its index, or a new one. */
 export type Word = number | string;
 
-export function withCliAddressReplaced(args: readonly string[], replace: Replacement, program = 'redis-cli'): Word[] {
+export function withCliAddressReplaced(
+  args: readonly string[],
+  replace: Replacement,
+  program = 'redis-cli',
+): Word[] {
   const isBenchmark = program.endsWith('-benchmark');
   const options = optionsIn(args, isBenchmark ? WITH_VALUE_IN_BENCHMARK : WITH_VALUE);
   const unchanged = args.map((_, index) => index);

@@ -76,8 +76,12 @@ export function addDateHeader(response: object, date: string, store: () => void)
  * and `kState` in lib/internal/http2/core.js, 20 to 24.
  */
 export function hasHttpRequest(socket: object): boolean {
-  const request = Reflect.get(socket, '_httpMessage') as { readonly res?: { readonly complete: boolean } | null } | null;
+  const request = Reflect.get(socket, '_httpMessage') as {
+    readonly res?: { readonly complete: boolean } | null;
+  } | null;
   if (request) return request.res?.complete !== true;
-  const state = hidden(sessions.get(socket), 'state') as { readonly streams?: Map<number, unknown> } | undefined;
+  const state = hidden(sessions.get(socket), 'state') as
+    | { readonly streams?: Map<number, unknown> }
+    | undefined;
   return (state?.streams?.size ?? 0) > 0;
 }

@@ -157,7 +157,10 @@ export class ManagedServer extends ServerProcess implements Instance {
     }
     runner.onServing?.();
     if (loadingMs === 0) restoreRdb?.();
-    else endSlowLoading(control).then(restoreRdb).catch(() => undefined);
+    else
+      endSlowLoading(control)
+        .then(restoreRdb)
+        .catch(() => undefined);
   }
 
   #loadLastData(): void {
