@@ -423,3 +423,31 @@ describe('a write that exceeds the buffers', () => {
     });
   });
 });
+
+describe('a node that ends a connection while packets are lost', () => {
+  const restart = (server: Server) => server.primary.restart();
+  const kill = (server: Server) => server.primary.command('CLIENT', 'KILL', 'TYPE', 'normal');
+
+  it.each([
+    ['a restart', 100_000, restart, ['end']],
+    ['a restart', 105_000, restart, []],
+    ['CLIENT KILL', 105_000, kill, []],
+    ['a reset', 1000, (server: Server) => server.resetConnections(), []],
+  ])('by %s is heard after %i ms only if Linux still retransmits', async (_, lossMs, end, heard) => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server);
+      const events = eventsOf(socket);
+      const dark = server.primary.blackhole();
+      await end(server);
+      await sleep(lossMs);
+      dark.dispose();
+      await sleep(60_000);
+      expect(events).toEqual(heard);
+      if (heard.length > 0) return;
+      socket.write('PING\r\n');
+      await sleep(10);
+      expect(events).toEqual(['ECONNRESET']);
+    });
+  });
+});

@@ -208,8 +208,8 @@ export class ClientLink implements ClientConnection, NodeEnd {
     this.#outgoing?.clear();
     this.#deliverToNode('close', undefined);
     if (this.#isClientGone) return false;
-    const isUnheard = network.dropsClientPackets(name, CLIENTS);
-    if (isUnheard) this.#setHalfOpen({ givenUpBy: 'node', destroy: () => this.#transport.destroy() });
+    const isUnheard = this.#isLost || network.dropsClientPackets(name, CLIENTS);
+    if (isUnheard) this.#leaveClientHalfOpen();
     else this.#transport.reset();
     return isUnheard;
   }
@@ -269,15 +269,38 @@ export class ClientLink implements ClientConnection, NodeEnd {
     this.#halfOpen = halfOpen;
   }
 
-  #onClosedByNode(): void {
+  /** @param isRetransmitted its FIN is lost, and its kernel sends it again for a while. */
+  #onClosedByNode(isRetransmitted = false): void {
     this.#isClosedByNode = true;
-    this.#timeouts?.stop();
+    if (isRetransmitted) this.#timeouts?.onOrphaned();
+    else this.#timeouts?.stop();
     if (this.#halfOpen?.givenUpBy === 'client') this.#setHalfOpen(null);
+  }
+
+  /** A reset is sent only once, so a client that misses it stays half-open. */
+  #onClosing(isReset: boolean): void {
+    const { network, name } = this.#process;
+    const isUnheard =
+      this.#halfOpen === null &&
+      !this.#isLost &&
+      !network.isStopping &&
+      network.dropsClientPackets(name, CLIENTS);
+    this.#onClosedByNode(isUnheard && !isReset);
+    const { tcp } = this.#transport;
+    if (!isUnheard || !isReset || tcp === undefined || this.#isClientGone) return;
+    this.#incoming?.clear();
+    this.#outgoing?.clear();
+    this.#leaveClientHalfOpen();
+    tcp.client.onForgotten();
+  }
+
+  #leaveClientHalfOpen(): void {
+    this.#setHalfOpen({ givenUpBy: 'node', destroy: () => this.#transport.destroy() });
   }
 
   #send(fromClient: boolean, step: 'data' | 'close', payload: unknown, mark: object | undefined): void {
     const { network, name } = this.#process;
-    if (!fromClient && step === 'close') this.#onClosedByNode();
+    if (!fromClient && step === 'close') this.#onClosing(payload === 'reset');
     if (this.#halfOpen !== null) return;
     if (this.#isLost) {
       this.#swallow(fromClient, step);
