@@ -451,3 +451,61 @@ describe('a node that ends a connection while packets are lost', () => {
     });
   });
 });
+
+describe.each(['in virtual time', 'on a real socket'])('a fault under TLS %s', (where) => {
+  async function run(body: (server: Server, secure: (socket?: Socket) => Socket) => Promise<void>) {
+    await using server = await start({ tls: true });
+    const secure = (socket?: Socket) =>
+      tls.connect({ ...server.primary.address, ca: server.tls?.ca, ...(socket && { socket }) });
+    const call = () => body(server, secure);
+    await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
+  }
+  const closed = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve));
+
+  it.each(['inject()', 'resetConnections()'])('resets the connection with %s', (how) =>
+    run(async (server, secure) => {
+      const socket = secure();
+      socket.write('PING\r\n');
+      await once(socket, 'data');
+      const events = eventsOf(socket);
+      if (how === 'inject()') {
+        server.inject({ reset: 'reply' });
+        socket.write('PING\r\n');
+      } else server.resetConnections();
+      await closed(socket);
+      expect(events).toEqual(['ECONNRESET']);
+    }),
+  );
+
+  it('resets a new connection before its handshake', () =>
+    run(async (server, secure) => {
+      const fault = server.primary.refuseConnections({ how: 'reset', times: 1 });
+      await expect(once(secure(), 'secureConnect')).rejects.toMatchObject({ code: 'ECONNRESET' });
+      const second = secure();
+      await once(second.end('PING\r\n'), 'data');
+      expect([fault.hits, server.counters.connections.opened]).toEqual([1, 1]);
+    }));
+
+  it('stalls a new connection before its handshake', () =>
+    run(async (server, secure) => {
+      const fault = server.primary.refuseConnections({ how: 'stall' });
+      const socket = secure();
+      await once(socket, 'connect');
+      await server.advance('1s');
+      expect([fault.hits, Reflect.get(socket, 'authorized')]).toEqual([1, false]);
+      socket.destroy();
+    }));
+
+  it('keeps the handshake waiting if the node is frozen after it has accepted the connection', () =>
+    run(async (server, secure) => {
+      const plain = net.connect(server.primary.address);
+      await once(plain, 'connect');
+      await server.advance('1s');
+      server.primary.pause();
+      const socket = secure(plain);
+      await server.advance('1s');
+      expect(Reflect.get(socket, 'authorized')).toBe(false);
+      await Promise.all([once(socket, 'secureConnect'), server.primary.resume()]);
+      socket.destroy();
+    }));
+});

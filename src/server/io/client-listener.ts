@@ -3,9 +3,16 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
-import { type ClientInput, ClientLink, isDark } from '../virtual-network/client-link.js';
+import {
+  type ClientInput,
+  ClientLink,
+  isDark,
+  type Welcome,
+  welcomeOf,
+} from '../virtual-network/client-link.js';
 import type { ClientTcp } from '../virtual-network/client-tcp.js';
 import { certificateNamesOf } from './certificate-names.js';
 import { watchForDrop } from './dropped-clients.js';
@@ -44,6 +51,8 @@ export class ClientListener {
   readonly #inMemory = new Map<string, InMemory>();
   /** Their TLS handshakes wait for a frozen or dark node. Each tells whether it would miss the node's end. */
   readonly #waiting = new Map<Socket, () => boolean>();
+  /** The TCP sockets below TLS, by the address of the peer. */
+  readonly #wires = new Map<string, Socket>();
   #server: Server | null = null;
 
   /** @param refusalOf the error for a client that is refused; null to serve it. */
@@ -150,17 +159,47 @@ export class ClientListener {
 
   #tlsServer(tls: TlsSettings): Server {
     const server = createTlsServer(tls).on('secureConnection', (socket: TLSSocket) => {
-      if (tls.isWelcome(socket)) this.#accept(socket, true);
+      if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
       else socket.destroy();
     });
     server.on('tlsClientError', () => undefined);
     return createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
       // Sockets that never finish the handshake must be closed too.
       this.#track(socket);
-      const inMemory = this.#inMemory.get(peerOf(socket));
+      const peer = peerOf(socket);
+      const inMemory = this.#inMemory.get(peer);
       const secure = (): void => void server.emit('connection', socket);
-      this.#whenHeard(socket, inMemory === undefined ? secure : () => inMemory.wrap(secure));
+      this.#wires.set(peer, socket);
+      socket.on('error', () => undefined).once('close', () => this.#wires.delete(peer));
+      this.#whenHeard(socket, () => {
+        const welcome = this.#welcomeOf(peer);
+        if (welcome === 'accept')
+          this.#whenGreeted(socket, inMemory === undefined ? secure : () => inMemory.wrap(secure));
+        else this.#accept(socket.resume(), false, welcome);
+      });
     });
+  }
+
+  #welcomeOf(peer: string): Welcome {
+    const { process } = this;
+    let welcome: Welcome = 'accept';
+    if (process !== null)
+      this.#pump.input(() => {
+        welcome = welcomeOf(process, peer);
+      });
+    return welcome;
+  }
+
+  /** Waits for the client's first message of the handshake, because a fault may begin before that arrives. */
+  #whenGreeted(socket: Socket, shakeHands: () => void): void {
+    // Only Node.js is known to give TLS the bytes that a socket has already read.
+    if (wireStateOf(socket) === null && !this.#inMemory.has(peerOf(socket))) {
+      shakeHands();
+      return;
+    }
+    socket.once('readable', () =>
+      this.#whenHeard(socket, socket.readableLength > 0 ? shakeHands : () => socket.destroy()),
+    );
   }
 
   /** The kernel accepts a connection, but the TLS handshake needs a process that runs, and packets that pass. */
@@ -189,7 +228,7 @@ export class ClientListener {
     };
     this.#waiting.set(socket, isCutOff);
     network.lossWatchers.add(check);
-    socket.on('error', () => undefined).once('close', stopWaiting);
+    socket.once('close', stopWaiting);
   }
 
   #track(socket: Socket): void {
@@ -200,7 +239,8 @@ export class ClientListener {
     socket.on('close', () => this.#sockets.delete(socket) || this.#cutOff.delete(socket));
   }
 
-  #accept(socket: Socket, tls: boolean): void {
+  /** @param welcome what the faults have decided before the TLS handshake. */
+  #accept(socket: Socket, tls: boolean, welcome?: Welcome): void {
     const { process } = this;
     if (process === null || !process.isRunning) {
       socket.destroy();
@@ -226,11 +266,10 @@ export class ClientListener {
         certificateNames: tls
           ? certificateNamesOf(socket as TLSSocket, values['tls-auth-clients-user'])
           : undefined,
-        // Node.js cannot reset a TLS or Unix socket.
-        canReset: !tls && !isUnix,
+        wire: isUnix ? undefined : tls ? this.#wires.get(peerOf(socket)) : socket,
         tcp: this.#inMemory.get(peerOf(socket))?.tcp,
       });
-      link = ClientLink.accept(process, transport);
+      link = ClientLink.accept(process, transport, welcome);
     });
     watchForHanging(socket, () => link?.library ?? '');
     if (link === null) socket.on('error', () => undefined);

@@ -6,15 +6,20 @@ import type { Socket } from 'node:net';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientTransport } from '../virtual-network/client-link.js';
 import type { ClientTcp } from '../virtual-network/client-tcp.js';
+import { nextTurn } from './natives.js';
 import type { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
+
+/** TLS takes a turn of the event loop for a write. A reset waits that long for earlier replies, but not for a client that does not read. */
+const TURNS_TO_ENCRYPT = 8;
 
 interface SocketFacts {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly tls: boolean;
   readonly certificateNames: readonly ByteString[] | undefined;
-  readonly canReset: boolean;
+  /** The TCP socket, which with TLS is below the one that carries RESP. A Unix socket has none, and cannot be reset. */
+  readonly wire: Socket | undefined;
   readonly tcp: ClientTcp | undefined;
 }
 
@@ -24,7 +29,7 @@ export class SocketTransport implements ClientTransport {
   readonly tls: boolean;
   readonly certificateNames: readonly ByteString[] | undefined;
   readonly tcp: ClientTcp | undefined;
-  readonly #canReset: boolean;
+  readonly #wire: Socket | undefined;
   readonly #socket: Socket;
   readonly #output: PiecedOutput;
   readonly #pump: RealTimePump;
@@ -35,7 +40,7 @@ export class SocketTransport implements ClientTransport {
     this.tls = facts.tls;
     this.certificateNames = facts.certificateNames;
     this.tcp = facts.tcp;
-    this.#canReset = facts.canReset;
+    this.#wire = facts.wire;
     this.#socket = socket;
     this.#output = output;
     this.#pump = pump;
@@ -62,8 +67,14 @@ export class SocketTransport implements ClientTransport {
   }
 
   reset(): void {
+    this.#resetWithin(this.tls ? TURNS_TO_ENCRYPT : 0);
+  }
+
+  #resetWithin(turns: number): void {
     this.#pump.traffic++;
-    if (this.#canReset) this.#socket.resetAndDestroy();
-    else this.#socket.destroy();
+    const wire = this.#wire;
+    if (wire === undefined || wire.destroyed) this.#socket.destroy();
+    else if (turns > 0 && this.#socket.writableLength > 0) nextTurn(() => this.#resetWithin(turns - 1));
+    else wire.resetAndDestroy();
   }
 }

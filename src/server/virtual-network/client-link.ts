@@ -33,10 +33,15 @@ export interface ClientTransport {
   reset(): void;
 }
 
+/** What a new connection gets. `stall`: it is never answered. */
+export type Welcome = 'accept' | 'reset' | 'stall';
+
 /** An interceptor that also decides whether a new connection is accepted. */
 export interface ClientInterceptor extends CommandInterceptor {
-  /** A client connects from that address. `stall`: it is never answered. */
-  onConnect(address: string): 'accept' | 'reset' | 'stall';
+  /** A client connects from that address. With TLS, its handshake is still to come. */
+  onConnect(address: string): Welcome;
+  /** It has become a client of the node. */
+  onAccepted(): void;
 }
 
 /** The server end of client connections: a node's process, or the relay in front of a real server. */
@@ -82,6 +87,12 @@ export function isDark({ network, name }: ClientHost): boolean {
   return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
 }
 
+/** Asks the faults about a new connection. Call it once for each, within an input of the cluster. */
+export function welcomeOf(process: ClientHost, address: string): Welcome {
+  if (!process.isRunning) return 'reset';
+  return process.isPeer(address) ? 'accept' : (process.interceptor?.onConnect(address) ?? 'accept');
+}
+
 export class ClientLink implements ClientConnection, NodeEnd {
   readonly remoteAddress: string;
   readonly localAddress: string;
@@ -110,14 +121,16 @@ export class ClientLink implements ClientConnection, NodeEnd {
    * Accepts a client. Call it within an input of the cluster.
    * @returns null if the client was refused, and its transport closed.
    */
-  static accept(process: ClientHost, transport: ClientTransport): ClientInput | null {
-    const { remoteAddress } = transport;
-    const interceptor = process.isPeer(remoteAddress) ? null : process.interceptor;
-    const welcome = process.isRunning ? (interceptor?.onConnect(remoteAddress) ?? 'accept') : 'reset';
-    if (welcome === 'reset') {
+  static accept(
+    process: ClientHost,
+    transport: ClientTransport,
+    welcome = welcomeOf(process, transport.remoteAddress),
+  ): ClientInput | null {
+    if (welcome === 'reset' || !process.isRunning) {
       transport.reset();
       return null;
     }
+    if (welcome === 'accept' && !process.isPeer(transport.remoteAddress)) process.interceptor?.onAccepted();
     const connect = (through: ClientTransport): ClientLink =>
       new ClientLink(process, through, welcome === 'accept');
     return process.connectionInterceptor?.(transport, connect) ?? connect(transport);

@@ -11,7 +11,7 @@ import type {
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply, Reply } from '../../../server/resp/reply.js';
 import type { Clock } from '../../../server/time/clock.js';
-import type { ClientInterceptor } from '../../../server/virtual-network/client-link.js';
+import type { ClientInterceptor, Welcome } from '../../../server/virtual-network/client-link.js';
 import type { WriteLedger } from '../data/write-ledger.js';
 import type { IncomingCall } from '../faults/call-filter.js';
 import type { ClientFaults } from '../faults/client-faults.js';
@@ -45,11 +45,14 @@ export class Interceptor implements ClientInterceptor {
     this.#shared = shared;
   }
 
-  onConnect(address: string): 'accept' | 'reset' | 'stall' {
+  onConnect(address: string): Welcome {
     const outcome = this.#shared.faults.onConnect(this.#node, address);
-    if (outcome === 'accept') this.counters.opened++;
-    else this.counters.refused++;
+    if (outcome !== 'accept') this.counters.refused++;
     return outcome;
+  }
+
+  onAccepted(): void {
+    this.counters.opened++;
   }
 
   onCommand(session: Session, argv: readonly ByteString[]): CommandAction | null {
