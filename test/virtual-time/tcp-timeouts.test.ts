@@ -509,3 +509,23 @@ describe.each(['in virtual time', 'on a real socket'])('a fault under TLS %s', (
       socket.destroy();
     }));
 });
+
+describe.each(['in virtual time', 'on a real socket'])('a stalled connection %s', (where) => {
+  it.each([
+    ['inject()', (server: Server) => server.inject({ stall: 'command' })],
+    ['refuseConnections()', (server: Server) => server.primary.refuseConnections({ how: 'stall' })],
+  ])('of %s does not answer socket.end() before reset()', async (_, stall) => {
+    await using server = await start();
+    const call = async () => {
+      const fault = stall(server);
+      const socket = net.connect(server.primary.address);
+      const events = eventsOf(socket.end('PING\r\n'));
+      await once(socket, 'finish');
+      await server.advance('1m');
+      expect([fault.hits, events]).toEqual([1, []]);
+      await Promise.all([once(socket, 'close'), server.reset()]);
+      expect(events).toEqual(['end']);
+    };
+    await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
+  });
+});

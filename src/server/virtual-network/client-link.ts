@@ -112,6 +112,8 @@ export class ClientLink implements ClientConnection, NodeEnd {
   /** They have reached the node's machine, and its process has not read them. */
   #unreadBytes = 0;
   #isClientGone = false;
+  /** The transport has ended. */
+  #isClosed = false;
   /** The client's FIN is on its way, or waits for a frozen process. */
   #isHalfClosed = false;
   /** The node has closed behind a partition, so its machine has to retransmit that. */
@@ -231,6 +233,7 @@ export class ClientLink implements ClientConnection, NodeEnd {
     // Held replies can no longer be delivered.
     this.#outgoing?.clear();
     this.#isClientGone = true;
+    this.#isClosed = true;
     this.#process.network.unansweredClients.delete(this);
     this.#process.network.unansweredClients.delete(this.#transport);
     if (this.#halfOpen?.givenUpBy === 'node') this.#setHalfOpen(null);
@@ -266,11 +269,15 @@ export class ClientLink implements ClientConnection, NodeEnd {
     return this.#machine !== this.#process.machine;
   }
 
+  get #isStalled(): boolean {
+    return this.#session?.isStalled ?? true;
+  }
+
   /** A fault keeps the client's FIN from the node, or the node's FIN from the client. What the test holds back does not. */
   get #answersLate(): boolean {
     const isDelayed = (lane: Lane | null): boolean => lane?.isEmpty === false && lane.heldBytes === 0;
     if (this.isOurs) return false;
-    if (this.#halfOpen !== null) return true;
+    if (this.#halfOpen !== null || this.#isStalled) return true;
     if (this.#isLost || this.#process.isSuspended === true || isDark(this.#process)) return true;
     return isDelayed(this.#incoming) || isDelayed(this.#outgoing);
   }
@@ -388,8 +395,15 @@ export class ClientLink implements ClientConnection, NodeEnd {
   /** The node has read up to the client's FIN. Its own follows its replies, except those that the test holds back. */
   #answerHalfClose(): void {
     if (this.#session?.onHalfClose?.() === true) return;
+    const isStalled = this.#isStalled;
     this.#session?.onConnectionClosed();
     this.#outgoing?.dropData(({ mark }) => mark !== undefined);
-    this.end();
+    if (!isStalled) {
+      this.end();
+      return;
+    }
+    // A stalled connection sends nothing, not even a FIN.
+    this.#timeouts?.stop();
+    if (!this.#isClosed) this.#process.network.unansweredClients.add(this.#transport);
   }
 }

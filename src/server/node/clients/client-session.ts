@@ -415,6 +415,10 @@ export class ClientSession implements Session {
     this.#owner.onOutput(this);
   }
 
+  get isStalled(): boolean {
+    return this.#ending === 'stall' && !this.#closed;
+  }
+
   /** It is stalled, or a fault will apply to the reply that it is waiting for. */
   get hasFault(): boolean {
     return this.#ending === 'stall' || this.#fate !== null;
