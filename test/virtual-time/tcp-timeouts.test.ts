@@ -529,3 +529,26 @@ describe.each(['in virtual time', 'on a real socket'])('a stalled connection %s'
     await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
   });
 });
+
+describe('a command whose client has disconnected', () => {
+  it.each([
+    ['held', 'destroy', { hold: 'command' }],
+    ['held', 'end', { hold: 'command' }],
+    ['delayed', 'resetAndDestroy', { delay: '2s', at: 'command' }],
+  ] as const)('runs although it was %s at %s()', async (_, close, spec) => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server);
+      const fault = server.inject(spec, { command: 'INCR' });
+      socket.write('INCR n\r\nINCRBY n 10\r\nBLPOP jobs 0\r\n');
+      await sleep(1000);
+      socket[close]();
+      await sleep(500);
+      expect(await server.primary.command('GET', 'n')).toBe(null);
+      if ('hold' in spec) fault.release();
+      await sleep(1000);
+      expect(await server.primary.command('GET', 'n')).toBe('11');
+      expect([server.blockedClients, server.counters.connections.closed]).toEqual([[], 1]);
+    });
+  });
+});

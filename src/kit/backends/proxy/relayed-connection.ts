@@ -60,7 +60,7 @@ export class RelayedConnection {
       },
     });
     session.onHalfClose = () => {
-      if (this.isIdle) return false;
+      if (this.isIdle || session.isHeld) return false;
       this.#endLink();
       return true;
     };
@@ -103,6 +103,7 @@ export class RelayedConnection {
         });
         return;
       case 'wait':
+        session.isHeld = true;
         this.#stopReading();
         action.start(() => {
           if (session.closed) return;

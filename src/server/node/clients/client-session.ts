@@ -122,6 +122,8 @@ export class ClientSession implements Session {
   bytesOut = 0;
   /** A command that a pause holds back; it runs again when the pause ends. */
   postponed: readonly ByteString[] | null = null;
+  /** A fault holds or delays its next command. The client's close waits behind that command. */
+  isHeld = false;
   /** For a script's session: whether its caller uses TLS, which decides the ports in replies. */
   callerTls = false;
   /** The command that the interceptor has already seen. */
@@ -149,6 +151,8 @@ export class ClientSession implements Session {
   #isDoomed = false;
   #linkAddress = '127.0.0.1:0';
   #closed = false;
+  /** The client closed while its command was held. */
+  #hasLeft = false;
   /** The interceptor's action for the reply to the current or blocked command. */
   #fate: ReplyAction | null = null;
   /** How the connection ends after the queued output. */
@@ -299,6 +303,7 @@ export class ClientSession implements Session {
         this.#owner.onInputReady(this);
         return;
       }
+      this.isHeld = false;
       this.decoder.authenticated = !this.#owner.authRequired(this);
       const argv = this.postponed ?? this.#nextRequest();
       if (argv === null) break;
@@ -317,6 +322,7 @@ export class ClientSession implements Session {
     ) {
       this.#reportProtocolError(this.decoder.protocolError);
     }
+    if (this.#hasLeft) this.onConnectionClosed();
   }
 
   #nextRequest(): readonly ByteString[] | null {
@@ -462,7 +468,8 @@ export class ClientSession implements Session {
 
   /** The client closed its end, or the connection broke. */
   onConnectionClosed(): void {
-    if (!this.#closed) this.#end();
+    if (this.isHeld) this.#hasLeft = true;
+    else if (!this.#closed) this.#end();
   }
 
   block(blocked: BlockedState): void {

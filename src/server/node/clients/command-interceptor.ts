@@ -83,6 +83,7 @@ export interface InterceptedSession extends Session {
   postponed: readonly ByteString[] | null;
   /** The command that the interceptor has already seen. It may be dispatched again after blocking. */
   admitted: readonly ByteString[] | null;
+  isHeld: boolean;
   reply(reply: Reply): void;
   endCommand(wasAsking: boolean): void;
   resume(): void;
@@ -106,6 +107,7 @@ export function carryOut(
       return;
     case 'wait':
       session.postponed = argv;
+      session.isHeld = true;
       session.block({ kind: 'pause', timeoutAtMs: 0, onTimeout: () => null });
       fate.start(() => {
         if (session.postponed === argv && session.blocked !== null) session.resume();
