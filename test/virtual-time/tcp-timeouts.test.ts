@@ -552,3 +552,27 @@ describe('a command whose client has disconnected', () => {
     });
   });
 });
+
+describe.each(['in virtual time', 'on a real socket'])('a reply behind a partition %s', (where) => {
+  it.each([
+    ['arrives after its node was killed', false, ['*2 $4 jobs $3 job', 'end']],
+    ['dies with its node if the test holds it too', true, ['end']],
+  ])('%s', async (_, isHeld, expected) => {
+    await using server = await start();
+    const call = async () => {
+      using socket = await open(server);
+      const events = eventsOf(socket);
+      if (isHeld) server.inject({ hold: 'reply' }, { command: 'BLPOP' });
+      socket.write('BLPOP jobs 0\r\n');
+      await server.whenBlocked('jobs');
+      server.primary.blackhole();
+      await server.primary.command('RPUSH', 'jobs', 'job');
+      await server.primary.kill();
+      await server.advance('1s');
+      expect(events).toEqual([]);
+      await Promise.all([once(socket, 'close'), server.heal()]);
+      expect(events.map((event) => event.replaceAll('\r\n', ' '))).toEqual(expected);
+    };
+    await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
+  });
+});

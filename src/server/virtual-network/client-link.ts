@@ -8,7 +8,7 @@ import type { ClientSession } from '../node/clients/client-session.js';
 import type { CommandInterceptor } from '../node/clients/command-interceptor.js';
 import type { ClientConnection } from '../node/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { ClientTcp, NodeEnd } from './client-tcp.js';
+import { BUFFER_BYTES, type ClientTcp, type NodeEnd } from './client-tcp.js';
 import { Lane } from './lane.js';
 import type { Network } from './network.js';
 import { CLIENTS, type FrameInfo } from './network.js';
@@ -172,7 +172,8 @@ export class ClientLink implements ClientConnection, NodeEnd {
   /** The node has closed the connection, and a partition or a lost machine keeps that from the client. */
   get isCutOff(): boolean {
     if (this.#halfOpen?.givenUpBy === 'node') return true;
-    return this.#isLost || (this.#outgoing?.isEmpty === false && this.#outgoing.heldBytes === 0);
+    if (this.#isLost) return true;
+    return this.#outgoing?.isEmpty === false && (this.#outgoing.heldBytes === 0 || isDark(this.#process));
   }
 
   /** The library name from CLIENT SETINFO, or ''. */
@@ -254,15 +255,25 @@ export class ClientLink implements ClientConnection, NodeEnd {
 
   destroy(): void {
     const { isRunning, network } = this.#process;
-    // Held replies die with their node.
-    if (!isRunning) this.#outgoing?.dropData(() => true);
+    if (!isRunning) this.#dropUnsent();
     // The kernel resets a connection whose process dies with unread data.
     const resets = !isRunning && !network.isStopping && this.#unreadBytes > 0;
-    this.#send(false, 'close', resets ? 'reset' : 'destroy', undefined);
+    const flushes = !isRunning && this.#outgoing?.isEmpty === false;
+    this.#send(false, 'close', resets ? 'reset' : flushes ? 'end' : 'destroy', undefined);
   }
 
   reset(): void {
     this.#send(false, 'close', 'reset', undefined);
+  }
+
+  /** Replies that the test holds or delays die with their node. Those behind a partition are the kernel's, as far as its buffers take them. */
+  #dropUnsent(): void {
+    const { network, name } = this.#process;
+    let room = network.dropsClientPackets(name, CLIENTS) ? BUFFER_BYTES : 0;
+    this.#outgoing?.dropData((frame) => {
+      room -= frame.bytes;
+      return room < 0 || [...network.backlogs].some((applies) => applies(frame));
+    });
   }
 
   get #isLost(): boolean {

@@ -3,6 +3,7 @@
 import type { FaultPhase } from '../../../api/types/client-faults.js';
 import { startClientTimer } from '../../../server/io/natives.js';
 import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';
+import type { FrameInfo } from '../../../server/virtual-network/network.js';
 import type { Core } from '../core.js';
 import type { CommandCall, HeldCall } from '../types.js';
 
@@ -17,12 +18,12 @@ export class HeldCalls {
   /** By the mark that identifies a reply in the network. */
   readonly #waiting = new Map<object, Waiting>();
   readonly #removeCut: () => void;
+  readonly #holds = ({ mark }: FrameInfo): boolean => mark !== undefined && this.#waiting.has(mark);
 
   constructor(kit: Core) {
     this.#kit = kit;
-    this.#removeCut = kit.network.addCut(({ mark }) =>
-      mark !== undefined && this.#waiting.has(mark) ? 'hold' : 'pass',
-    );
+    this.#removeCut = kit.network.addCut((frame) => (this.#holds(frame) ? 'hold' : 'pass'));
+    kit.network.backlogs.add(this.#holds);
   }
 
   get list(): readonly HeldCall[] {
@@ -54,6 +55,7 @@ export class HeldCalls {
   /** Releases all of them. */
   end(): void {
     for (const mark of [...this.#waiting.keys()]) this.#release(mark);
+    this.#kit.network.backlogs.delete(this.#holds);
     this.#removeCut();
   }
 
