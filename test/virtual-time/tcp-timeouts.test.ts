@@ -576,3 +576,61 @@ describe.each(['in virtual time', 'on a real socket'])('a reply behind a partiti
     await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
   });
 });
+
+describe('a connection that does not open', () => {
+  const errorOf = async (options: net.TcpNetConnectOpts) => (await once(net.connect(options), 'error'))[0];
+
+  it('counts as a hit of refuseConnections()', async () => {
+    await using server = await start();
+    server.pointHostname('redis.test', server.primary);
+    const fault = server.primary.refuseConnections();
+    await once(server.primary.createConnection(), 'error');
+    await server.inVirtualTime(async () => {
+      await errorOf(server.primary.address);
+      await errorOf({ host: 'redis.test', port: 6379 });
+    });
+    expect(fault.log.map(({ node }) => node === server.primary)).toEqual([true, true, true]);
+  });
+
+  it('times out with the address that the client has dialed', async () => {
+    await using server = await start();
+    server.pointHostname('redis.test', server.primary);
+    server.primary.blackhole();
+    await server.inVirtualTime(async () => {
+      const { message } = await errorOf({ host: 'redis.test', port: 6379 });
+      expect(message).toMatch(/^connect ETIMEDOUT 127\.[1-9]\d*\.\d+\.\d+:6379$/);
+    });
+  });
+
+  it('is reset by the endpoint of a dead primary', async () => {
+    await using server = await start({ replicas: 1 });
+    await server.primary.kill();
+    const attempt = async () => (await errorOf({ host: server.host, port: server.port })).code;
+    expect([await attempt(), await server.inVirtualTime(attempt)]).toEqual(['ECONNRESET', 'ECONNRESET']);
+  });
+});
+
+describe('Connector with a hostname', () => {
+  it('reaches the node of that name, and retries while its lookups fail', async () => {
+    await using server = await start({ replicas: 1 });
+    server.pointHostname('replica.test', server.nodes.slice(1));
+    await server.inVirtualTime(async () => {
+      const outage = server.failHostname('replica.test');
+      const redis = new Redis({ host: 'replica.test', port: server.port, Connector: server.Connector });
+      expect(await endOf(redis)).toBe('getaddrinfo ENOTFOUND replica.test after 0 s');
+      outage.dispose();
+      expect([(await redis.role())[0], outage.hits]).toEqual(['slave', 1]);
+      redis.disconnect();
+    });
+  });
+
+  it('waits for a lookup that hangs', async () => {
+    await using server = await start();
+    server.failHostname('redis.test', { how: 'hang' });
+    await server.inVirtualTime(async () => {
+      const redis = new Redis({ host: 'redis.test', connectTimeout: 0, Connector: server.Connector });
+      expect(await endOf(redis)).toBe('getaddrinfo EAI_AGAIN redis.test after 10 s');
+      redis.disconnect();
+    });
+  });
+});

@@ -22,13 +22,14 @@ import { type Carrier, type ConnectOptions, type Participant, rulesOf } from './
 import {
   acceptsClients,
   firstAnswer,
+  noteRefusal,
   type Outcome,
   type RoutedNode,
   type Rule,
   type TlsShortcut,
 } from './rule.js';
 import { emitFailedLookup, emitLastAttempt, emitLookup, forwardSteps } from './socket-events.js';
-import { DECIDED } from './socket-options.js';
+import { DECIDED, DIALED } from './socket-options.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -212,10 +213,13 @@ function follow(
   } else if (node !== undefined) {
     showPeer(socket, outcome.address, port);
     nodesOfSockets.set(socket, node.address);
-    open(optionsFor(options, node), true);
+    open({ ...optionsFor(options, node), [DIALED]: { host: outcome.address, port } }, true);
   } else if (outcome.route === 'swallowed')
     fail(connectError('ETIMEDOUT', outcome.address, port), CONNECT_TIMEOUT_MS);
-  else fail(connectError('ECONNREFUSED', outcome.address, port));
+  else {
+    noteRefusal(outcome);
+    fail(connectError('ECONNREFUSED', outcome.address, port));
+  }
 }
 
 function connectSecurely(

@@ -13,7 +13,7 @@ export interface RoutedNode {
   readonly isRunning?: boolean;
   /** Its machine drops the packets of clients, whether it runs or not. */
   readonly isDark?: boolean;
-  readonly ports?: { readonly admitsClients: boolean };
+  readonly ports?: { readonly admitsClients: boolean; onRefused?(): void };
 }
 
 /** Where a connection ends. With 'swallowed' it is neither accepted nor refused. */
@@ -48,6 +48,12 @@ export interface Rule {
 
 export function acceptsClients({ isRunning, ports }: RoutedNode): boolean {
   return ports === undefined || (isRunning === true && ports.admitsClients);
+}
+
+/** Tells the node, if there is one, that a connection with this outcome was refused. */
+export function noteRefusal(outcome: Outcome | undefined): void {
+  if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object')
+    outcome.route.ports?.onRefused?.();
 }
 
 export function firstAnswer<Result>(

@@ -9,6 +9,8 @@ import type { ConnectOptions } from './participant.js';
 
 /** Carries the outcome in the options from tls.connect() to the connect() of its socket. 'unrouted' leaves that call to Node.js. */
 export const DECIDED = Symbol('decided');
+/** Carries the IP address and port that the client sees, in options that have the real address of a node. */
+export const DIALED = Symbol.for('redis-test-cluster.dialed');
 
 const isAbsent = (value: unknown): boolean => value === undefined || value === null;
 

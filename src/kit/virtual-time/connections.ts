@@ -18,6 +18,7 @@ import { connectError, systemError } from '../../runtime/net/system-errors.js';
 import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
 import { BUFFER_BYTES, type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
+import type { Address } from '../routing/hosts.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 
@@ -94,12 +95,15 @@ export class Connections {
     return [...this.#open].some(({ localPort }) => localPort === port);
   }
 
-  /** Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn. */
-  connect(socket: Socket, destination: Destination): void {
+  /**
+   * Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn.
+   * @param dialed the address in its errors.
+   */
+  connect(socket: Socket, destination: Destination, dialed: Address = destination): void {
     const client = new End(socket, this.#nextId++, this.#scheduler);
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
-    const shakeHands = (): void => this.#shakeHands(client, destination);
+    const shakeHands = (): void => this.#shakeHands(client, destination, dialed);
     // Where bytes take time, the node's answer takes as long as the request.
     client.beforeData = () => {
       if (this.transit.roundTripMs === 0) return shakeHands();
@@ -129,14 +133,14 @@ export class Connections {
     for (const end of ends) end.deliver();
   }
 
-  #shakeHands(client: End, destination: Destination): void {
+  #shakeHands(client: End, destination: Destination, dialed: Address): void {
     let hasWaited = false;
     let isOver = false;
     const giveUp = destination.reach((outcome) => {
       isOver = true;
       const complete = (): void => {
-        if (outcome === 'reached') this.#accept(client, destination);
-        else client.socket.destroy(connectError('ETIMEDOUT', destination.host, destination.port));
+        if (outcome === 'reached') this.#accept(client, destination, dialed);
+        else client.socket.destroy(connectError('ETIMEDOUT', dialed.host, dialed.port));
       };
       if (hasWaited) {
         client.beforeData = complete;
@@ -147,11 +151,11 @@ export class Connections {
     if (!isOver) client.socket.once('close', giveUp);
   }
 
-  #accept(client: End, destination: Destination): void {
+  #accept(client: End, destination: Destination, dialed: Address): void {
     const { host, port } = destination;
     const ports = destination.ports();
     if (ports === null) {
-      client.socket.destroy(connectError('ECONNREFUSED', host, port));
+      client.socket.destroy(connectError('ECONNREFUSED', dialed.host, dialed.port));
       return;
     }
     const family = isIPv6(host) ? 'IPv6' : 'IPv4';

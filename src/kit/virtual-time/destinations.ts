@@ -62,7 +62,11 @@ export function destinationAt(
     },
     ports: () => {
       const node = find();
-      return node?.isRunning === true && node.ports.admitsClients ? node.ports : null;
+      if (node === undefined) return null;
+      if (node.isRunning && node.ports.admitsClients) return node.ports;
+      node.ports.onRefused();
+      // The endpoint goes on listening while its primary is down, and the closed ports reset what it has accepted.
+      return port === topology.endpoint?.port && !node.ports.isRefusing ? node.ports : null;
     },
   };
 }

@@ -6,9 +6,10 @@ import { builtin } from '../../runtime/catalogue.js';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import type { Patches } from '../../runtime/patches.js';
-import { reaches } from '../routing/hosts.js';
+import { type Address, reaches } from '../routing/hosts.js';
 import type { Carrier, ConnectOptions, Participant } from '../routing/participant.js';
 import { joinRouter } from '../routing/router.js';
+import { DIALED } from '../routing/socket-options.js';
 import type { Destination } from './connections.js';
 import {
   type ApplicationParts,
@@ -111,7 +112,7 @@ function connectByName(
 ): void {
   const name = String(options['host'] || 'localhost');
   if (reaches(name, destination.host)) {
-    application.connections.connect(socket, destination);
+    application.connections.connect(socket, destination, Reflect.get(options, DIALED) as Address | undefined);
     return;
   }
   const resume = keepWaiting(socket);

@@ -120,7 +120,18 @@ export class NodePorts {
 
   /** Serves a client that came through the primary endpoint, or in memory. */
   adopt(socket: Socket, inMemory?: InMemory): void {
+    this.onRefused();
     this.#client.adopt(socket, inMemory);
+  }
+
+  /** refuseClients() keeps its port closed. */
+  get isRefusing(): boolean {
+    return this.#refusals > 0;
+  }
+
+  /** A client was turned away in this process. That counts as a hit if a fault has closed the port. */
+  onRefused(): void {
+    if (this.isRefusing) this.#client.process?.interceptor?.onPortClosed();
   }
 
   /** Sockets of clients that are connected now. */

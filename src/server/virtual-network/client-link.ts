@@ -40,6 +40,8 @@ export type Welcome = 'accept' | 'reset' | 'stall';
 export interface ClientInterceptor extends CommandInterceptor {
   /** A client connects from that address. With TLS, its handshake is still to come. */
   onConnect(address: string): Welcome;
+  /** A client has found the port closed. The operating system does not report those that it refuses itself. */
+  onPortClosed(): void;
   /** It has become a client of the node. */
   onAccepted(): void;
 }

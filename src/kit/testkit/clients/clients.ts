@@ -8,6 +8,7 @@ import { invalid } from '../../../base/arguments.js';
 import { limitOf } from '../../../base/limit.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { ConnectionInterceptor } from '../../../server/virtual-network/client-link.js';
+import type { NameTable } from '../../routing/name-table.js';
 import type { Core } from '../core.js';
 import { WriteLedger } from '../data/write-ledger.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
@@ -30,12 +31,13 @@ import type {
   WhenBlockedOptions,
   WhenCommandOptions,
 } from '../types.js';
+import { connectByName } from './connect-by-name.js';
 import { runOnNodes, selectConnections } from './connections.js';
 import { Counters } from './counters.js';
 import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults };
+type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults; readonly nameTable: NameTable };
 
 export class Clients {
   readonly #kit: Parts;
@@ -69,8 +71,10 @@ export class Clients {
 
   get Connector(): never {
     const { topology, nodes } = this.#kit;
-    return memoryConnector((port) =>
-      port === topology.endpoint?.port ? topology.endpoint.primary : nodes.node(port),
+    const nodeAt = (port: number): TestNode =>
+      port === topology.endpoint?.port ? topology.endpoint.primary : nodes.node(port);
+    return memoryConnector(
+      (host, port) => connectByName(this.#kit, host, port) ?? nodeAt(port).createConnection(),
     ) as never;
   }
 

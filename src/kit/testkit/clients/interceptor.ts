@@ -51,6 +51,10 @@ export class Interceptor implements ClientInterceptor {
     return outcome;
   }
 
+  onPortClosed(): void {
+    this.#shared.faults.onPortClosed(this.#node);
+  }
+
   onAccepted(): void {
     this.counters.opened++;
   }

@@ -1,23 +1,24 @@
 /** Lets ioredis reach the nodes without sockets, with its `Connector` option. */
 import type { Duplex } from 'node:stream';
-import type { TestNode } from '../nodes/test-node.js';
 
-/** @param nodeAt finds the node that a client means; it may throw. @returns the class that ioredis instantiates for each connection. */
-export function memoryConnector(nodeAt: (port: number) => TestNode): unknown {
+/** @param open connects to the node that a client means; it may throw. @returns the class that ioredis instantiates for each connection. */
+export function memoryConnector(open: (host: string, port: number) => Duplex): unknown {
   return class {
     /** Read by ioredis, as that of its own connectors. */
     connecting = false;
+    readonly #host: string;
     readonly #port: number;
     #stream: Duplex | null = null;
 
-    constructor(options: { readonly port?: number }) {
+    constructor(options: { readonly host?: string; readonly port?: number }) {
+      this.#host = String(options.host ?? '');
       this.#port = Number(options.port);
     }
 
     connect(): Promise<Duplex> {
       this.connecting = true;
       try {
-        const stream = nodeAt(this.#port).createConnection();
+        const stream = open(this.#host, this.#port);
         // With its option `tls`, ioredis waits for this event instead.
         stream.once('connect', () => stream.emit('secureConnect'));
         this.#stream = stream;

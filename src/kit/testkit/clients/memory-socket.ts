@@ -111,6 +111,7 @@ export class MemorySocket extends Duplex {
   #connect(): void {
     if (this.destroyed) return;
     if (!this.#instance.isRunning || !this.#instance.ports.admitsClients) {
+      this.#instance.ports.onRefused();
       this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#instance.name}`));
       return;
     }

@@ -53,6 +53,8 @@ export class ClientFaults {
   /** Newest first. */
   #rules: readonly Rule[] = [];
   #refusals: readonly ((node: TestNode, address: string) => 'reset' | 'stall' | null)[] = [];
+  /** The faults that keep the port of a node closed, oldest first. */
+  readonly #closedPorts = new Map<Fault<RefusedConnection>, TestNode>();
 
   constructor(kit: Parts) {
     this.#kit = kit;
@@ -114,10 +116,19 @@ export class ClientFaults {
         "a closed port refuses every client. For times, after or probability, use { how: 'reset' }",
       );
     node.ports.refuseClients();
-    return new Fault(this.#kit.faults, `refuses connections: ${node.name}`, () => {
+    const fault = new Fault<RefusedConnection>(this.#kit.faults, `refuses connections: ${node.name}`, () => {
+      this.#closedPorts.delete(fault);
       // If another program has taken the port meanwhile, the node stays without clients until it is restarted.
       node.ports.admitClients().catch(() => undefined);
     });
+    this.#closedPorts.set(fault, node);
+    return fault;
+  }
+
+  /** The newest fault gets the hit. A refused client has no port that the node would know. */
+  onPortClosed(node: TestNode): void {
+    const [fault] = [...this.#closedPorts].findLast(([, closed]) => closed === node) ?? [];
+    fault?.count({ atMs: this.#kit.pump.clock.nowMs(), node, address: '127.0.0.1:0' });
   }
 
   actionOf(incoming: IncomingCall): CommandAction | null {

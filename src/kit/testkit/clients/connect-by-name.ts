@@ -1,0 +1,79 @@
+/** Connects `Connector` to a hostname or a made-up IP address of the deployment's name table. */
+import { Duplex } from 'node:stream';
+import { connectError, lookupError } from '../../../runtime/net/system-errors.js';
+import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../server/io/natives.js';
+import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
+import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
+import { canonicalHost } from '../../routing/hosts.js';
+import type { NameTable } from '../../routing/name-table.js';
+import { acceptsClients } from '../../routing/rule.js';
+import type { Core } from '../core.js';
+
+/** Of several addresses, it takes the first that accepts clients. @returns null if the table does not have the host. */
+export function connectByName(
+  kit: Core & { readonly nameTable: NameTable },
+  host: string,
+  port: number,
+): Duplex | null {
+  const { nameTable, members } = kit;
+  const name = canonicalHost(host);
+  const answer = nameTable.lookUp(name) ?? { address: name };
+  if (answer === 'hangs') return new FailingSocket(kit, lookupError(host, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
+  if ('error' in answer) return new FailingSocket(kit, lookupError(host, answer.error), 0);
+  const routes = [answer.address, ...(answer.others ?? [])].flatMap((ip) => {
+    const outcome = nameTable.route(ip, port);
+    return typeof outcome === 'object' && 'route' in outcome ? [outcome] : [];
+  });
+  const chosen =
+    routes.find(({ route }) => typeof route === 'object' && acceptsClients(route) && route.isDark !== true) ??
+    routes[0];
+  if (chosen === undefined) return null;
+  const { address, route } = chosen;
+  if (route === 'swallowed')
+    return new FailingSocket(kit, connectError('ETIMEDOUT', address, port), CONNECT_TIMEOUT_MS);
+  const node = members.find((member) => member === route);
+  return node?.createConnection() ?? new FailingSocket(kit, connectError('ECONNREFUSED', address, port), 0);
+}
+
+/** It is connecting until it fails. ioredis retries after the error of a stream, but not if its connector rejects. */
+class FailingSocket extends Duplex {
+  connecting = true;
+  readonly #failure: { cancel(): void } | null = null;
+  #connectTimer: RealTimer | null = null;
+
+  constructor({ pump }: Core, error: Error, afterMs: number) {
+    super();
+    const fail = (): void => {
+      // Ends a jump of the clock.
+      pump.traffic++;
+      void nextLoopTurn().then(() => this.destroy(error));
+    };
+    if (afterMs === 0) fail();
+    else this.#failure = pump.clock.scheduleAfter(afterMs, fail);
+  }
+
+  setTimeout(timeoutMs: number, onTimeout?: () => void): this {
+    this.#connectTimer?.cancel();
+    if (timeoutMs > 0 && onTimeout !== undefined) this.#connectTimer = startClientTimer(timeoutMs, onTimeout);
+    return this;
+  }
+
+  setNoDelay(): this {
+    return this;
+  }
+
+  setKeepAlive(): this {
+    return this;
+  }
+
+  override _read(): void {
+    // Nothing arrives.
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.connecting = false;
+    this.#failure?.cancel();
+    this.#connectTimer?.cancel();
+    done(error);
+  }
+}
