@@ -634,3 +634,28 @@ describe('Connector with a hostname', () => {
     });
   });
 });
+
+describe.each(['in virtual time', 'on a real socket'])('a large reply %s', (where) => {
+  it.each(SILENCES)('stops partway during %s', async (_, silence) => {
+    await using server = await start();
+    const length = 32 * 1024 * 1024;
+    await server.primary.command('SETRANGE', 'large', String(length - 1), 'x');
+    const call = async () => {
+      using socket = await open(server);
+      let received = 0;
+      const isComplete = new Promise<void>((resolve) =>
+        socket.on('data', (chunk) => {
+          received += chunk.length;
+          if (received > length) resolve();
+        }),
+      );
+      socket.write('GET large\r\n');
+      await once(socket, 'data');
+      const restore = silence(server);
+      await server.advance('1s');
+      expect(received).toBeLessThan(length / 2);
+      await Promise.all([isComplete, restore()]);
+    };
+    await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
+  });
+});

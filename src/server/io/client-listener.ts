@@ -256,7 +256,7 @@ export class ClientListener {
     const keepAliveS = values['tcp-keepalive'];
     if (keepAliveS > 0) socket.setKeepAlive(true, keepAliveS * 1000);
     let link: ClientInput | null = null;
-    const output = new PiecedOutput(socket);
+    const output = new PiecedOutput(socket, this.#outputGateOf(socket, process));
     this.#pump.input(() => {
       const isUnix = this.#path !== '';
       const transport = new SocketTransport(socket, output, this.#pump, {
@@ -274,6 +274,32 @@ export class ClientListener {
     watchForHanging(socket, () => link?.library ?? '');
     if (link === null) socket.on('error', () => undefined);
     else this.#read(socket, process, link, output);
+  }
+
+  /** The rest of a large reply waits while its node is frozen or dark, and for good once the node has left its machine. */
+  #outputGateOf(socket: Socket, process: ClientHost): (goOn: () => void) => void {
+    const { network, machine } = process;
+    const isHeldUp = (): boolean =>
+      process.machine !== machine ||
+      process.isSuspended === true ||
+      (isDark(process) && !process.isPeer(peerOf(socket)));
+    return (goOn) => {
+      if (!isHeldUp()) {
+        goOn();
+        return;
+      }
+      const resume = AsyncResource.bind(goOn);
+      const stopWaiting = (): void => void network.lossWatchers.delete(check);
+      const check = (): void => {
+        if (isHeldUp()) return;
+        stopWaiting();
+        socket.off('close', stopWaiting);
+        this.#pump.traffic++;
+        resume();
+      };
+      network.lossWatchers.add(check);
+      socket.once('close', stopWaiting);
+    };
   }
 
   #read(socket: Socket, process: ClientHost, link: ClientInput, output: PiecedOutput): void {

@@ -6,14 +6,17 @@ const PIECE_BYTES = 512 * 1024;
 
 export class PiecedOutput {
   readonly #socket: Socket;
+  readonly #whenSending: (goOn: () => void) => void;
   /** Not yet written to the socket; the first one from #offset on. */
   readonly #waiting: (ByteString | Uint8Array)[] = [];
   #waitingBytes = 0;
   #offset = 0;
   #isEnding = false;
 
-  constructor(socket: Socket) {
+  /** @param whenSending calls `goOn` as soon as the node can send the next piece. */
+  constructor(socket: Socket, whenSending: (goOn: () => void) => void) {
     this.#socket = socket;
+    this.#whenSending = whenSending;
   }
 
   get pendingBytes(): number {
@@ -63,7 +66,7 @@ export class PiecedOutput {
       this.#waiting.shift();
       this.#offset = 0;
     }
-    if (this.#waiting.length > 0) this.#writePiece();
+    if (this.#waiting.length > 0) this.#whenSending(() => this.#waiting.length > 0 && this.#writePiece());
     else if (this.#isEnding) this.#socket.destroySoon();
   }
 
