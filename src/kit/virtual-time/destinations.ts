@@ -66,7 +66,8 @@ export function destinationAt(
       if (node.isRunning && node.ports.admitsClients) return node.ports;
       node.ports.onRefused();
       // The endpoint goes on listening while its primary is down, and the closed ports reset what it has accepted.
-      return port === topology.endpoint?.port && !node.ports.isRefusing ? node.ports : null;
+      const isEndpoint = port === topology.endpoint?.port && port !== node.port;
+      return isEndpoint && !node.ports.isRefusing ? node.ports : null;
     },
   };
 }
