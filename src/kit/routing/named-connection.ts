@@ -11,7 +11,14 @@ import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshak
 import { type Address, canonicalHost } from './hosts.js';
 import { deliver } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
-import { acceptsClients, firstAnswer, noteRefusal, type Outcome, type RoutedNode, type Rule } from './rule.js';
+import {
+  acceptsClients,
+  firstAnswer,
+  noteRefusal,
+  type Outcome,
+  type RoutedNode,
+  type Rule,
+} from './rule.js';
 import { emitFailedLookup, emitLastAttempt, emitLookup } from './socket-events.js';
 import { checkOptions, familyOf, lookupOptionsOf, unassignedAddressIn } from './socket-options.js';
 
