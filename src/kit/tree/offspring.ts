@@ -7,7 +7,7 @@ import type { Patches } from '../../runtime/patches.js';
 import { type SpawnOptions, variablesOf } from '../guard/children.js';
 import type { Variables } from '../guard/environment.js';
 import type { Journal } from './journal.js';
-import { noteProgram, type Program, programOf, SERVICE } from './programs.js';
+import { noteProgram, noteServers, type Program, programOf, SERVICE } from './programs.js';
 import type { Child } from './protocol.js';
 
 export interface OffspringOwner {
@@ -34,8 +34,10 @@ export class Offspring {
       const options = Object(given) as SpawnOptions;
       if (!Array.isArray(options.args) || !Array.isArray(options.envPairs)) return null;
       const program = programOf(options);
+      // Already now, so that the script's own environment keeps the addresses.
+      noteServers(journal, program);
       if (!program.isNode) owner.onOtherProgram(variablesOf(options));
-      return program;
+      return { ...program, servers: [] };
     };
 
     patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {

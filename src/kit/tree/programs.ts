@@ -1,20 +1,15 @@
 /** What the command line of a child says about its part in the tree. */
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
+import { keyOf } from '../guard/address-book.js';
 import { type SpawnOptions, variablesOf } from '../guard/children.js';
 import { isWrapped } from '../guard/cli-wrappers.js';
-import {
-  type Command,
-  commandOf,
-  nameOfProgram,
-  runsOnlyNode,
-  scriptRunBy,
-  startOf,
-} from '../guard/commands.js';
+import { type Command, commandOf, nameOfProgram, runsOnlyNode, scriptRunBy } from '../guard/commands.js';
 import { hasPermissionModel } from '../guard/preload.js';
 import { startsNode } from '../guard/scripts.js';
 import type { Journal } from './journal.js';
 import type { Child } from './protocol.js';
+import { scriptAt, serversOfScripts } from './script-servers.js';
 
 /** Programs and words of shells that never connect to Redis. */
 const HARMLESS =
@@ -23,7 +18,6 @@ const HARMLESS =
 const CONCURRENT = /(?<![&>])&(?![&>])|(?<!\|)\|(?!\|)/;
 /** In a script, these can leave a program running when the script has ended. */
 const DETACHING = process.platform === 'win32' ? /\bstart\s/i : /(?<![&<>|])&(?![&>])|\b(setsid|coproc)\s/;
-const MAX_SCRIPT_BYTES = 65_536;
 /** It ends its command after real time. */
 const TIMEOUT = /(^|[\s;&|(/])timeout\s+[-\d$]/;
 const UNSET = /(?=\s+-u\s)(?<=\benv(?:\s+-\S*(?:\s+\w+)?)*)\s+-u\s+\w+/g;
@@ -39,10 +33,19 @@ export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
   readonly isNode: boolean;
   /** It may leave a program running in the background. */
   readonly mayDetach: boolean;
+  /** The addresses of the servers that its script files start, as keys of the address book. */
+  readonly servers: readonly string[];
+}
+
+/** From now on these addresses are not redirected. */
+export function noteServers(journal: Journal, { servers }: Program): void {
+  for (const key of servers) journal.append({ kind: 'own', key, ownership: 'server' });
 }
 
 /** Tells the launcher what it has to know of a program that has been started. */
-export function noteProgram(journal: Journal, { name, uncovered, mayDetach }: Program): void {
+export function noteProgram(journal: Journal, program: Program): void {
+  const { name, uncovered, mayDetach } = program;
+  noteServers(journal, program);
   for (const other of uncovered) journal.appendOnce({ kind: 'uncovered', name: other });
   if (mayDetach) journal.appendOnce({ kind: 'background', name });
 }
@@ -83,6 +86,7 @@ export function programOf(options: SpawnOptions): Program {
       .map(nameOf)
       .filter((name) => !HARMLESS.test(name) && !isWrapped(name) && !isTool(name)),
     isNode,
+    servers: serversOfScripts(command, variables).map(keyOf),
     mayDetach:
       process.platform !== 'linux' &&
       [script ?? '', ...others.flatMap((words) => scriptsIn(words, command))].some((text) =>
@@ -113,8 +117,5 @@ function withInnerScripts(command: Command): Command & { readonly hasInner: bool
 
 /** The texts of the script files that a step runs, by itself or through a shell. */
 function scriptsIn(words: readonly string[], { folder }: Command): string[] {
-  return words.slice(0, 3).flatMap((word) => {
-    const text = startOf(resolve(folder, String(word)), MAX_SCRIPT_BYTES);
-    return /\.(sh|bat|cmd)$/i.test(word) || /^#!.*sh\b/.test(text) ? text : [];
-  });
+  return words.slice(0, 3).map((word) => scriptAt(resolve(folder, String(word))));
 }
