@@ -1,5 +1,6 @@
 /** Leads a member's connections to the launcher's nodes, and refuses those to any other Redis. */
 import { systemError } from '../../runtime/net/system-errors.js';
+import { keyOf } from '../guard/address-book.js';
 import { Boundary } from '../guard/boundary.js';
 import type { Variables } from '../guard/environment.js';
 import { inheritedNodes } from '../guard/inheritance.js';
@@ -10,6 +11,9 @@ import { howToList } from '../guard/unlisted.js';
 import { type Address, textOf, UNIX } from '../routing/hosts.js';
 import type { Journal } from './journal.js';
 import type { Services } from './protocol.js';
+
+/** In the address book, the host of a server that listens at every address of 127.0.0.0/8. */
+export const EVERY_LOOPBACK = '127.*';
 
 export class Redirects {
   readonly #journal: Journal;
@@ -83,6 +87,11 @@ export class Redirects {
     return {
       ...nodes,
       routeOf: (address) => {
+        const { own } = book.data;
+        const isServed = own[keyOf({ ...address, host: EVERY_LOOPBACK })] === 'open';
+        // The made-up addresses of nodes and containers are in that range too.
+        if (isServed && /^127(\.\d+){3}$/.test(address.host) && !nodes.announces(address.host))
+          own[keyOf(address)] ??= 'server';
         // A new address gets its node only when the journal has it.
         const place = book.placeOf(address);
         const found = nodes.routeOf(address);

@@ -44,7 +44,10 @@ export class Answers {
   readonly handlers: Handlers = {
     release: ({ program, image }) =>
       this.#use(image, `${program} (${titleOf(known(image).version)})`).version,
-    serve: (request, caller) => serveFor(caller, request, known(request.image), this.host, this.#parts.nodes),
+    serve: (request, caller) => {
+      const image = { ...known(request.image), ...(request.lacksModules && { modules: [] }) };
+      return serveFor(caller, request, image, this.host, this.#parts);
+    },
     accepts: (request) => this.#accepts(request),
     create: (options) => this.#create(options),
     find: ({ labels }) =>
@@ -56,6 +59,7 @@ export class Answers {
     start: ({ id }) => this.#container(id).start(),
     stop: ({ id, seconds }) => this.#container(id).stop(seconds),
     signal: ({ id, signal }) => this.#container(id).signal(signal),
+    pause: ({ id, isPaused }) => this.#container(id).setPaused(isPaused),
     remove: async ({ id }) => {
       const container = this.#container(id);
       this.#containers.delete(id);

@@ -49,6 +49,8 @@ export class Container {
   /** The ports of this machine, by keys such as `6379/tcp`. They stay the same after a restart. */
   readonly #ports = new Map<string, number>();
   #hosted: Hosted | null = null;
+  /** By pause(). After SIGSTOP only the server hangs, and other programs still run. */
+  #isPaused = false;
   #listeners: ContainedListeners | null = null;
   #state = { ExitCode: 0, StartedAt: NEVER, FinishedAt: NEVER };
 
@@ -95,6 +97,7 @@ export class Container {
     });
     const onEnd = (code: number): void => {
       this.#hosted = null;
+      this.#isPaused = false;
       this.#state = { ...this.#state, ExitCode: code, FinishedAt: new Date(host.nowMs).toISOString() };
       close();
     };
@@ -119,7 +122,10 @@ export class Container {
     const server = this.#hosted?.server;
     if (server === undefined) return;
     if (seconds === 0) server.kill();
-    else server.onSignal('SIGTERM');
+    else {
+      if (this.#isPaused) this.setPaused(false);
+      server.onSignal('SIGTERM');
+    }
     const timer = seconds > 0 ? startRealTimer(Math.min(seconds, 86_400) * 1000, () => server.kill()) : null;
     await this.ended;
     timer?.cancel();
@@ -138,9 +144,25 @@ export class Container {
       );
   }
 
+  setPaused(isPaused: boolean): void {
+    const { server } = this.#running;
+    if (isPaused === this.#isPaused)
+      throw new RedisTestClusterError(
+        'INVALID_ARGUMENT',
+        `Container ${this.parts.id} is ${isPaused ? 'already' : 'not'} paused`,
+      );
+    this.#isPaused = isPaused;
+    server.setPaused(isPaused);
+  }
+
   exec({ Cmd = [], Env, WorkingDir }: Omit<Calls['exec'][0], 'id'>, streams: Streams): Promise<number> {
     const { disk, host, image, ip } = this.parts;
     const { process } = this.#running.server;
+    if (this.#isPaused)
+      throw new RedisTestClusterError(
+        'STOPPED',
+        `Container ${this.parts.id} is paused, unpause the container before exec`,
+      );
     const names = ['localhost', '127.0.0.1', '::1', '0.0.0.0', ip, this.#hostname];
     const variables = [...this.#start.variables, ...variablesIn(Env)];
     const inside = {
@@ -162,7 +184,7 @@ export class Container {
     const { id, ip, options } = this.parts;
     const { HostConfig, name: _, ...config } = options;
     const health = await this.#health();
-    const [isRunning, isPaused] = [this.#hosted !== null, this.#hosted?.server.process.state === 'paused'];
+    const [isRunning, isPaused] = [this.#hosted !== null, this.#isPaused];
     const status = isPaused ? 'paused' : isRunning ? 'running' : this.#hasRun ? 'exited' : 'created';
     const bindings = [...this.#ports].map(([key, port]) => [
       key,
@@ -199,7 +221,7 @@ export class Container {
     const { host, options } = this.parts;
     const Cmd = healthCheckOf(options);
     if (Cmd.length === 0) return undefined;
-    if (this.#hosted?.server.process.state !== 'running') return { Status: 'unhealthy' };
+    if (this.#isPaused || this.#hosted?.server.process.state !== 'running') return { Status: 'unhealthy' };
     if ((await this.exec({ Cmd }, SILENT)) === 0) return { Status: 'healthy' };
     const { Interval = 0, Retries = 0, StartPeriod = 0 } = options.Healthcheck ?? {};
     const limitMs = StartPeriod / 1e6 + (Interval / 1e6 || HEALTH.intervalMs) * (Retries || HEALTH.retries);

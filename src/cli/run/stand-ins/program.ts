@@ -51,10 +51,11 @@ async function run(identity: ProgramIdentity, argv: readonly string[]): Promise<
   return runSpecialOption(argv, version) ?? (await serve(identity, argv));
 }
 
-async function serve({ folder, program, image }: ProgramIdentity, argv: readonly string[]): Promise<number> {
+async function serve(identity: ProgramIdentity, argv: readonly string[]): Promise<number> {
+  const { folder, program, image, lacksModules = false } = identity;
   const stdin = argv[0] === '-' || argv.at(-1) === '-' ? readFileSync(0, 'latin1') : '';
   const request = {
-    ...{ image, stdin, folder: process.cwd(), pid: process.pid, isTty: isatty(1) },
+    ...{ image, lacksModules, stdin, folder: process.cwd(), pid: process.pid, isTty: isatty(1) },
     argv: program.endsWith('-sentinel') ? [...argv, '--sentinel'] : argv,
     isDaemon: AS_DAEMON in process.env,
   };

@@ -1,15 +1,19 @@
 /** Runs the server of one redis-server process, for as long as that process lives. */
+import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { keyOf } from '../../../kit/guard/address-book.js';
 import { isLocalPortInUse } from '../../../kit/guard/own-servers.js';
-import { UNIX } from '../../../kit/routing/hosts.js';
+import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
+import { EVERY_LOOPBACK } from '../../../kit/tree/redirects.js';
 import type { CallEvent, ServerRequest } from '../../../kit/tree/stand-ins/calls.js';
+import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
+import { wildcard } from '../../../server/redis-server/wildcard.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { Image } from '../images/image.js';
 import type { TreeNodes } from '../tree-nodes.js';
 import type { Host } from './host.js';
-import { StopWatch } from './stop-watch.js';
+import { SignalWatch } from './signal-watch.js';
 
 /** The process that has made a call. */
 export interface Caller {
@@ -21,7 +25,7 @@ export interface Caller {
   release(): void;
 }
 
-/** How soon other servers notice SIGSTOP and SIGCONT. A client notices SIGSTOP at once. */
+/** How soon other servers notice SIGSTOP and SIGCONT. A client notices SIGSTOP and SIGKILL at once. */
 const LOOK_MS = 25;
 
 /** @returns the exit code. */
@@ -30,7 +34,7 @@ export async function serveFor(
   { argv, folder, stdin, pid, isTty, isDaemon }: ServerRequest,
   image: Image,
   host: Host,
-  nodes: TreeNodes,
+  { nodes, notice }: { readonly nodes: TreeNodes; notice(text: string): void },
 ): Promise<number | 'daemonize'> {
   let follow = (): void => undefined;
   let addresses: string[] = [];
@@ -53,6 +57,11 @@ export async function serveFor(
     // A client that polls connects as soon as the port is open, and the guard must know it by then.
     onConfigured(values) {
       addresses = freeAddressesIn(values, folder);
+      const { places, own } = nodes.boundary.book.data;
+      for (const address of addresses.filter((one) => one in places && !(one in own)))
+        notice(
+          `A server has started at ${address}, which led to the launcher's nodes until then. Clients that have connected earlier stay with those nodes. To avoid this, list the address in the option passThrough.`,
+        );
       setOpen(true);
     },
   });
@@ -61,12 +70,15 @@ export async function serveFor(
     return started;
   }
   const { server, ended } = started;
-  const watch = new StopWatch(pid);
+  const watch = new SignalWatch(pid);
   let wasStopped = false;
   follow = () => {
-    if (watch.isStopped === wasStopped) return;
-    wasStopped = !wasStopped;
-    server.setPaused(wasStopped);
+    const { state } = watch;
+    if (state === 'killed') server.kill();
+    else if ((state === 'stopped') !== wasStopped) {
+      wasStopped = !wasStopped;
+      server.setPaused(wasStopped);
+    }
   };
   const timer = setInterval(follow, LOOK_MS).unref();
   void caller.gone.then(() => server.kill());
@@ -86,14 +98,31 @@ export async function serveFor(
 }
 
 /** A port that another server has is left out: the start will fail, and clients must not reach that one. */
-function freeAddressesIn({ port, 'tls-port': tlsPort, unixsocket }: ConfigValues, folder: string): string[] {
-  const ports = [port, tlsPort].filter((one) => one !== 0 && !isLocalPortInUse(one));
+function freeAddressesIn(values: ConfigValues, folder: string): string[] {
+  const { port, 'tls-port': tlsPort, unixsocket, bind } = values;
+  const ports = [port, tlsPort].filter((one) => one !== 0);
+  const bound = bind.map((word) => wildcard(word.replace(/^-/, '')));
+  const isFree = (ip: string, one: number): boolean =>
+    canonicalHost(ip) === 'localhost' ? !isLocalPortInUse(one) : !isPortInUse(ip, one);
   const path = fromByteString(unixsocket);
   const paths = path === '' ? [] : [path, relative(folder, path), `./${relative(folder, path)}`];
   return [
-    ...ports.map((one) => ({ host: 'localhost', port: one })),
+    ...ports.flatMap((one) =>
+      bound.flatMap((ip) => (isFree(ip, one) ? hostsOf(ip) : [])).map((host) => ({ host, port: one })),
+    ),
     ...paths.map((one) => ({ host: UNIX + one, port: 0 })),
   ].map(keyOf);
+}
+
+/** The hosts at which clients reach a server that is bound to this address. */
+function hostsOf(ip: string): string[] {
+  if (ip !== '0.0.0.0' && ip !== '::') return [canonicalHost(ip)];
+  const isV4 = ip === '0.0.0.0';
+  const ofMachine = Object.values(networkInterfaces())
+    .flatMap((list) => list ?? [])
+    .filter(({ family, internal }) => !internal && (family === 'IPv4') === isV4)
+    .map(({ address }) => canonicalHost(address));
+  return ['localhost', ...ofMachine, ...(isV4 ? [EVERY_LOOPBACK] : [])];
 }
 
 /** The launcher has another working directory than the process. */

@@ -48,6 +48,8 @@ export interface ContainerRequest {
 export interface ServerRequest {
   /** It decides the release, as the name of an image would. */
   readonly image: string;
+  /** It is a build from source, without the modules of that image. */
+  readonly lacksModules: boolean;
   readonly argv: readonly string[];
   readonly folder: string;
   readonly stdin: string;
@@ -84,6 +86,7 @@ export interface Calls {
   start: [Id, null];
   stop: [Id & { readonly seconds: number }, null];
   signal: [Id & { readonly signal: string }, null];
+  pause: [Id & { readonly isPaused: boolean }, null];
   remove: [Id, null];
   /** It lasts until the container stops, if it follows. */
   logs: [Id & { readonly sinceMs: number; readonly tail: number; readonly follows: boolean }, null];

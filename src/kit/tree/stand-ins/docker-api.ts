@@ -100,11 +100,11 @@ class StandInContainer {
   }
 
   pause(): Promise<null> {
-    return this.kill({ signal: 'SIGSTOP' });
+    return this.#call('pause', { isPaused: true });
   }
 
   unpause(): Promise<null> {
-    return this.kill({ signal: 'SIGCONT' });
+    return this.#call('pause', { isPaused: false });
   }
 
   remove(): Promise<null> {

@@ -71,7 +71,12 @@ function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
   Object(Object(exports).default).getDownloadPath = ({ version }: { version?: unknown } = {}) => {
     const tag = /^\d[\w.-]*$/.test(String(version)) ? version : 'latest';
     return Promise.resolve(
-      writeProgram(`memory-server-${tag}`, { folder, program: 'redis-server', image: `redis:${tag}` }),
+      writeProgram(`memory-server-${tag}`, {
+        folder,
+        program: 'redis-server',
+        image: `redis:${tag}`,
+        lacksModules: true,
+      }),
     );
   };
 }

@@ -13,6 +13,8 @@ export interface ProgramIdentity {
   readonly folder: string;
   readonly program: string;
   readonly image: string;
+  /** It is a build from source, without the modules of that image. */
+  readonly lacksModules?: boolean;
 }
 
 export function programsIn(folder: string): string {

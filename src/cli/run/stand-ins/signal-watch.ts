@@ -1,11 +1,11 @@
-/** Tells whether SIGSTOP has reached a process, which cannot say so itself. Without /proc it never has. */
+/** Tells whether SIGSTOP or SIGKILL has reached a process, which cannot say so itself. Without /proc neither ever has. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { constants } from 'node:os';
 
 const STATUS = /^State:\s+(\w)[\s\S]*^ShdPnd:\s+\w*(\w{8})$/m;
 const buffer = Buffer.allocUnsafe(4096);
 
-export class StopWatch {
+export class SignalWatch {
   #file: number | null = null;
 
   constructor(pid: number) {
@@ -17,14 +17,16 @@ export class StopWatch {
   }
 
   /** A signal that is still pending counts, because its sender has gone on already. */
-  get isStopped(): boolean {
+  get state(): 'running' | 'stopped' | 'killed' {
     try {
       const size = this.#file === null ? 0 : readSync(this.#file, buffer, 0, buffer.length, 0);
       const [, state, pending = '0'] = STATUS.exec(buffer.toString('latin1', 0, size)) ?? [];
-      return state === 'T' || ((Number.parseInt(pending, 16) >> (constants.signals.SIGSTOP - 1)) & 1) === 1;
-    } catch {
-      // It has ended.
-      return false;
+      const isPending = (signal: number): boolean =>
+        ((Number.parseInt(pending, 16) >> (signal - 1)) & 1) === 1;
+      if (state === 'Z' || state === 'X' || isPending(constants.signals.SIGKILL)) return 'killed';
+      return state === 'T' || isPending(constants.signals.SIGSTOP) ? 'stopped' : 'running';
+    } catch (error) {
+      return Object(error).code === 'ESRCH' ? 'killed' : 'running';
     }
   }
 
