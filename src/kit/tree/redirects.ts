@@ -16,6 +16,8 @@ import type { Services } from './protocol.js';
 export const EVERY_LOOPBACK = '127.*';
 
 export class Redirects {
+  /** This process only prepares the arguments of a program that is a member too, and that is refused when it writes. */
+  leavesRefusals = false;
   readonly #journal: Journal;
   readonly #name: string;
   readonly #boundary: Boundary;
@@ -74,6 +76,7 @@ export class Redirects {
   }
 
   refusalOf(address: Address): Error | null {
+    if (this.leavesRefusals) return null;
     // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
     if (this.boundary.book.isMeantAsReal(address)) return null;
     const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough.`;

@@ -1,5 +1,7 @@
 /** The arguments of redis-cli that scripts use. https://redis.io/docs/latest/develop/tools/cli/ */
 import { escaped } from '../../../base/arguments.js';
+import type { RedisVersion } from '../../../server/releases/releases.js';
+import { since } from '../../../server/releases/since.js';
 import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 
 export interface CliArguments {
@@ -20,6 +22,9 @@ export interface CliArguments {
 
 /** The message goes to stderr as it is, and the exit code is 1. */
 export class CliRefusal extends Error {}
+
+const checksPortRange = since('7.2');
+const needsDigitInPort = since({ valkey: '9.0' });
 
 type Change = Partial<CliArguments>;
 
@@ -43,7 +48,7 @@ const SWITCHES: Readonly<Record<string, Change>> = {
 };
 
 /** @throws CliRefusal */
-export function parseCliArguments(args: readonly ByteString[]): CliArguments {
+export function parseCliArguments(args: readonly ByteString[], version: RedisVersion): CliArguments {
   const given: CliArguments = {
     ...{ host: '127.0.0.1', port: 6379, socket: null, user: null, password: null, database: 0, isRaw: null },
     ...{ failsOnError: false, warnsOfPassword: true, showsVersion: false, command: [] },
@@ -52,11 +57,15 @@ export function parseCliArguments(args: readonly ByteString[]): CliArguments {
   while (rest[0]?.startsWith('-')) {
     const flag = rest.shift() as string;
     const withValue = WITH_VALUE[flag];
+    if (flag === '-p' && needsDigitInPort(version) && !/^\s*[+-]?\d/.test(rest[0] ?? '0'))
+      throw new CliRefusal('Invalid server port.');
     if (SWITCHES[flag] !== undefined) Object.assign(given, SWITCHES[flag]);
     else if (withValue !== undefined && rest.length > 0)
       Object.assign(given, withValue(rest.shift() as string));
     else if (withValue === undefined && /^--?[\w-]+$/.test(flag)) throw lacks(flag);
     else throw new CliRefusal(`Unrecognized option or bad number of args for: '${flag}'`);
+    if (checksPortRange(version) && (given.port < 0 || given.port > 65_535))
+      throw new CliRefusal('Invalid server port.');
   }
   return { ...given, command: rest };
 }

@@ -3,7 +3,7 @@
  * has the common clock. This process passes on its output, its signals and its end.
  */
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { isatty } from 'node:tty';
 import { WANTS_REAL_SERVER } from '../../../kit/backends/process/real-server.js';
@@ -12,23 +12,30 @@ import { type ProgramIdentity, READY_FILE } from '../../../kit/tree/stand-ins/pr
 import { systemWords } from '../../../server/io/system-words.js';
 import { runSpecialOption } from '../../../server/redis-server/special-options.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { toByteString } from '../../../server/resp/byte-string.js';
-import { type CliSurroundings, redisCli } from './redis-cli.js';
+import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { type CliSurroundings, redisCli, UNKNOWN_HOST } from './redis-cli.js';
 
 const AS_DAEMON = 'REDIS_TEST_CLUSTER_DAEMON';
 /** The exit code of a shell for a program that it does not find. */
 const NOT_FOUND = 127;
+const COMMAND_LINE = '/proc/self/cmdline';
+/** gai_strerror() texts. */
+const LOOKUP_WORDS: Readonly<Partial<Record<string, string>>> = {
+  ENOTFOUND: UNKNOWN_HOST,
+  EAI_AGAIN: 'Temporary failure in name resolution',
+};
 
 const print = (text: string): void => void process.stdout.write(text, 'latin1');
 const printError = (text: string): void => void process.stderr.write(text, 'latin1');
 
 export async function runProgram(identity: ProgramIdentity): Promise<void> {
-  // Scripts look for it by name.
+  const words = argumentsAsBytes();
+  // Scripts look for it by name. This overwrites the command line.
   process.title = identity.program;
   // As Redis, it goes on when nobody reads its output.
   process.stdout.on('error', () => undefined);
   try {
-    process.exitCode = await run(identity, process.argv.slice(2));
+    process.exitCode = await run(identity, process.argv.slice(2), words);
   } catch (error) {
     // A server that the suite has left running ends with the run, which is no error of the suite.
     if (Object(error).code !== 'STOPPED')
@@ -38,7 +45,21 @@ export async function runProgram(identity: ProgramIdentity): Promise<void> {
   sayReady();
 }
 
-async function run(identity: ProgramIdentity, argv: readonly string[]): Promise<number> {
+/** Node.js replaces the bytes of an argument that are not UTF-8. Linux still has them. */
+function argumentsAsBytes(): ByteString[] {
+  const argv = process.argv.slice(2);
+  if (!argv.some((word) => word.includes('\ufffd')) || !existsSync(COMMAND_LINE))
+    return argv.map(toByteString);
+  return readFileSync(COMMAND_LINE, 'latin1')
+    .split('\0')
+    .slice(-argv.length - 1, -1);
+}
+
+async function run(
+  identity: ProgramIdentity,
+  argv: readonly string[],
+  words: readonly ByteString[],
+): Promise<number> {
   const { folder, program, image } = identity;
   if (WANTS_REAL_SERVER in process.env) {
     printError(
@@ -47,7 +68,7 @@ async function run(identity: ProgramIdentity, argv: readonly string[]): Promise<
     return NOT_FOUND;
   }
   const version = await callLauncher(folder, 'release', { program, image }).result;
-  if (program.endsWith('-cli')) return await redisCli(argv.map(toByteString), surroundings(version));
+  if (program.endsWith('-cli')) return await redisCli(words, surroundings(version));
   return runSpecialOption(argv, version) ?? (await serve(identity, argv));
 }
 
@@ -112,7 +133,7 @@ function surroundings(version: RedisVersion): CliSurroundings {
           resolve({ write: (bytes) => socket.write(bytes, 'latin1'), close: () => socket.destroy() }),
         );
         socket.setEncoding('latin1').on('data', onData).once('close', onClose);
-        socket.on('error', (error) => resolve(systemWords(error)));
+        socket.on('error', (error) => resolve(LOOKUP_WORDS[Object(error).code] ?? systemWords(error)));
       }),
   };
 }

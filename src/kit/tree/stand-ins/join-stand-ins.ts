@@ -2,13 +2,14 @@
 import type { ChildProcess } from 'node:child_process';
 import { type EventEmitter, errorMonitor } from 'node:events';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
 import { connectArguments } from '../../../runtime/internals/sockets.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
 import type { Patches } from '../../../runtime/patches.js';
 import { type SpawnOptions, variablesOf } from '../../guard/children.js';
 import { commandOf } from '../../guard/commands.js';
+import { PRELOAD } from '../../guard/preload.js';
 import { addressIn } from '../../routing/connect.js';
 import type { Journal } from '../journal.js';
 import { machineMs } from '../protocol.js';
@@ -32,7 +33,24 @@ export function joinStandIns(patches: Patches, folder: string, journal: Journal,
     else if (hasStandIns) hookMemoryServer(module, folder);
   });
   if (hasStandIns) awaitSpawnedServers(patches, folder);
+  redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
   noteRefusals(patches, journal);
+}
+
+/** Whether this process is the wrapper of redis-cli, and the PATH has no real one. The wrapper cannot tell that a port is closed. */
+function wrapsStandIn(folder: string): boolean {
+  if (
+    PRELOAD === null ||
+    resolve(process.argv[1] ?? '') !== join(dirname(PRELOAD), 'thread', 'cli-address.cjs')
+  )
+    return false;
+  const places = (process.env['PATH'] ?? '').split(delimiter);
+  const list = places
+    .filter((one) => !one.startsWith(join(dirname(PRELOAD as string), 'wrappers')))
+    .join(delimiter);
+  return ['redis-cli', 'valkey-cli'].every(
+    (program) => findProgram(program, list, '')?.startsWith(programsIn(folder)) !== false,
+  );
 }
 
 function hookTestcontainers(module: LoadedModule, member: Library['member']): void {
