@@ -285,6 +285,17 @@ export const CATALOGUE = [
     targets: ['module.prototype._compile', 'vm.compileFunction', 'vm.Script'],
   },
   {
+    purpose: 'Testcontainers talks to the launcher, and redis-memory-server downloads nothing.',
+    periods: ['run'],
+    targets: [
+      'GenericContainer.prototype.start',
+      'testcontainers.getContainerRuntimeClient',
+      'testcontainers.getReaper',
+      'RedisBinary.getDownloadPath',
+    ],
+    only: 'in each copy of these libraries that is loaded',
+  },
+  {
     purpose: 'A new sandbox gets the clock, and its variables are searched for addresses.',
     periods: ['run'],
     targets: ['vm.createContext', 'vm.Script.prototype.runInContext'],
