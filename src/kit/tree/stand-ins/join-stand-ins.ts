@@ -4,9 +4,11 @@ import { type EventEmitter, errorMonitor } from 'node:events';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
+import type { Target } from '../../../runtime/catalogue.js';
 import { connectArguments } from '../../../runtime/internals/sockets.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
-import type { Patches } from '../../../runtime/patches.js';
+import { Patches } from '../../../runtime/patches.js';
+import type { Handler } from '../../../runtime/registry.js';
 import { type SpawnOptions, variablesOf } from '../../guard/children.js';
 import { commandOf } from '../../guard/commands.js';
 import { PRELOAD } from '../../guard/preload.js';
@@ -54,9 +56,8 @@ function wrapsStandIn(folder: string): boolean {
 }
 
 function hookTestcontainers(module: LoadedModule, member: Library['member']): void {
-  const prototype: Builder | undefined = Object(module.exports).GenericContainer?.prototype;
-  if (typeof prototype?.start !== 'function') return;
-  const { start } = prototype;
+  const { GenericContainer } = Object(module.exports);
+  if (typeof GenericContainer?.prototype?.start !== 'function') return;
   let library: Library;
   try {
     // Now, since Jest can reset its modules. They import this one in turn, so the reaper's exports may still be empty.
@@ -72,31 +73,33 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
       tar: () => module.require('tar-fs'),
     } as Library;
     // The suite may import this function by name before its first stand-in starts.
-    client['getContainerRuntimeClient'] = () => library.findClient();
+    hook('testcontainers.getContainerRuntimeClient', () => library.findClient(), client);
   } catch {
     const text = 'This release of Testcontainers is not recognised, so all its containers go to Docker.';
     member.journal.appendOnce({ kind: 'notice', text: `${text} Stand-ins need release 10, 11 or 12.` });
     return;
   }
-  prototype.start = async function startOrStandIn() {
+  const startOrStandIn: Handler = async (real, self) => {
     const { startContainer } = await import('./testcontainers.js');
-    return await startContainer(library, this, () => start.call(this));
+    return await startContainer(library, self as Builder, () => (real as Builder['start']).call(self as Builder));
   };
+  hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
 }
 
 /** The library calls this method only if no `systemBinary` is set. */
 function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
-  Object(Object(exports).default).getDownloadPath = ({ version }: { version?: unknown } = {}) => {
+  const pathOfStandIn: Handler = async (_real, _self, [options]) => {
+    const { version } = Object(options) as { version?: unknown };
     const tag = /^\d[\w.-]*$/.test(String(version)) ? version : 'latest';
-    return Promise.resolve(
-      writeProgram(`memory-server-${tag}`, {
-        folder,
-        program: 'redis-server',
-        image: `redis:${tag}`,
-        lacksModules: true,
-      }),
-    );
+    const identity = { folder, program: 'redis-server', image: `redis:${tag}`, lacksModules: true };
+    return writeProgram(`memory-server-${tag}`, identity);
   };
+  hook('RedisBinary.getDownloadPath', pathOfStandIn, Object(Object(exports).default));
+}
+
+/** It lasts as long as that copy of the library. The member's own patches would keep each sandbox of Jest in memory. */
+function hook(target: Target, handler: Handler, root: object): void {
+  new Patches().intercept(target, handler, root);
 }
 
 /** A real server is ready within milliseconds, so suites sleep only briefly. Node.js starts more slowly, and spawn() waits for it. */

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import { types } from 'node:util';
+import { Patches } from '../../../runtime/patches.js';
 import { wantsRealContainer } from '../../backends/container/real-container.js';
 import { keyOf } from '../../guard/address-book.js';
 import { canonicalHost } from '../../routing/hosts.js';
@@ -132,13 +133,15 @@ function clientOf(library: Library): Client {
   };
   clients.set(library, client);
   const { findClient } = library;
-  const { getReaper } = library.reaper;
   library.findClient = async () =>
     scope.getStore() ??
     withStandIns(await findClient().catch((error: Error) => withoutDocker(error)), client, api);
   // Stand-ins end with the launcher.
-  library.reaper.getReaper = async (given) =>
-    given === client ? { sessionId: 'redis-test-cluster' } : await getReaper(given);
+  new Patches().intercept(
+    'testcontainers.getReaper',
+    async (real, self, args) => (args[0] === client ? { sessionId: 'redis-test-cluster' } : await real.apply(self, args)),
+    library.reaper,
+  );
   return client;
 }
 
