@@ -59,8 +59,8 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
       persistence: ['yes\n', true],
       files: ['OK\nmaxmemory\n1048576\n', 0, expect.stringContaining("because it runs 'ls'"), true, true],
       waits: ['no error', 'Health check failed: unhealthy', expect.stringContaining('Log stream ended')],
-      pause: ['no reply', 'PONG'],
-      memoryServer: ['7.0', true],
+      pause: ['no reply', 'PONG', expect.stringContaining('is paused, unpause the container'), 'PONG\n'],
+      memoryServer: ['7.0', true, false],
       docker: 'Docker',
     });
     expect(stderr).toContain("'redis:8.0.4' is served by Redis 8.6");

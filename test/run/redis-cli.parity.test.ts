@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { redisCli } from '../../src/cli/run/stand-ins/redis-cli.js';
 import { startServer } from '../../src/index.js';
 import { systemWords } from '../../src/server/io/system-words.js';
+import type { RedisVersion } from '../../src/server/releases/releases.js';
 import { needs, redisCli as realCli } from '../support/needs.js';
 
 const real = realCli();
@@ -21,16 +22,23 @@ const CALLS = [
   '-a secret --no-raw eval return{1,2,3,4,5,6,7,8,{"a\\n\\255",{}},false,{ok="b"},{err="c"}} 0',
   '-a secret',
   '-a',
+  '-a secret -e',
+  '-p abc ping',
+  '-p 0',
+  '-h  ping',
 ];
-const INPUT = 'set "a b" \'c\'\n\nget "a b"\nget "a\n';
+const INPUT = [
+  ...['set "a b" \'c\'', '', 'get "a b"', 'get "a', 'nope', '2 echo twice', '0 ping', '2x ping', '3'],
+  ...['1 quit', 'ping', 'echo again', 'EXIT now', 'echo never', ''],
+].join('\n');
 
-async function standIn(args: readonly string[]): Promise<object> {
+async function standIn(args: readonly string[], version: RedisVersion = '7.0'): Promise<object> {
   const printed = { stdout: '', stderr: '' };
   const printer = (stream: keyof typeof printed) => (text: string) => {
     printed[stream] += text;
   };
   const code = await redisCli(args, {
-    ...{ version: '7.0', password: undefined, isTty: false, readInput: () => INPUT },
+    ...{ version, password: undefined, isTty: false, readInput: () => INPUT },
     ...{ print: printer('stdout'), printError: printer('stderr') },
     connect: ({ host, port }, onData, onClose) =>
       new Promise((resolve) => {
@@ -58,10 +66,20 @@ describe('the stand-in for redis-cli', () => {
   });
 
   it.each([
+    ['7.0', '99999', 'Could not connect to Redis at 127.0.0.1:99999: Connection refused\n'],
+    ['7.2', '99999', 'Invalid server port.\n'],
+    ['8.8', 'abc', 'Could not connect to Redis at 127.0.0.1:0: Connection refused\n'],
+    ['valkey-9.1', 'abc', 'Invalid server port.\n'],
+  ] as const)('of %s rejects the port %s', async (version, port, stderr) => {
+    expect(await standIn(['-p', port, 'ping'], version)).toEqual({ code: 1, stdout: '', stderr });
+  });
+
+  it.each([
     ['--scan', '--scan'],
     ['--cluster create', '--cluster'],
     ['-u rediss://localhost ping', 'TLS'],
     ['subscribe news', 'SUBSCRIBE'],
+    ['help get', 'HELP'],
   ])('refuses %s by name', async (line, name) => {
     expect(await standIn(line.split(' '))).toEqual({
       code: 1,

@@ -8,6 +8,12 @@ const LONG = { timeout: 120_000 };
 /** Whatever this machine has installed, the command finds no Redis. */
 const env = { PATH: '/nonexistent' };
 
+/** The command has never listened there. */
+async function closedPort(): Promise<string> {
+  await using server = await startServer();
+  return String(server.port);
+}
+
 describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, () => {
   it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
     const { result, stderr } = await project.run('spawned.cjs', 'life', { env });
@@ -42,6 +48,28 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
       refused: [1, 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n'],
     });
   });
+
+  it('keeps a redirected address from the moment at which a script file is going to start it', async () => {
+    const port = await closedPort();
+    const { result } = await project.run('spawned.cjs', 'scriptFile', {
+      env: { ...env, REDIRECTED: port },
+      options: { addresses: [`localhost:${port}`] },
+    });
+    expect(result).toEqual({ before: null, after: ['maxmemory', '7340032'] });
+  });
+
+  it.runIf(process.platform === 'linux')(
+    'is reached at each loopback address, takes bytes from redis-cli, and is silent after SIGKILL',
+    async () => {
+      const { result } = await project.run('spawned.cjs', 'linux', { env: { ...env, CLOSED: await closedPort() } });
+      expect(result).toEqual({
+        pongs: ['PONG', 'PONG'],
+        bytes: 'fffe',
+        afterKill: 'no reply',
+        closed: 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n',
+      });
+    },
+  );
 
   it('is no engine, and is missing with --no-stand-ins', async () => {
     const outcomes = await Promise.all(

@@ -95,15 +95,19 @@ const steps = {
     await handle.pause();
     const reply = redis.ping();
     const early = await Promise.race([reply, sleep(100, 'no reply')]);
+    const refusal = await messageOf(container.exec('redis-cli ping'));
     await handle.unpause();
-    return [early, await reply];
+    return [early, await reply, refusal, (await container.exec('redis-cli ping')).output];
   },
 
   async memoryServer() {
     const { RedisMemoryServer } = library('redis-memory-server');
     const server = await RedisMemoryServer.create({ binary: { version: '6.2.6' } });
     const info = await connect(`redis://${await server.getHost()}:${await server.getPort()}`).info();
-    return [/redis_version:(\d+\.\d+)/.exec(info)[1], await server.stop()];
+    const newest = await RedisMemoryServer.create();
+    const modules = await connect(`redis://127.0.0.1:${await newest.getPort()}`).call('MODULE', 'LIST');
+    await newest.stop();
+    return [/redis_version:(\d+\.\d+)/.exec(info)[1], await server.stop(), /json/i.test(modules.join())];
   },
 };
 

@@ -97,6 +97,36 @@ main({
     return { output, refused: [refused.status, refused.stderr.replace(port, 'PORT')] };
   },
 
+  /** The options redirect the port REDIRECTED. */
+  async scriptFile() {
+    const port = process.env.REDIRECTED;
+    writeFileSync('start.sh', 'read go\nexec redis-server --port "$1" --save "" --maxmemory 7mb\n');
+    const script = start('/bin/sh', 'start.sh', port);
+    const limit = () =>
+      at(port)
+        .config('GET', 'maxmemory')
+        .catch(() => null);
+    const before = await limit();
+    script.stdin.end('go\n');
+    let after = null;
+    while (after === null) after = await sleep(10).then(limit);
+    return { before, after };
+  },
+
+  async linux() {
+    const [one, all, closed] = [await freePort(), await freePort(), process.env.CLOSED];
+    const server = start('redis-server', '--port', one, '--bind', '127.0.0.3', '--save', '');
+    start('redis-server', '--port', all, '--bind', '0.0.0.0', '--save', '');
+    const redis = connect(`redis://127.0.0.3:${one}`);
+    const pongs = [await redis.ping(), await connect(`redis://127.0.0.4:${all}`).ping()];
+    const shell = (line) => spawnSync(line, { shell: true, encoding: 'utf8' });
+    shell(`redis-cli -h 127.0.0.3 -p ${one} set bytes "$(printf '\\377\\376')"`);
+    const bytes = (await redis.getBuffer('bytes')).toString('hex');
+    server.kill('SIGKILL');
+    const afterKill = await redis.incr('count').catch(() => 'no reply');
+    return { pongs, bytes, afterKill, closed: shell(`redis-cli -p ${closed} ping`).stderr.replace(closed, 'PORT') };
+  },
+
   async engine() {
     const error = await require('redis-test-cluster')
       .startServer({ engine: 'redis-server' })
