@@ -12,7 +12,9 @@ function portsOf(script: string, line = 'sh -e bin/start.sh 35'): number[] {
   mkdirSync(join(folder, 'bin'));
   const files = { 'start.sh': script, 'inner.sh': 'redis-server --port $1', 'redis.conf': 'port 34\n' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'bin', name), text);
-  return serversOfScripts(commandOf('sh', ['sh', '-c', line], folder), { PORT: '32' }).map(({ port }) => port);
+  return serversOfScripts(commandOf('sh', ['sh', '-c', line], folder), { PORT: '32' }).map(
+    ({ port }) => port,
+  );
 }
 
 describe.skipIf(process.platform === 'win32')('the servers of a script file', () => {

@@ -61,7 +61,9 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   it.runIf(process.platform === 'linux')(
     'is reached at each loopback address, takes bytes from redis-cli, and is silent after SIGKILL',
     async () => {
-      const { result } = await project.run('spawned.cjs', 'linux', { env: { ...env, CLOSED: await closedPort() } });
+      const { result } = await project.run('spawned.cjs', 'linux', {
+        env: { ...env, CLOSED: await closedPort() },
+      });
       expect(result).toEqual({
         pongs: ['PONG', 'PONG'],
         bytes: 'fffe',

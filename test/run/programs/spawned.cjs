@@ -124,7 +124,12 @@ main({
     const bytes = (await redis.getBuffer('bytes')).toString('hex');
     server.kill('SIGKILL');
     const afterKill = await redis.incr('count').catch(() => 'no reply');
-    return { pongs, bytes, afterKill, closed: shell(`redis-cli -p ${closed} ping`).stderr.replace(closed, 'PORT') };
+    return {
+      pongs,
+      bytes,
+      afterKill,
+      closed: shell(`redis-cli -p ${closed} ping`).stderr.replace(closed, 'PORT'),
+    };
   },
 
   async engine() {

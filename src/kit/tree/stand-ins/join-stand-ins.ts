@@ -81,18 +81,20 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
   }
   const startOrStandIn: Handler = async (real, self) => {
     const { startContainer } = await import('./testcontainers.js');
-    return await startContainer(library, self as Builder, () => (real as Builder['start']).call(self as Builder));
+    return await startContainer(library, self as Builder, () =>
+      (real as Builder['start']).call(self as Builder),
+    );
   };
   hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
 }
 
 /** The library calls this method only if no `systemBinary` is set. */
 function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
-  const pathOfStandIn: Handler = async (_real, _self, [options]) => {
+  const pathOfStandIn: Handler = (_real, _self, [options]) => {
     const { version } = Object(options) as { version?: unknown };
     const tag = /^\d[\w.-]*$/.test(String(version)) ? version : 'latest';
     const identity = { folder, program: 'redis-server', image: `redis:${tag}`, lacksModules: true };
-    return writeProgram(`memory-server-${tag}`, identity);
+    return Promise.resolve(writeProgram(`memory-server-${tag}`, identity));
   };
   hook('RedisBinary.getDownloadPath', pathOfStandIn, Object(Object(exports).default));
 }

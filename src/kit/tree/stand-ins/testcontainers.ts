@@ -139,7 +139,8 @@ function clientOf(library: Library): Client {
   // Stand-ins end with the launcher.
   new Patches().intercept(
     'testcontainers.getReaper',
-    async (real, self, args) => (args[0] === client ? { sessionId: 'redis-test-cluster' } : await real.apply(self, args)),
+    async (real, self, args) =>
+      args[0] === client ? { sessionId: 'redis-test-cluster' } : await real.apply(self, args),
     library.reaper,
   );
   return client;
