@@ -1,7 +1,7 @@
 /** Runs the server of one redis-server process, for as long as that process lives. */
 import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
-import { keyOf } from '../../../kit/guard/address-book.js';
+import { keyOf, REAL } from '../../../kit/guard/address-book.js';
 import { isLocalPortInUse } from '../../../kit/guard/own-servers.js';
 import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
 import { EVERY_LOOPBACK } from '../../../kit/tree/redirects.js';
@@ -58,7 +58,8 @@ export async function serveFor(
     onConfigured(values) {
       addresses = freeAddressesIn(values, folder);
       const { places, own } = nodes.boundary.book.data;
-      for (const address of addresses.filter((one) => one in places && !(one in own)))
+      const wasRedirected = (one: string): boolean => (places[one]?.[0] ?? REAL) !== REAL && !(one in own);
+      for (const address of addresses.filter(wasRedirected))
         notice(
           `A server has started at ${address}, which led to the launcher's nodes until then. Clients that have connected earlier stay with those nodes. To avoid this, list the address in the option passThrough.`,
         );
