@@ -39,7 +39,7 @@ export function joinStandIns(patches: Patches, folder: string, journal: Journal,
   noteRefusals(patches, journal);
 }
 
-/** Whether this process is the wrapper of redis-cli, and the PATH has no real one. The wrapper cannot tell that a port is closed. */
+/** Whether this process is a wrapper whose program, its first argument, is a stand-in. A wrapper cannot tell that a port is closed. */
 function wrapsStandIn(folder: string): boolean {
   if (
     PRELOAD === null ||
@@ -50,9 +50,7 @@ function wrapsStandIn(folder: string): boolean {
   const list = places
     .filter((one) => !one.startsWith(join(dirname(PRELOAD as string), 'wrappers')))
     .join(delimiter);
-  return ['redis-cli', 'valkey-cli'].every(
-    (program) => findProgram(program, list, '')?.startsWith(programsIn(folder)) !== false,
-  );
+  return findProgram(process.argv[2] ?? '', list, '')?.startsWith(programsIn(folder)) === true;
 }
 
 function hookTestcontainers(module: LoadedModule, member: Library['member']): void {
