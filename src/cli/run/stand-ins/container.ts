@@ -69,7 +69,7 @@ export class Container {
     if (this.#hosted !== null) return;
     const { disk, host, image, ip, options } = this.parts;
     for (const path of Object.keys(options.HostConfig.Tmpfs ?? {})) if (this.#hasRun) disk.clear(path);
-    const { argv, folder } = await serverCommandOf(this.#start, disk);
+    const { argv, folder, way } = await serverCommandOf(this.#start, disk);
     const close = await this.#publish();
     // Its log is read from the start time on, which must be after the last line of the run before.
     const lastMs = Date.parse(this.#state.FinishedAt);
@@ -77,7 +77,8 @@ export class Container {
     this.#state = { ...this.#state, ExitCode: 0, StartedAt: new Date(host.nowMs).toISOString() };
     const { clock } = host.pump;
     const started = await host.start({
-      ...{ image, argv, ip, folder: disk.folderAt(folder), mayDetach: false },
+      image: way.hasModules ? image : { ...image, modules: [] },
+      ...{ argv, ip, folder: disk.folderAt(folder), mayDetach: false },
       source: {
         stdin: '',
         pathOf: (path) => disk.realPathOf(posix.resolve(folder, path)),
