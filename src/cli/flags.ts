@@ -34,7 +34,7 @@ export function splitArguments(command: string, args: readonly string[], entries
     const name = camelCase(written);
     const schema = Object.hasOwn(entries, name) ? entries[name] : undefined;
     if (schema === undefined || (no !== undefined && (!isSwitch(schema) || inline !== undefined))) {
-      const names = Object.keys(entries).map(flagOf);
+      const names = Object.keys(entries).map((one) => (one === 'standIns' ? '--no-stand-ins' : flagOf(one)));
       const flag = `--${no ?? ''}${written}`;
       throw new CommandLineError(
         `Unknown option '${flag}'; ${command} has ${names.join(', ')}${didYouMean(flag, names)}`,

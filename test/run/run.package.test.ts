@@ -86,6 +86,7 @@ describe('a Redis server at an unlisted address', LONG, () => {
     const refused = await project.run('nodes.cjs', 'unlisted', { env });
     expect(refused.result).toEqual(['ECONNREFUSED']);
     expect(refused.stderr).toMatch(/was refused before its first command.*"addresses".*passThrough/);
+    expect(refused.stderr).not.toContain('outsidePeers');
     expect(await other.primary.command('INFO', 'commandstats')).not.toMatch(/cmdstat_(set|hello|client)/);
 
     const options = { passThrough: [`127.0.0.1:${other.port}`] };

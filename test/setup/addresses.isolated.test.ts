@@ -50,9 +50,17 @@ for (const virtualTime of [true, false])
       expect(await errorAt(6379, 'wrong.test')).toBe('ECONNREFUSED');
     });
 
-    it('does not find a host that is a URL, has a port or has white space', async () => {
+    it('does not find a host that is a URL, or has a port, white space, quotes, brackets or a number out of range', async () => {
       await install();
-      for (const host of ['redis://localhost', 'localhost:6379', 'localhost '])
+      for (const host of [
+        'redis://localhost',
+        'localhost:6379',
+        'localhost ',
+        '"localhost"',
+        '[::1]',
+        'me@localhost',
+        '127.0.0.256',
+      ])
         expect(await errorAt(6379, host), host).toBe('ENOTFOUND');
     });
 

@@ -38,9 +38,11 @@ export function isName(host: string): boolean {
   return host !== 'localhost' && isIP(host) === 0 && !host.startsWith(UNIX);
 }
 
-/** Whether no resolver has this host, as when a URL or `host:port` is given in its place. */
+/** Whether no resolver has this host, as when it is a URL or `host:port`, or still has its quotes or brackets. */
 export function isMalformed(host: unknown): boolean {
-  return typeof host === 'string' && /[\s/:]/.test(host) && isIP(host.replace(/^\[(.*)\]$/, '$1')) === 0;
+  if (typeof host !== 'string' || isIP(host) !== 0) return false;
+  const isOutOfRange = /^\d+(\.\d+){3,}$/.test(host) && !URL.canParse(`http://${host}`);
+  return isOutOfRange || /[^\p{L}\p{M}\p{N}_.-]/u.test(host);
 }
 
 /** The IP address of a canonical host that is no name. */

@@ -18,6 +18,8 @@ const HARMLESS =
 const CONCURRENT = /(?<![&>])&(?![&>])|(?<!\|)\|(?!\|)/;
 /** In a script, these can leave a program running when the script has ended. */
 const DETACHING = process.platform === 'win32' ? /\bstart\s/i : /(?<![&<>|])&(?![&>])|\b(setsid|coproc)\s/;
+/** A tool of a package is Node.js, or it is not installed. */
+const IN_BIN_FOLDER = /(^|[\\/])node_modules[\\/]\.bin[\\/]/;
 /** It ends its command after real time. */
 const TIMEOUT = /(^|[\s;&|(/])timeout\s+[-\d$]/;
 const UNSET = /(?=\s+-u\s)(?<=\benv(?:\s+-\S*(?:\s+\w+)?)*)\s+-u\s+\w+/g;
@@ -82,7 +84,7 @@ export function programOf(options: SpawnOptions): Program {
     name: nameOf(others[0] ?? command.steps[0] ?? [options.file]),
     waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
     uncovered: others
-      .filter(([word = '']) => !REDIRECTION.test(word))
+      .filter(([word = '']) => !REDIRECTION.test(word) && !IN_BIN_FOLDER.test(word))
       .map(nameOf)
       .filter((name) => !HARMLESS.test(name) && !isWrapped(name) && !isTool(name)),
     isNode,

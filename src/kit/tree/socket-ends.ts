@@ -70,7 +70,8 @@ export class SocketEnds {
     for (const tracked of this.#tracked) {
       const end = this.#look(tracked);
       if (end.isClosed) this.#tracked.delete(tracked);
-      if (!tracked.isReported || !isSame(end, tracked.end)) changes.push(end);
+      const isNews = tracked.isReported ? !isSame(end, tracked.end) : !wasRefused(tracked.socket);
+      if (isNews) changes.push(end);
       tracked.end = end;
       tracked.isReported = true;
     }
@@ -134,6 +135,12 @@ export class SocketEnds {
       isOwed: isClient && read === end.read && (written > end.written || end.isOwed),
     };
   }
+}
+
+/** The guard has refused its first write, so the peer has got nothing to work on. The system never gives this error. */
+function wasRefused({ errored }: Socket): boolean {
+  const { syscall, code } = Object(errored) as NodeJS.ErrnoException;
+  return syscall === 'write' && code === 'ECONNREFUSED';
 }
 
 function isSame(one: SocketEnd, other: SocketEnd): boolean {

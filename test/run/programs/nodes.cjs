@@ -36,7 +36,9 @@ const scenarios = {
     const redis = connect(`redis://127.0.0.1:${process.env.OTHER}`);
     const errors = [];
     redis.on('error', ({ code }) => errors.push(code));
-    return [await redis.set('written', 'yes').catch(() => errors[0])];
+    const result = await redis.set('written', 'yes').catch(() => errors[0]);
+    if (result !== 'OK') await sleep(HOUR_MS);
+    return [result];
   },
 
   /** A child loads a .env file. The parent then uses that address without any variable. */
