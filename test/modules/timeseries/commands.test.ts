@@ -10,6 +10,27 @@ const RULE =
 const CLOSE_BUCKET = 'TS.ADD src 3 4; TS.ADD src 10 8; TS.RANGE dest - +';
 
 describe('time series', () => {
+  it.each([
+    'TS.GET dest',
+    'TS.RANGE dest - +',
+    'TS.REVRANGE dest - +',
+    'TS.MGET @ FILTER a=b',
+    'TS.MRANGE - + @ FILTER a=b',
+  ])('adds the open bucket to %s only in database 0', async (line) => {
+    const { server } = await start();
+    const client = new Redis(server.url);
+    onTestFinished(() => client.disconnect());
+    const ask = (text: string) => client.call(...(text.trim().split(/ +/) as [string, ...string[]]));
+    const form = line.includes('@') ? line : `${line} @`;
+    for (const db of [0, 2]) {
+      await client.select(db);
+      for (const step of `${RULE}; TS.ADD src 10 8; TS.ALTER dest LABELS a b`.split('; ')) await ask(step);
+      const [plain, latest] = [await ask(form.replace('@', '')), await ask(form.replace('@', 'LATEST'))];
+      if (db === 0) expect(latest).not.toEqual(plain);
+      else expect(latest).toEqual(plain);
+    }
+  });
+
   it("takes * from the node's clock, and replicates the time", async () => {
     const { server, run } = await start({ replicas: 1, startTime: 1_700_000_000_000 });
     await server.advance('1h');

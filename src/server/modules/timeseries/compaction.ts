@@ -65,9 +65,9 @@ export function compactDeleted(context: CommandContext, source: Keyed, { from, t
   }
 }
 
-/** What LATEST adds to a destination: the result of the bucket that is still open. */
+/** What LATEST adds to a destination: the result of the bucket that is still open. Redis finds it only in database 0. */
 export function openSampleOf(context: CommandContext, destination: Keyed): Sample | undefined {
-  const link = sourceOf(context, destination);
+  const link = context.db.index === 0 ? sourceOf(context, destination) : null;
   return link?.rule.hasBegun ? resultOf(link.rule, link.rule.open) : undefined;
 }
 
