@@ -1,5 +1,6 @@
 /** FT.AGGREGATE. */
 import type { CommandContext } from '../../../commands/context.js';
+import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Reply } from '../../../resp/reply.js';
 import { hasShards } from '../cluster.js';
@@ -8,7 +9,7 @@ import { compareDistances, type Found, find, type Match } from '../query/find.js
 import { Request, unknownArgument } from '../query/request.js';
 import type { ShardedRead } from '../replies.js';
 import { type Cell, firstSorted } from '../values.js';
-import { type CursorOptions, openCursor, takeCursorOptions } from './cursors.js';
+import { type CursorOptions, openCursor, type Reader, takeCursorOptions } from './cursors.js';
 import { loadRow } from './load-row.js';
 import { Pages, pageReply } from './pages.js';
 import { type Counting, Pipeline } from './pipeline.js';
@@ -74,15 +75,17 @@ export class Aggregate implements ShardedRead<Part> {
     const { index } = this.#request;
     const { protocol } = this.#context.session;
     const found = this.#find();
-    const pages = new Pages(this.#pipeline, this.#currentRows(found), found.warnings);
-    if (this.#cursor !== null) return openCursor(this.#context, index, pages, this.#cursor);
+    const reader: Reader = { dbIndex: 0 };
+    const pages = new Pages(this.#pipeline, this.#currentRows(found, reader), found.warnings);
+    if (this.#cursor !== null) return openCursor(this.#context, index, pages, reader, this.#cursor);
     return pageReply(pages.next(Number.POSITIVE_INFINITY, protocol === 2 && !this.#isCounted), protocol);
   }
 
   readShard(): Part {
     const found = this.#find();
+    const database = this.#context.node.keyspace.database(0);
     return [
-      found.matches.map((match) => [match.distance, [...this.#load(found, match).cells]]),
+      found.matches.map((match) => [match.distance, [...this.#load(database, found, match).cells]]),
       found.warnings,
     ];
   }
@@ -112,17 +115,21 @@ export class Aggregate implements ShardedRead<Part> {
   }
 
   /** Loads each row when it is needed. A cursor skips the documents that were changed or deleted in the meantime. */
-  *#currentRows(found: Found): Generator<Row> {
+  *#currentRows(found: Found, reader: Reader): Generator<Row> {
     const { documents } = this.#request.index;
     const { keyspace } = this.#context.node;
-    for (const match of found.matches)
-      if (documents.has(match.document) && !keyspace.database(0).isExpired(match.document.key))
-        yield this.#load(found, match);
+    for (const match of found.matches) {
+      const { key } = match.document;
+      if (!documents.has(match.document) || keyspace.database(0).isExpired(key)) continue;
+      const database = keyspace.database(reader.dbIndex);
+      if (reader.dbIndex !== 0 && this.#pipeline.readsKeys && database.peek(key) === undefined) continue;
+      yield this.#load(database, found, match);
+    }
   }
 
-  #load(found: Found, match: Match): Row {
+  #load(database: Database, found: Found, match: Match): Row {
     const given = new Map(found.distancesOf(match));
     if (this.#addsScores) given.set('__score', match.score);
-    return loadRow(this.#context.node, this.#request, this.#pipeline, match.document, given);
+    return loadRow(database, this.#request, this.#pipeline, match.document, given);
   }
 }

@@ -19,7 +19,13 @@ export interface CursorOptions {
   maxIdleMs: number;
 }
 
+/** Later pages load their keys from the database of the connection that reads them. */
+export interface Reader {
+  dbIndex: number;
+}
+
 interface Cursor extends CursorOptions {
+  readonly reader: Reader;
   readonly pages: Pages;
   usedAtMs: number;
 }
@@ -49,6 +55,7 @@ export function openCursor(
   context: CommandContext,
   index: SearchIndex,
   pages: Pages,
+  reader: Reader,
   options: CursorOptions,
 ): Reply {
   const cursors = cursorsOf(index, context.nowMs);
@@ -57,7 +64,7 @@ export function openCursor(
   let id: number;
   do id = 1 + context.node.random.below(MAX_ID);
   while (cursors.has(id));
-  return nextPage(context, cursors, id, { ...options, pages, usedAtMs: context.nowMs });
+  return nextPage(context, cursors, id, { ...options, pages, reader, usedAtMs: context.nowMs });
 }
 
 /** Only a short page ends a cursor, so the last one can be empty. An error ends it too. */
@@ -74,12 +81,16 @@ function nextPage(
   return [pageReply(page, protocol), page.isLast ? 0 : id];
 }
 
+/** The index has to exist, but need not be that of the cursor. */
 function lookUp(
   { node, nowMs }: CommandContext,
   argv: readonly ByteString[],
 ): [Map<number, Cursor>, id: number] {
-  const cursors = cursorsOf(Indexes.of(node).get(argv[2]!), nowMs);
-  return [cursors, (argv[3] === '' ? null : integerIn(argv[3])) ?? fail('Bad cursor ID')];
+  const indexes = Indexes.of(node);
+  const named = indexes.get(argv[2]!);
+  const id = (argv[3] === '' ? null : integerIn(argv[3])) ?? fail('Bad cursor ID');
+  const owner = [named, ...indexes.byName.values()].find((index) => cursorsOf(index, nowMs).has(id));
+  return [cursorsOf(owner ?? named, nowMs), id];
 }
 
 /** FT.CURSOR READ. Its COUNT also applies to later reads. */
@@ -90,13 +101,12 @@ export function readCursor(context: CommandContext, argv: readonly ByteString[])
   if (args.remaining > 0) fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${args.next()}\``);
   const cursor = cursors.get(id) ?? fail(`Cursor not found, id: ${id}`);
   if (size > 0) cursor.size = size;
+  cursor.reader.dbIndex = context.db.index;
   return nextPage(context, cursors, id, cursor);
 }
 
-/** FT.CURSOR DEL. The index has to exist, but need not be that of the cursor. */
+/** FT.CURSOR DEL. */
 export function deleteCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [cursors, id] = lookUp(context, argv);
-  const indexes = [...Indexes.of(context.node).byName.values()];
-  const isDeleted = cursors.delete(id) || indexes.some((index) => cursorsOf(index, context.nowMs).delete(id));
-  return isDeleted ? OK : fail('Cursor does not exist');
+  return cursors.delete(id) ? OK : fail('Cursor does not exist');
 }

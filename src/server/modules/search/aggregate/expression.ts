@@ -19,6 +19,8 @@ export interface Properties {
   get(name: ByteString): Value | undefined;
   /** Whether the property, which is not a number, prints as `-nan`. */
   hasNanSign?(name: ByteString): boolean;
+  /** What string functions get instead of the value. */
+  textOf?(name: ByteString): ByteString | undefined;
 }
 
 type Evaluate = (row: Properties) => Value;
@@ -60,6 +62,9 @@ const COMPARISONS: Readonly<Record<string, readonly number[]>> = {
 const LEVELS = [['||'], ['&&'], ['==', '!='], ['<', '<=', '>', '>='], ['+', '-'], ['*', '/', '%'], ['^']];
 const EQUALITY_LEVEL = 2;
 const ORDER_LEVEL = 3;
+/** The functions whose arguments are texts. Of substr(), only the first is. */
+const STRING_FUNCTIONS = ['lower', 'upper', 'strlen', 'startswith', 'contains', 'substr', 'format', 'split'];
+export const VALUE_NOT_FOUND = 'SEARCH_VALUE_NOT_FOUND';
 
 /** @param isStored it may come from a file of release 0.3.0, which accepted `@n+1` and `1 < 2 < 3`. */
 export function parseExpression(text: ByteString, isStored = false): Expression {
@@ -69,6 +74,12 @@ export function parseExpression(text: ByteString, isStored = false): Expression 
 
 function numberOf(value: Value): number {
   return asNumber(value) ?? fail('SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value');
+}
+
+function missing(name: ByteString): never {
+  return fail(
+    `${VALUE_NOT_FOUND} Could not find the value for a parameter name, consider using EXISTS if applicable for ${name}`,
+  );
 }
 
 function compare(left: Value, right: Value): number {
@@ -98,7 +109,6 @@ class NanSign {
 
 function binary(operator: string, left: Evaluate, right: Evaluate, sign: NanSign): Evaluate {
   if (operator === '||') return (row) => Number(isTrue(left(row)) || isTrue(right(row)));
-  if (operator === '&&') return (row) => Number(isTrue(left(row)) && isTrue(right(row)));
   const calculate = ARITHMETIC[operator];
   if (calculate !== undefined)
     return (row) => {
@@ -169,11 +179,30 @@ class Parser {
       const level = LEVELS.findIndex((operators) => operators.includes(operator));
       if (level < weakest) break;
       this.#position++;
-      left = binary(operator, left, this.#level(operator === '^' ? level : level + 1), this.#nanSign);
+      const right = this.#level(operator === '^' ? level : level + 1);
+      left = operator === '&&' ? this.#and(left, right) : binary(operator, left, right, this.#nanSign);
       if (!this.#isStored && level === ORDER_LEVEL && LEVELS[level]!.includes(this.#next)) this.#fail();
     }
     this.#depth--;
     return left;
+  }
+
+  /**
+   * In a query, an operand that is only a missing property is false. Its error is put off until a later row makes the result true.
+   * The FILTER of FT.CREATE has no later rows, and fails at once.
+   */
+  #and(left: Evaluate, right: Evaluate): Evaluate {
+    let lacked: ByteString | undefined;
+    const holds = (operand: Evaluate, row: Properties): boolean => {
+      const name = this.#isStored ? undefined : this.#bare.get(operand);
+      if (name === undefined || row.get(name) !== undefined) return isTrue(operand(row));
+      lacked ??= name;
+      return false;
+    };
+    return (row) => {
+      if (!holds(left, row) || !holds(right, row)) return 0;
+      return lacked === undefined ? 1 : missing(lacked);
+    };
   }
 
   #operand(): Evaluate {
@@ -196,11 +225,7 @@ class Parser {
       const read: Evaluate = (row) => {
         const value = row.get(name);
         if (Number.isNaN(value)) this.#nanSign.isSet = row.hasNanSign?.(name) === true;
-        return value !== undefined
-          ? value
-          : fail(
-              `SEARCH_VALUE_NOT_FOUND Could not find the value for a parameter name, consider using EXISTS if applicable for ${name}`,
-            );
+        return value !== undefined ? value : missing(name);
       };
       this.#bare.set(read, name);
       return read;
@@ -242,8 +267,13 @@ class Parser {
     if (name === 'case') return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);
     const format = name === 'timefmt' && operands.length > 1 ? this.#bare.get(operands[1]!) : undefined;
     if (format !== undefined) this.#timeFormats.push(format);
+    const inputs = operands.map((operand, at): Evaluate => {
+      const property = this.#bare.get(operand);
+      const isText = STRING_FUNCTIONS.includes(name) && (name !== 'substr' || at === 0);
+      return isText && property !== undefined ? (row) => row.textOf?.(property) ?? operand(row) : operand;
+    });
     return (row) => {
-      const values = operands.map((operand) => operand(row));
+      const values = inputs.map((input) => input(row));
       const result = this.#nanSign.note(run(...values), ...values);
       if (Number.isNaN(result) && (name === 'abs' || name === 'geodistance')) this.#nanSign.isSet = false;
       return result;

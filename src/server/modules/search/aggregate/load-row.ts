@@ -1,5 +1,5 @@
 /** Reads from a document what a pipeline needs. */
-import type { NodeContext } from '../../../commands/context.js';
+import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Document } from '../indexing/document.js';
 import { loadAll, sourceOf } from '../indexing/source.js';
@@ -10,7 +10,7 @@ import { Row } from './row.js';
 
 /** @param given the scores and distances of the document, by their names. Undefined for one that it lacks. */
 export function loadRow(
-  node: NodeContext,
+  database: Database,
   { index, listsMatches }: IndexView,
   { columns, loadsAll, fromWholeHash }: Pipeline,
   document: Document,
@@ -18,7 +18,7 @@ export function loadRow(
 ): Row {
   const row = new Row();
   for (const [name, value] of given) if (value !== undefined && columns.has(name)) row.set(name, value);
-  const source = sourceOf(node.keyspace.database(0).peek(document.key), index.schema.isJson);
+  const source = sourceOf(database.peek(document.key), index.schema.isJson);
   if (loadsAll && source !== null)
     for (const [name, value] of loadAll(source, listsMatches)) row.set(name, value);
   const cellOf = (name: ByteString, path: ByteString | null): Cell | undefined => {

@@ -2,6 +2,7 @@
 import type { Reply } from '../../../resp/reply.js';
 import { SearchError } from '../errors.js';
 import { fieldsReply, record, resultsReply } from '../replies.js';
+import { VALUE_NOT_FOUND } from './expression.js';
 import type { Pipeline } from './pipeline.js';
 import type { Row } from './row.js';
 
@@ -27,8 +28,9 @@ export class Pages {
   /**
    * A row that fails ends the query: with an error if it is the first of its page, and otherwise with a warning.
    * @param countsEarly takes the count after the first row, because in RESP2 it is sent ahead of the rows.
+   * @param warnsOfMissing makes a missing value a warning in the first row too.
    */
-  next(size: number, countsEarly: boolean): RowPage {
+  next(size: number, countsEarly: boolean, warnsOfMissing = false): RowPage {
     const { progress } = this.#pipeline;
     const warnings = this.#warnings;
     const rows: Reply[] = [];
@@ -43,7 +45,8 @@ export class Pages {
         rows.push(fieldsReply(this.#pipeline.fieldsOf(value)));
       }
     } catch (error) {
-      if (!(error instanceof SearchError) || rows.length === 0) throw error;
+      if (!(error instanceof SearchError)) throw error;
+      if (rows.length === 0 && !(warnsOfMissing && error.message.startsWith(VALUE_NOT_FOUND))) throw error;
       warnings.push(error.message);
     }
     return { rows, total: earlyTotal ?? progress.total, warnings, isLast: rows.length < size };

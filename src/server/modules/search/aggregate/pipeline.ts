@@ -32,12 +32,15 @@ export class Pipeline {
   /** The paths to load from each document, by the names that they get. Null for the value that a SORTABLE field has in the index. */
   readonly columns = new Map<ByteString, ByteString | null>();
   loadsAll = false;
+  /** Whether a LOAD needs more than the index has. */
+  readsKeys = false;
   /** The columns that steps use and that only `LOAD *` on a hash has loaded. */
   readonly fromWholeHash = new Set<ByteString>();
   readonly progress: Progress = { total: 0, wanted: Number.POSITIVE_INFINITY };
   /** The properties that rows have at this point, in the order of the reply. */
   #names = new Set<ByteString>();
   #isGrouped = false;
+  #stepsSeeAll = false;
   readonly #stages: Stage[] = [];
   readonly #schema: Schema;
   readonly #listsMatches: boolean;
@@ -60,6 +63,7 @@ export class Pipeline {
       else if (step.kind === 'filter') this.#filter(step);
       else if (step.kind === 'group') this.#group(step, random);
       else if (step.kind === 'arrange') this.#arrange(step);
+      else if (step.kind === 'declare') for (const name of step.names) this.#names.add(name);
       else this.#loadStep(step);
     }
   }
@@ -81,7 +85,9 @@ export class Pipeline {
     if (this.#listsMatches) for (const { path } of fields) checkListed(this.#schema, path);
     for (const { name, path } of fields) this.#load(name, path);
     this.loadsAll ||= step.kind === 'load-all';
+    this.#stepsSeeAll ||= step.kind === 'load-all' && !step.isOnlyForReply;
     const readsKeys = step.kind === 'load-all' || fields.some(({ path }) => !this.#isInIndex(path));
+    this.readsKeys ||= readsKeys;
     if (readsKeys && this.#counting === 'batches') this.#stages.push((rows) => batched(rows, this.progress));
   }
 
@@ -101,7 +107,10 @@ export class Pipeline {
     const field = this.#schema.fields.get(name);
     const { isJson } = this.#schema;
     // Of a JSON document, `LOAD *` gives expressions only `$`.
-    const isInWhole = this.loadsAll && (!isJson || loadsAnyField || name === '$');
+    const isInWhole = this.#stepsSeeAll
+      ? !isJson || loadsAnyField || name === '$'
+      : this.loadsAll &&
+        ((isJson && name === '$') || (loadsAnyField && (field !== undefined || name === '__key')));
     const canLoad = isInWhole || (field !== undefined && (loadsAnyField || field.flags.has('SORTABLE')));
     if (this.#isGrouped || !canLoad) return false;
     if (isInWhole && !isJson) this.fromWholeHash.add(name);

@@ -37,6 +37,9 @@ const OF_NUMBERS = new Map<string, (numbers: readonly number[]) => number>(
   }),
 );
 
+/** For these a list is no number. The others use its elements. */
+const SKIPPING_LISTS = ['SUM', 'AVG', 'MIN', 'MAX'];
+
 const OF_VALUES = new Map<string, (values: readonly Value[]) => Value>(
   Object.entries({
     COUNT_DISTINCT: (values) => distinct(values).length,
@@ -87,12 +90,11 @@ function ofProperty(name: string, property: ByteString, args: Arguments, random:
   const ofValues = OF_VALUES.get(name);
   if (ofValues !== undefined) return (rows) => ofValues(valuesOf(rows));
   const ofNumbers = OF_NUMBERS.get(name) ?? quantile(args);
-  return (rows) =>
-    ofNumbers(
-      valuesOf(rows)
-        .flat()
-        .flatMap((value) => asNumber(value) ?? []),
-    );
+  const skipsLists = SKIPPING_LISTS.includes(name);
+  return (rows) => {
+    const values = skipsLists ? valuesOf(rows) : valuesOf(rows).flat();
+    return ofNumbers(values.flatMap((value) => asNumber(value) ?? []));
+  };
 }
 
 function quantile(args: Arguments): (numbers: readonly number[]) => number {

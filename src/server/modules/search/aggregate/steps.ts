@@ -20,7 +20,10 @@ export type Step =
       readonly kind: 'load';
       readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[];
     }
-  | { readonly kind: 'load-all' }
+  /** With `isOnlyForReply`, later steps get no properties from it. */
+  | { readonly kind: 'load-all'; readonly isOnlyForReply?: boolean }
+  /** Properties that the caller puts into the rows. */
+  | { readonly kind: 'declare'; readonly names: readonly ByteString[] }
   | { readonly kind: 'apply'; readonly text: ByteString; readonly name: ByteString }
   | { readonly kind: 'filter'; readonly text: ByteString }
   | {

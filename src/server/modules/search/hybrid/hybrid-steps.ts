@@ -8,6 +8,7 @@ export function refuse(form: string): never {
   return unsupported(`${form} in FT.HYBRID`);
 }
 
+export const isLoadAll = ({ kind }: Step): boolean => kind === 'load-all';
 export const isLoad = ({ kind }: Step): boolean => kind === 'load' || kind === 'load-all';
 
 /** @returns false if the next argument begins no step. */
@@ -22,7 +23,7 @@ export function takeHybridStep(args: Arguments, steps: Step[]): boolean {
   if (word === 'LOAD') {
     checkPrefixes(rest);
     const loads = steps.filter(isLoad);
-    if (loads.length > 1 && loads.some(({ kind }) => kind === 'load-all')) refuse('LOAD * with another LOAD');
+    if (loads.length > 1 && loads.some(isLoadAll)) refuse('LOAD * with another LOAD');
   }
   return true;
 }

@@ -5,6 +5,7 @@ import { DoubleReply, type Reply } from '../../../resp/reply.js';
 import { loadRow } from '../aggregate/load-row.js';
 import { Pages } from '../aggregate/pages.js';
 import { Pipeline } from '../aggregate/pipeline.js';
+import { Row } from '../aggregate/row.js';
 import type { Step } from '../aggregate/steps.js';
 import { hasShards } from '../cluster.js';
 import { searchConfig } from '../directives.js';
@@ -13,7 +14,7 @@ import type { Document } from '../indexing/document.js';
 import { Indexes } from '../indexing/indexes.js';
 import type { IndexView } from '../query/request.js';
 import { record, simple } from '../replies.js';
-import { isLoad } from './hybrid-steps.js';
+import { isLoad, isLoadAll } from './hybrid-steps.js';
 import { type Fusion, type HybridArguments, parseHybrid } from './parse-hybrid.js';
 import { type Ranking, textSide, vectorSide } from './sides.js';
 
@@ -26,6 +27,10 @@ interface Fused {
 
 /** Local work takes no virtual time, but the tests of clients expect a positive duration. */
 const EXECUTION_MS = 0.125;
+const DEFAULT_LOAD: readonly Step[] = [
+  { kind: 'load', fields: [{ path: '__key', name: '__key' }] },
+  { kind: 'declare', names: ['__score'] },
+];
 const DEFAULT_PAGE: Step = { kind: 'arrange', keys: null, page: { offset: 0, count: 10 } };
 
 export function hybrid(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -40,14 +45,14 @@ export function hybrid(context: CommandContext, argv: readonly ByteString[]): Re
 
   const rankings = sides.map((side) => side(context));
   const rows = ordered(fuse(rankings, args.fusion), args.steps).map((fused) =>
-    loadRow(node, view, pipeline, fused.document, scoresOf(fused, args)),
+    withScores(loadRow(node.keyspace.database(0), view, pipeline, fused.document, new Map()), fused, args),
   );
   const pages = new Pages(
     pipeline,
     rows,
     rankings.flatMap(({ warnings }) => warnings),
   );
-  const page = pages.next(Number.POSITIVE_INFINITY, true);
+  const page = pages.next(Number.POSITIVE_INFINITY, true, true);
   return record({
     total_results: page.total,
     results: [...page.rows],
@@ -77,29 +82,44 @@ function ordered(all: Fused[], steps: readonly Step[]): Fused[] {
   );
 }
 
-function scoresOf(
-  { score, parts }: Fused,
-  { text, vector, fusion }: HybridArguments,
-): Map<ByteString, number | undefined> {
-  const scores = new Map<ByteString, number | undefined>([[fusion.alias ?? '__score', score]]);
-  if (text.alias !== null) scores.set(text.alias, parts[0]);
-  if (vector.alias !== null) scores.set(vector.alias, parts[1]);
-  return scores;
+/** Where names collide, a loaded field replaces the text score, and the two other scores replace the field. */
+function withScores(loaded: Row, { score, parts }: Fused, args: HybridArguments): Row {
+  const { text, vector, fusion, steps } = args;
+  const row = new Row();
+  if (text.alias !== null && parts[0] !== undefined) row.set(text.alias, parts[0]);
+  for (const [name, cell] of loaded.cells) row.cells.set(name, cell);
+  if (vector.alias !== null && parts[1] !== undefined) row.set(vector.alias, parts[1]);
+  if (fusion.alias !== null || !steps.some(isLoadAll)) row.set(fusion.alias ?? '__score', score);
+  return row;
 }
 
-/** Rows have the text score, the loaded fields, the vector score and the fused score, in this order. */
+/**
+ * Rows have the text score, the loaded fields, the vector score and the fused score, in this order. What `LOAD *` loads is only
+ * for the reply, and beside it so are the scores of the sides.
+ */
 function stepsOf({ text, vector, fusion, steps }: HybridArguments): Step[] {
-  const load = (...names: (ByteString | null)[]): Step => ({
-    kind: 'load',
-    fields: names.flatMap((name) => (name === null ? [] : [{ path: name, name }])),
+  const declare = (...names: (ByteString | null)[]): Step => ({
+    kind: 'declare',
+    names: names.filter((name) => name !== null),
   });
+  const loads = steps.filter(isLoad);
   const aliases = [text.alias, vector.alias, fusion.alias].filter((alias) => alias !== null);
   const repeated = aliases.find((alias, at) => aliases.indexOf(alias) !== at);
-  if (repeated !== undefined) fail(`SEARCH_FIELD_DUP Property \`${repeated}\` specified more than once`);
+  if (repeated !== undefined || (loads.length === 0 && fusion.alias === '__score'))
+    fail(`SEARCH_FIELD_DUP Property \`${repeated ?? '__score'}\` specified more than once`);
+  const isReplaced = loads.some(
+    (step) => step.kind === 'load' && step.fields.some(({ name }) => name === text.alias),
+  );
+  const first: Step[] = loads.some(isLoadAll)
+    ? [{ kind: 'load-all', isOnlyForReply: true }]
+    : [
+        declare(isReplaced ? null : text.alias),
+        ...(loads.length > 0 ? loads : DEFAULT_LOAD),
+        declare(vector.alias),
+      ];
   return [
-    load(text.alias),
-    ...(steps.some(isLoad) ? steps.filter(isLoad) : [load('__key', '__score')]),
-    load(vector.alias, fusion.alias),
+    ...first,
+    declare(fusion.alias),
     ...steps.filter((step) => !isLoad(step)),
     ...(steps.some(({ kind }) => kind === 'arrange') ? [] : [DEFAULT_PAGE]),
   ];

@@ -47,6 +47,7 @@ export interface HybridArguments {
 
 const ALIAS = 'YIELD_SCORE_AS';
 const DEFAULT_NEIGHBOURS = 10;
+const MAX_WINDOW = 2 ** 31 - 1;
 const DEFAULT_FUSION: Fusion = {
   method: 'RRF',
   window: 20,
@@ -192,6 +193,11 @@ function takeFactor(pairs: Arguments, name: string): number {
   return value >= 0 && Number.isFinite(value) ? value : refuse(`A negative or infinite ${name}`);
 }
 
+function takeWindow(pairs: Arguments): number {
+  const window = pairs.integer('WINDOW', 1);
+  return window <= MAX_WINDOW ? window : badArguments('WINDOW: Value above maximum');
+}
+
 function takeFusion(args: Arguments, fusion: Fusion): void {
   const method = toUpperAscii(args.text('COMBINE'));
   if (method === 'FUNCTION') unsupported('COMBINE FUNCTION');
@@ -199,7 +205,7 @@ function takeFusion(args: Arguments, fusion: Fusion): void {
     method === 'RRF' || method === 'LINEAR' ? method : badValue('COMBINE', 'Expected RRF or LINEAR');
   const names = takePairs(args, method, (name, pairs) => {
     if (name === ALIAS) fusion.alias = pairs.text(name);
-    else if (name === 'WINDOW') fusion.window = pairs.integer(name, 1);
+    else if (name === 'WINDOW') fusion.window = takeWindow(pairs);
     else if (name === 'CONSTANT' && method === 'RRF') fusion.constant = takeFactor(pairs, name);
     else if (name === 'ALPHA' && method === 'LINEAR') fusion.alpha = takeFactor(pairs, name);
     else if (name === 'BETA' && method === 'LINEAR') fusion.beta = takeFactor(pairs, name);

@@ -3,6 +3,7 @@ import type { Definition } from '../../../commands/modules-port.js';
 import type { StoredValue } from '../../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
+import type { Properties } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
 import { SearchError } from '../errors.js';
 import type { Cell, Value } from '../values.js';
@@ -143,12 +144,25 @@ export class SearchIndex {
     const source = sourceOf(value, isJson);
     if (source === null || filter === null) return source;
     try {
-      const row = { get: (name: ByteString) => (name === '__key' ? key : this.load(source, name)) };
-      return isTrue(filter.expression.evaluate(row)) ? source : null;
+      return isTrue(filter.expression.evaluate(this.#filterInput(key, source))) ? source : null;
     } catch (error) {
       if (error instanceof SearchError) return null;
       throw error;
     }
+  }
+
+  /** FILTER knows a field of the schema only by its alias. String functions get a NUMERIC field of a hash as it was written. */
+  #filterInput(key: ByteString, source: Source): Properties {
+    const { fields } = this.schema;
+    const isRenamed = (name: ByteString): boolean =>
+      !fields.has(name) && [...fields.values()].some(({ path }) => path === name);
+    return {
+      get: (name) => (name === '__key' ? key : isRenamed(name) ? undefined : this.load(source, name)),
+      textOf: (name) => {
+        const field = fields.get(name);
+        return field?.type === 'NUMERIC' && source.type === 'hash' ? source.get(field.path) : undefined;
+      },
+    };
   }
 
   #add(document: Document): void {
