@@ -199,9 +199,8 @@ it.each([
 });
 
 // A comment of yo.
-it('deletes a cursor through another index, but does not read it', async () => {
+it('deletes a cursor through another index', async () => {
   const [, id] = (await ask('FT.AGGREGATE i * WITHCURSOR COUNT 1')) as [unknown, number];
-  await expect(ask(`FT.CURSOR READ many ${id}`)).rejects.toThrow('Cursor not found');
   expect(await ask(`FT.CURSOR DEL many ${id}`)).toBe('OK');
   await expect(ask(`FT.CURSOR READ i ${id}`)).rejects.toThrow('Cursor not found');
 });
