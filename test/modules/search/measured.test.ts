@@ -121,7 +121,7 @@ describe('FT.CURSOR READ', () => {
 
 it.each([
   ['@st=="on"', ['h']],
-  ['@status=="on"', []],
+  ['@status=="on"', ['h']],
   ['@extra=="x"', ['h']],
   ['strlen(@pr)==4', ['h']],
   ['startswith(@pr,"9.")', ['h']],

@@ -151,13 +151,11 @@ export class SearchIndex {
     }
   }
 
-  /** FILTER knows a field of the schema only by its alias. String functions get a NUMERIC field of a hash as it was written. */
+  /** In FILTER, string functions get a NUMERIC field of a hash as it was written. */
   #filterInput(key: ByteString, source: Source): Properties {
     const { fields } = this.schema;
-    const isRenamed = (name: ByteString): boolean =>
-      !fields.has(name) && [...fields.values()].some(({ path }) => path === name);
     return {
-      get: (name) => (name === '__key' ? key : isRenamed(name) ? undefined : this.load(source, name)),
+      get: (name) => (name === '__key' ? key : this.load(source, name)),
       textOf: (name) => {
         const field = fields.get(name);
         return field?.type === 'NUMERIC' && source.type === 'hash' ? source.get(field.path) : undefined;
