@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
-import { type AcceptedFinding, explore, type Finding } from '../../src/index.js';
+import { type AcceptedFinding, type ExploreServerContext, explore, type Finding } from '../../src/index.js';
 import { scriptName } from '../../src/kit/explore/run/script-name.js';
 import { SLOW } from '../support/slow.js';
-import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
+import { sleep } from '../virtual-time/helpers.js';
+import { captureSummaries, failureOf, ON_SERVER, scenarioOf, virtual } from './support.js';
 
 const printed = captureSummaries();
 
@@ -86,4 +88,42 @@ it.each([
   ['return 1', ''],
 ])('names the script %j', (source, name) => {
   expect(scriptName(source)).toBe(name);
+});
+
+it('names a NOSCRIPT among the replies to EXEC', async () => {
+  const scenario = async (context: ExploreServerContext) => {
+    const sha = await context.server.primary.command('SCRIPT', 'LOAD', `redis.call('SET', KEYS[1], 1)`);
+    await scenarioOf(
+      (redis) => redis.multi().evalsha(String(sha), 1, 'k').exec(),
+      async (redis) => assert.equal(await redis.get('k'), '1'),
+    )(context);
+  };
+  const { findings } = await failureOf(explore(virtual('script-flush'), scenario));
+  expect(findings).toMatchObject([
+    {
+      cause: 'missing-script',
+      proof: 'The scenario passes if the nodes keep their scripts.',
+      remedy: expect.stringContaining('inside MULTI'),
+    },
+  ]);
+});
+
+it('names the reply that a command from the setup did not get as the first difference', async () => {
+  const { message } = await failureOf(
+    explore(virtual('lost-reply'), async ({ server, withFaults, defer }) => {
+      const reader = new Redis(server.url).on('error', () => undefined);
+      defer(() => reader.disconnect());
+      let entries: unknown;
+      reader.xread('BLOCK', 0, 'STREAMS', 's', '$').then(
+        (reply) => {
+          entries = reply;
+        },
+        () => undefined,
+      );
+      await sleep(10);
+      await withFaults(() => server.primary.command('XADD', 's', '1-1', 'a', 1).then(() => sleep(1000)));
+      assert.ok(entries);
+    }),
+  );
+  expect(message).toContain('first difference: XREAD BLOCK 0 STREAMS s $ got no reply, and without faults [');
 });

@@ -104,7 +104,11 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
 /** That release took every message for the words of a client. */
 function guessesOfRelease3(run: Run): Difference[] {
   const { error } = run.failure as RunFailure;
-  return guessesOf({ ...evidenceOf(run), clientText: `${Object(error).name} ${messageOf(error)}` });
+  return guessesOf({
+    ...evidenceOf(run),
+    ignoresPatterns: true,
+    clientText: `${Object(error).name} ${messageOf(error)}`,
+  });
 }
 
 /** The narrowest pattern that matches this failure and this difference in every run. */

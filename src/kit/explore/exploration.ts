@@ -17,7 +17,7 @@ import type { RunOptions, Subject } from './run/scenario-run.js';
 import { MAX_ATTEMPTS, Runner } from './runner.js';
 import type { Schedule } from './schedule.js';
 import { search, Tally } from './search.js';
-import { repeats, shrink } from './shrink.js';
+import { repeats, shrink, withFewestLost } from './shrink.js';
 import type { Run } from './trace.js';
 import { Traffic } from './traffic.js';
 import type { ExploreResult } from './types.js';
@@ -66,6 +66,7 @@ class Exploration {
   readonly #unconfirmed: Group[] = [];
   readonly #runner: Runner;
   readonly #diagnoser: Diagnoser;
+  readonly #fewestLost = new Map<string, Run>();
   #commands = 0;
   #hasConflicts = false;
   /** A fault has made a client of the application give up for good, so nothing more can be tried or confirmed. */
@@ -239,7 +240,11 @@ class Exploration {
 
   async #onFailure(run: Run): Promise<void> {
     if (run.triggered.length > 0) {
-      for (const diagnosis of await this.#diagnoser.diagnose(run))
+      // These runs count as experiments, of which a replay has none.
+      const rerun = (schedule: Schedule): Promise<Run> =>
+        this.#runner.runUntil(schedule, hasFailed, { removals: [] });
+      const simplest = this.#plan.replay === null ? await withFewestLost(run, rerun, this.#fewestLost) : run;
+      for (const diagnosis of await this.#diagnoser.diagnose(simplest))
         (isAccepted(this.#plan.accept, diagnosis) ? this.#accepted : this.#failures).add(diagnosis);
       return;
     }

@@ -10,7 +10,7 @@ import {
   type PlannedFault,
 } from './schedule.js';
 import type { ExploredTopology } from './topologies.js';
-import { type Exchange, isExchange, type Run } from './trace.js';
+import { type Exchange, isExchange, type Run, signatureOf } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
 /** A held command waits as long as the other one took to arrive, plus twice this. */
@@ -27,6 +27,8 @@ export interface FaultChoice {
   readonly kinds: readonly ExploreFaultKind[];
   /** A `migration` also leads to a master that has just joined. */
   readonly addsMasters: boolean;
+  /** The master of a `lost-write` also serves further commands before it dies. */
+  readonly crashesLater: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
@@ -58,7 +60,12 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
     return { extensions: [], equivalent: 0, dropped: 0 };
   const all = targetsOf(run);
-  const hit = new Set(run.triggered.map(({ exchange }) => exchange));
+  const hit = new Set(
+    run.triggered.flatMap(({ fault, exchange, overtakers }) =>
+      // A later crash is one fault, from its write until the master dies.
+      fault.stage === 'later' ? [exchange, ...overtakers] : exchange,
+    ),
+  );
   // Faults are added in the order of the run, so no set of faults is generated twice.
   const targets = all.slice(all.findLastIndex((target) => hit.has(target)) + 1);
   const traffic = new Traffic(targets);
@@ -72,13 +79,22 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
       if (!canHit(kind, target, traffic) || (kind === 'key-expiry' && isBeforeRetry(target))) continue;
       const isEquivalent = polls.has(target) || hasEquivalent(kind, target, kinds);
       const race = kind === 'reorder' ? traffic.rivalsOf(target) : null;
+      const unnamed = race === null ? null : traffic.unnamedRivalsOf(target);
       const variants =
-        race === null ? variantsOf(kind, target, traffic, choice) : waitsFor(target, race.rivals, polls);
+        race === null
+          ? variantsOf(kind, target, traffic, choice)
+          : [
+              ...waitsFor(target, race.rivals, polls),
+              ...waitsBySignature(target, unnamed?.rivals ?? [], traffic, polls),
+            ];
       if (isEquivalent) equivalent += variants.length;
       else
         for (const variant of variants)
           extensions.push({ target, fault: { kind, at: target.id, ...variant } });
-      if (!isEquivalent && race?.hasMore === true && !polls.has(race.rivals.at(-1) as Exchange)) dropped++;
+      const isCutShort = [race, unnamed].some(
+        (one) => one?.hasMore && !polls.has(one.rivals.at(-1) as Exchange),
+      );
+      if (!isEquivalent && isCutShort) dropped++;
     }
   return { extensions, equivalent, dropped };
 }
@@ -155,7 +171,7 @@ function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
   traffic: Traffic,
-  { addsMasters, topology }: FaultChoice,
+  { addsMasters, crashesLater, topology }: FaultChoice,
 ): Variant[] {
   const when = (applies: boolean): Variant[] => (applies ? [{}] : []);
   switch (kind) {
@@ -176,13 +192,18 @@ function variantsOf(
     case 'empty-restart':
       return when(!target.isOnReplica);
     case 'lost-write':
-      return when(target.wrote && target.isAnsweredInside && target.hasReplica);
+      if (!(target.wrote && target.isAnsweredInside && target.hasReplica)) return [];
+      return crashesLater && traffic.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
     case 'script-flush':
       return when(target.usesScriptCache && target.errorCode !== 'NOSCRIPT');
     case 'cluster-down':
       return when(target.slot !== null && !target.isPassive);
     case 'stale-read':
-      return when(target.wrote && traffic.isReadFromReplicaAfter(target));
+      if (!target.wrote) return [];
+      return [
+        ...when(traffic.isReadFromReplicaAfter(target)),
+        ...(traffic.isReadUnnamedFromReplicaAfter(target) ? [{ stage: 'unnamed' } as const] : []),
+      ];
     case 'migration':
       return stagesFor(target, addsMasters).map((stage) => ({ stage }));
     case 'key-expiry':
@@ -223,6 +244,24 @@ function waitsFor(target: Exchange, rivals: readonly Exchange[], polls: Readonly
       ? []
       : { wait: { commands: index + 1, ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs) } },
   );
+}
+
+/** The command waits until one of these rivals has run. */
+function waitsBySignature(
+  target: Exchange,
+  rivals: readonly Exchange[],
+  traffic: Traffic,
+  polls: ReadonlySet<Exchange>,
+): Variant[] {
+  return rivals
+    .filter((rival, index) => !polls.has(rival) || index === 0 || index === rivals.length - 1)
+    .map((rival) => ({
+      wait: {
+        commands: traffic.countAlikeUntil(target, rival),
+        ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs),
+        signature: signatureOf(rival),
+      },
+    }));
 }
 
 function waitMs(gapMs: number): number {

@@ -43,7 +43,8 @@ export const FAULT_KINDS = [
  * - `migration`: the command's slot is migrating (ASK, TRYAGAIN) or has just moved (MOVED). If you select it by name or
  *   with `'all'`, the slot also moves to a master that has just joined.
  * - `crash`: the command runs and is replicated, the master dies before it replies, and a replica takes over.
- * - `lost-write`: the write is acknowledged but not replicated, the master dies, and a replica takes over.
+ * - `lost-write`: the write is acknowledged but not replicated, the master dies, and a replica takes over. If you select it
+ *   by name or with `'latest'`, the master also dies later, after it has served further commands.
  * - `stall`: the command is delayed while virtual time passes and other connections continue.
  * - `cluster-down`: a network partition makes the node answer CLUSTERDOWN.
  * - `cut-reply`: the command runs, and the connection closes in the middle of its reply.
@@ -85,19 +86,27 @@ export type FailoverStage = (typeof FAILOVER_STAGES)[number];
 /** A `rolling-restart` without a stage restarts the data nodes. */
 export type RestartStage = 'sentinels';
 
+/** `later`: the master of a `lost-write` serves further commands first. `unnamed`: a `stale-read` lasts until a read of a key that one of the two commands does not name. */
+export type LagStage = 'later' | 'unnamed';
+
 /** A wait for this many commands lasts until its time is up. No wait outlasts more, even if other clients never stop sending. */
 export const ALL_COMMANDS = 500;
 
 export interface PlannedFault {
   readonly kind: ExploreFaultKind;
   readonly at: CommandId;
-  readonly stage?: MigrationStage | FailoverStage | RestartStage;
+  readonly stage?: MigrationStage | FailoverStage | RestartStage | LagStage;
   /** For `key-expiry`: which of the command's keys with a TTL, counted from 1. */
   readonly nthKey?: number;
   /** For `key-expiry`, in place of `nthKey`: this many keys with the earliest deadlines are gone before the command begins. */
   readonly earliest?: number;
   /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. For `slow-task` any command counts. */
-  readonly wait?: { readonly commands: number; readonly ms: number };
+  readonly wait?: {
+    readonly commands: number;
+    readonly ms: number;
+    /** Commands with this signature count instead. The keys that a script derives are unknown until it runs. */
+    readonly signature?: string;
+  };
 }
 
 export interface Schedule {
@@ -130,7 +139,7 @@ function faultsText(faults: readonly PlannedFault[]): string {
     .map(({ kind, at, stage, nthKey, earliest, wait }) => {
       const keys = earliest === undefined ? nthKey : `first${earliest}`;
       const detail = wait === undefined ? (stage ?? keys) : `${wait.commands}x${wait.ms}`;
-      return `${kind}${detail === undefined ? '' : `.${detail}`}@${idText(at)}`;
+      return `${[kind, detail, wait?.signature].filter((part) => part !== undefined).join('.')}@${idText(at)}`;
     })
     .join('+');
 }
@@ -145,7 +154,7 @@ export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: S
 
 const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(?::([\w.]*))?(?::([\w.]+))?$/;
 const FAULT =
-  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels)|\.(\d{1,6})x(\d{1,9})|\.(first)?([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
+  /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels|later|unnamed)|\.(\d{1,6})x(\d{1,9})(?:\.(\w+))?|\.(first)?([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function fromReplay(replay: string): Schedule {
@@ -154,19 +163,28 @@ export function fromReplay(replay: string): Schedule {
   const [, list = '', seed, serial, markers, orderText = '', knownText = ''] =
     REPLAY.exec(replay.trim()) ?? refuse();
   const faults = list.split('+').map((text): PlannedFault => {
-    const [, word, stage, commands, ms, first, keys, name = '', signature = '', nth] =
+    const [, word, stage, commands, ms, rival, first, keys, name = '', signature = '', nth] =
       FAULT.exec(text) ?? refuse();
     if (word !== 'failover' && FAILOVER_STAGES.some((one) => one === stage)) refuse();
+    if ((stage === 'later' && word !== 'lost-write') || (stage === 'unnamed' && word !== 'stale-read'))
+      refuse();
+    if (rival !== undefined && word !== 'reorder') refuse();
     if ((word === 'key-expiry') !== (keys !== undefined)) refuse();
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
       refuse();
     return {
       kind: FAULT_KINDS.find((kind) => kind === word) ?? refuse(),
       at: { name, signature, nth: Number(nth) },
-      ...(stage !== undefined && { stage: stage as MigrationStage | FailoverStage | RestartStage }),
+      ...(stage !== undefined && { stage: stage as NonNullable<PlannedFault['stage']> }),
       ...(keys !== undefined &&
         (first === undefined ? { nthKey: Number(keys) } : { earliest: Number(keys) })),
-      ...(commands !== undefined && { wait: { commands: Number(commands), ms: Number(ms) } }),
+      ...(commands !== undefined && {
+        wait: {
+          commands: Number(commands),
+          ms: Number(ms),
+          ...(rival !== undefined && { signature: rival }),
+        },
+      }),
     };
   });
   const order = orderText.split('.').filter(Boolean);

@@ -123,7 +123,7 @@ export async function search(
   };
   const seen = new Set<string>();
   const keyOf = ({ kind, at, stage, nthKey, earliest, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage ?? nthKey} ${earliest} ${wait?.commands}`;
+    `${kind} ${idText(at)} ${stage ?? nthKey} ${earliest} ${wait?.commands} ${wait?.signature}`;
   for (const [index, run] of baselines.entries()) {
     const all = extensionsOf(run, limits, host.sites);
     const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));

@@ -2,9 +2,9 @@
 import type { Diagnosis } from './diagnosis/diagnose.js';
 import { evidenceOf } from './diagnosis/evidence.js';
 import { guessesOf } from './diagnosis/proposals.js';
-import { failsAlike } from './failure-id.js';
-import type { PlannedFault, Schedule } from './schedule.js';
-import { isExchange, type Run } from './trace.js';
+import { failsAlike, failureIdOf } from './failure-id.js';
+import { type PlannedFault, type Schedule, toReplay } from './schedule.js';
+import { isExchange, type Run, type RunFailure } from './trace.js';
 
 type Rerun = (schedule: Schedule) => Promise<Run>;
 
@@ -15,6 +15,29 @@ export async function shrink(run: Run, rerun: Rerun): Promise<Run> {
     if (failsAlike(smaller, run) && smaller.triggered.length > 0) return await shrink(smaller, rerun);
   }
   return run;
+}
+
+/**
+ * A later crash loses many writes. This loses as few as the failure needs, so that the finding names the write that matters.
+ * @param known the results so far, because the search starts such a crash at each write.
+ */
+export async function withFewestLost(run: Run, rerun: Rerun, known: Map<string, Run>): Promise<Run> {
+  const lag = run.triggered.at(-1);
+  if (lag?.fault.stage !== 'later') return run;
+  const key = `${failureIdOf(run.failure as RunFailure)} ${toReplay(run.schedule)}`;
+  const { kind, at } = lag.fault;
+  const next = lag.overtakers.find(({ wrote, node }) => wrote && node === lag.exchange.node)?.id;
+  const milder: PlannedFault[] = [...(next == null ? [] : [{ ...lag.fault, at: next }]), { kind, at }];
+  let fewest = known.get(key);
+  for (const fault of milder) {
+    if (fewest !== undefined) break;
+    const faults = [...run.schedule.faults.slice(0, -1), fault];
+    const other = await rerun({ ...run.schedule, faults });
+    if (failsAlike(other, run) && other.triggered.length === faults.length)
+      fewest = await withFewestLost(other, rerun, known);
+  }
+  known.set(key, fewest ?? run);
+  return fewest ?? run;
 }
 
 function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly PlannedFault[]> {

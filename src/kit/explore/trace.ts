@@ -41,6 +41,13 @@ export interface Call {
   readonly hasChanged: boolean;
 }
 
+/** It stands for the keys that a command such as KEYS or FLUSHDB uses, or for the channels of PSUBSCRIBE. */
+export interface KeyPattern {
+  readonly glob: ByteString;
+  readonly writes: boolean;
+  readonly isForChannels: boolean;
+}
+
 /** A key that was there, until its TTL ended or its node lost its data. */
 export interface MissingKey {
   readonly key: ByteString;
@@ -55,6 +62,8 @@ export interface Exchange extends CommandFacts {
   readonly connection: number;
   /** Such as `node 2`, which unlike a port is the same in every run. */
   readonly node: string;
+  /** Its node, or the master of that node. */
+  readonly shard: string;
   readonly isOnReplica: boolean;
   readonly isOnSentinel: boolean;
   /** Sentinels monitor the nodes. */
@@ -93,9 +102,14 @@ export interface Exchange extends CommandFacts {
   site: string | null;
   /** The first word of an error reply. */
   errorCode: string | null;
+  /** It is an EXEC, and one of its replies is NOSCRIPT. */
+  hasMissedScript: boolean;
   wrote: boolean;
   lost: 'request' | 'reply' | null;
   readonly calls: Call[];
+  /** The keys and channels that its calls have used, other than `keys`. */
+  readonly derivedKeys: Set<ByteString>;
+  readonly patterns: KeyPattern[];
   /** For each key with a TTL that it used, how a fault can make that key expire. */
   readonly expirable: Pick<PlannedFault, 'nthKey' | 'earliest'>[];
   /** The keys that it was the first to find gone. */
@@ -128,7 +142,7 @@ export interface Note {
 export interface TriggeredFault {
   readonly fault: PlannedFault;
   readonly exchange: Exchange;
-  /** The commands that ran while it waited: all for a `slow-task`, and the conflicting ones for a `reorder`. */
+  /** The commands that ran while it waited: all for a `slow-task` or a later crash, and the conflicting ones for a `reorder`. */
   readonly overtakers: Exchange[];
 }
 
@@ -199,14 +213,20 @@ export function sharesKey(one: CommandFacts, other: CommandFacts): boolean {
   return other.keys.some((key) => keys.has(key));
 }
 
-/** Their order can matter. A transaction counts once, at its EXEC. */
-export function conflicts(held: Exchange, other: Exchange): boolean {
+/** A transaction counts once, at its EXEC. */
+export function mayOvertake(held: Exchange, other: Exchange): boolean {
   return (
-    other.id !== null &&
-    !other.isPassive &&
-    other.name !== 'MULTI' &&
-    other.connection !== held.connection &&
-    (held.mayWrite || other.mayWrite) &&
-    sharesKey(held, other)
+    other.id !== null && !other.isPassive && other.name !== 'MULTI' && other.connection !== held.connection
   );
+}
+
+/** Their order can matter, because of a key that both name. */
+export function conflicts(held: Exchange, other: Exchange): boolean {
+  return mayOvertake(held, other) && (held.mayWrite || other.mayWrite) && sharesKey(held, other);
+}
+
+/** Whether it counts for the wait of a command that is held back. @param signature as in `wait` of the fault. */
+export function isAwaitedBy(held: Exchange, other: Exchange, signature: string | undefined): boolean {
+  if (signature === undefined) return conflicts(held, other);
+  return mayOvertake(held, other) && other.signatures.includes(signature);
 }

@@ -1,6 +1,7 @@
 /** The tasks of a run, indexed to tell which of them could have come in another order. */
 import type { ByteString } from '../../server/resp/byte-string.js';
-import { conflicts, type Exchange } from './trace.js';
+import { conflicts, type Exchange, isAwaitedBy, mayOvertake, signatureOf } from './trace.js';
+import { hasUnnamedKeys, sharesUnnamedKey } from './unnamed-keys.js';
 
 /** How many later commands of each other connection are considered for running first. */
 export const LOOKAHEAD = 64;
@@ -12,6 +13,8 @@ export class Traffic {
   readonly #positions = new Map<Exchange, number>();
   /** For each key and connection, its commands in order. */
   readonly #users = new Map<ByteString, Map<number, Exchange[]>>();
+  /** For each connection, its commands in order: all, and those that use a key without naming it. */
+  readonly #sent = new Map<number, { readonly all: Exchange[]; readonly unnamed: Exchange[] }>();
   readonly #lastReplicaRead = new Map<ByteString, number>();
   readonly #usedConnections = new Set<number>();
   /** For each connection and command, the position of the connection's last command that it waited for. */
@@ -28,6 +31,10 @@ export class Traffic {
       const { connection } = command;
       this.#positions.set(command, position);
       if (command.role !== 'housekeeping') this.#usedConnections.add(connection);
+      const sent = this.#sent.get(connection) ?? { all: [], unnamed: [] };
+      this.#sent.set(connection, sent);
+      sent.all.push(command);
+      if (hasUnnamedKeys(command)) sent.unnamed.push(command);
       for (const key of command.keys) {
         const users = this.#users.get(key) ?? new Map<number, Exchange[]>();
         this.#users.set(key, users);
@@ -51,6 +58,26 @@ export class Traffic {
 
   isReadFromReplicaAfter(write: Exchange): boolean {
     return write.keys.some((key) => (this.#lastReplicaRead.get(key) ?? -1) > this.#positionOf(write));
+  }
+
+  isReadUnnamedFromReplicaAfter(write: Exchange): boolean {
+    return [...this.#sent.values()].some(({ all, unnamed }) => {
+      const reads = hasUnnamedKeys(write) ? all : unnamed;
+      return (
+        reads[0]?.isOnReplica === true &&
+        reads.slice(this.#firstAfter(reads, write)).some((read) => sharesUnnamedKey(write, read))
+      );
+    });
+  }
+
+  /** Its node gets another command before a client waits for the replicas or reads from them. */
+  isMasterUsedAfter(write: Exchange): boolean {
+    for (let position = this.#positionOf(write) + 1; position < this.#commands.length; position++) {
+      const { shard, role, isOnReplica, name, text } = this.#commands[position] as Exchange;
+      if (shard !== write.shard || role === 'housekeeping' || text.startsWith('WAIT 0 ')) continue;
+      return !isOnReplica && !name.startsWith('WAIT');
+    }
+    return false;
   }
 
   /** The EXEC that belongs to a MULTI; for any other command, itself. */
@@ -88,6 +115,36 @@ export class Traffic {
       rivals: [...rivals].sort((one, other) => this.#positionOf(one) - this.#positionOf(other)),
       hasMore,
     };
+  }
+
+  /** As rivalsOf(), for the commands that share only a key with it that one of the two does not name. */
+  unnamedRivalsOf(target: Exchange): { readonly rivals: Exchange[]; readonly hasMore: boolean } {
+    const whole = this.endOf(target);
+    const rivals: Exchange[] = [];
+    let hasMore = false;
+    for (const [connection, { all, unnamed }] of this.#sent) {
+      if (connection === target.connection) continue;
+      const commands = hasUnnamedKeys(whole) ? all : unnamed;
+      let found = 0;
+      for (let index = this.#firstAfter(commands, target); index < commands.length; index++) {
+        const other = commands[index] as Exchange;
+        if (!mayOvertake(target, other) || !(whole.mayWrite || other.mayWrite)) continue;
+        if (this.#waitedFor(other, target) || !sharesUnnamedKey(whole, other) || conflicts(target, other))
+          continue;
+        if (++found > LOOKAHEAD) break;
+        rivals.push(other);
+      }
+      hasMore ||= found > LOOKAHEAD;
+    }
+    return { rivals: rivals.sort((one, other) => this.#positionOf(one) - this.#positionOf(other)), hasMore };
+  }
+
+  /** How many commands with the signature of the rival can overtake the target, up to the rival itself. */
+  countAlikeUntil(target: Exchange, rival: Exchange): number {
+    return this.#commands
+      .slice(this.#positionOf(target) + 1, this.#positionOf(rival) + 1)
+      .filter((other) => isAwaitedBy(target, other, signatureOf(rival)) && !this.#waitedFor(other, target))
+      .length;
   }
 
   /** Another command or timer was under way at the same time. */

@@ -19,8 +19,8 @@ export interface ExploreSettings {
    *   `sentinel-down`. Idempotent code with retries survives them.
    * - `'all'` adds `lost-write`, `stall`, `cluster-down`, `cut-reply`, `late-reply`, `outage`, `node-down` and `silent-connection`.
    *   It never changes.
-   * - `'latest'` adds `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. It
-   *   may grow with each release.
+   * - `'latest'` adds `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. With
+   *   it, the master of a `lost-write` also dies later. It may grow with each release.
    *
    * `app-crash`, `out-of-memory` and `empty-restart` are in no set. `migrate`, as in `simulate()`, means `migration`.
    */

@@ -1,6 +1,7 @@
 /** Differences in what happened to the data: a write or a message was lost, a key was gone, a command never ran. */
 import { counted } from '../../../base/words.js';
-import { type Exchange, keyPatternOf, sharesKey, subjectOf } from '../trace.js';
+import { type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
+import { sharesUnnamedKey } from '../unnamed-keys.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
 import { withMessage, withoutEffect, withScripts } from './experiments.js';
@@ -71,9 +72,10 @@ function staleReads({ run, history }: Evidence): Difference[] {
   for (const { fault, exchange } of run.triggered) {
     if (fault.kind !== 'stale-read') continue;
     const write = subjectOf(run, exchange);
+    const shares = fault.stage === 'unnamed' ? sharesUnnamedKey : sharesKey;
     const read = history.sent
       .slice(history.sent.indexOf(write))
-      .find((one) => one.isOnReplica && sharesKey(write, one));
+      .find((one) => one.isOnReplica && shares(write, one));
     if (read !== undefined && !isUsual(read))
       found.push(
         difference(
@@ -268,7 +270,19 @@ export function missingScripts({ run, history }: Evidence): Difference[] {
   const refused = history.sent.find(
     (one) => lacksScript(one) && !usual.has(one.script) && !history.retries.has(one),
   );
-  return refused === undefined ? [] : [testedBy(withScripts(history), errorReply(run, refused))];
+  if (refused !== undefined) return [testedBy(withScripts(history), errorReply(run, refused))];
+  const usualExecs = new Set(history.baseline?.sent.filter((one) => one.hasMissedScript).map(signatureOf));
+  const exec = history.sent.find(
+    (one) => one.hasMissedScript && one.phase !== 'before' && !usualExecs.has(signatureOf(one)),
+  );
+  if (exec === undefined) return [];
+  const title = `A script in ${exec.text} failed with NOSCRIPT`;
+  return [
+    testedBy(
+      withScripts(history),
+      difference('missing-script', exec, title, REMEDIES.sendScriptInMulti, 'NOSCRIPT in EXEC'),
+    ),
+  ];
 }
 
 function unanswered(evidence: Evidence): Difference[] {

@@ -39,6 +39,8 @@ export interface Evidence {
   readonly last: TriggeredFault;
   /** The command of the last fault. */
   readonly hit: Exchange;
+  /** The rules see no key behind a pattern, as in the release whose `accept` entries are being matched. */
+  readonly ignoresPatterns?: true;
 }
 
 /** @param run one that failed, with at least one fault. */

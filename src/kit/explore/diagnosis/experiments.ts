@@ -21,8 +21,7 @@ export function withMilderFault(
 }
 
 export function withScripts(history: History): Experiment {
-  const all = [...history.sent, ...(history.baseline?.sent ?? [])];
-  const scripts = [...new Set(all.map(({ script }) => script).filter(Boolean))];
+  const scripts = [...new Set([...history.scripts, ...(history.baseline?.scripts ?? [])])];
   return { removals: [{ kind: 'missing-script', scripts }], condition: 'the nodes keep their scripts' };
 }
 

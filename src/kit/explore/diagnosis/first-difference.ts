@@ -1,12 +1,20 @@
 /** For a failure that no rule explains: where the run first departs from the one without faults. */
 import type { Exchange } from '../trace.js';
 import type { Evidence } from './evidence.js';
+import { groupedBy, type History } from './history.js';
 import { inversionsOf } from './order-rules.js';
 
 /** Their replies differ between any two runs. */
 const READS_CLOCK = /^(?:TIME|H?P?TTL|H?P?EXPIRETIME|LASTSAVE|OBJECT)/;
 
-/** `isUsual`: there is no difference. */
+const NO_DIFFERENCE =
+  'no difference: inside withFaults() the commands and replies are those of the run without faults';
+
+function usual(reply: string | null): string | undefined {
+  return reply?.replace(/[\w-]*\d{4}[\w-]*/g, '#');
+}
+
+/** `isUsual`: the nodes ran the same commands with the same results, whatever reached the clients. */
 export function firstDifference(evidence: Evidence): {
   readonly isUsual: boolean;
   readonly detail?: string;
@@ -15,7 +23,6 @@ export function firstDifference(evidence: Evidence): {
   const { history } = evidence;
   const { baseline } = history;
   if (baseline === null) return { isUsual: false };
-  const usual = (reply: string | null): string | undefined => reply?.replace(/[\w-]*\d{4}[\w-]*/g, '#');
   const overtaken = new Map(inversionsOf(evidence).map((one) => [one.overtaken.one, one.by.one]));
   const polled = new Set(
     baseline.effective
@@ -39,11 +46,30 @@ export function firstDifference(evidence: Evidence): {
   const paired = new Set(history.effective.map((one) => history.counterpartOf(one)));
   const missing = baseline.effective.filter((one) => !paired.has(one));
   const first = missing.find(({ wrote }) => wrote) ?? missing[0];
-  if (first === undefined)
-    return {
-      isUsual: true,
-      detail:
-        'no difference: inside withFaults() the commands and replies are those of the run without faults',
-    };
-  return { isUsual: false, detail: at(first, 'never ran').detail };
+  if (first !== undefined) return { isUsual: false, detail: at(first, 'never ran').detail };
+  const unheard = inDelivery(history, baseline);
+  return { isUsual: true, detail: unheard === undefined ? NO_DIFFERENCE : `first difference: ${unheard}` };
+}
+
+/** A difference in what reached the clients: replies, also to commands that have waited since the setup, and messages. */
+function inDelivery(history: History, baseline: History): string | undefined {
+  const lost = history.effective.find((one) => one.lost !== null);
+  if (lost !== undefined) return `the reply to ${lost.text} never arrived`;
+  const heardIn = ({ sent }: History): Exchange[] =>
+    sent.filter((one) => one.isPassive && !one.isOnSentinel && one.reply !== null && one.lost === null);
+  const kindOf = ({ signatures }: Exchange): string => signatures.at(-1) as string;
+  const heard = groupedBy(heardIn(history), kindOf);
+  for (const expected of heardIn(baseline)) {
+    const { text, reply, role } = expected;
+    const one = heard.get(kindOf(expected))?.shift();
+    if (one === undefined)
+      return role === 'push'
+        ? `the ${text} never arrived`
+        : `${text} got no reply, and without faults ${reply}`;
+    if (usual(one.reply) !== usual(reply))
+      return `${one.text} ${role === 'push' ? 'was' : 'returned'} ${one.reply}, and without faults ${reply}`;
+  }
+  const [extra] = [...heard.values()].flat();
+  if (extra === undefined) return undefined;
+  return `${extra.role === 'push' ? 'the' : 'the reply to'} ${extra.text} does not arrive without faults`;
 }

@@ -27,6 +27,8 @@ export class History {
   readonly earlier = new Map<Exchange, Exchange>();
   /** For each attempt that has one, its retry. */
   readonly retries = new Map<Exchange, Exchange>();
+  /** The SHA1 of each script, also of those inside transactions. */
+  readonly scripts: readonly string[];
   /** Null in a replay. */
   readonly baseline: History | null;
   readonly #positions: Map<unknown, number>;
@@ -40,6 +42,7 @@ export class History {
     this.sent = run.entries
       .filter(isExchange)
       .filter(({ name, role }) => name !== 'MULTI' && role !== 'queued' && role !== 'timer');
+    this.scripts = [...new Set(run.entries.filter(isExchange).map(({ script }) => script))].filter(Boolean);
     const during = this.sent.filter(
       ({ phase, role }) => phase === 'during' && role !== 'push' && role !== 'housekeeping',
     );

@@ -3,6 +3,7 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Experiment, Removal } from '../experiment.js';
 import type { PlannedFault } from '../schedule.js';
 import { type Exchange, signatureOf, subjectOf, type TriggeredFault } from '../trace.js';
+import { patternsFor } from '../unnamed-keys.js';
 import { type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
 import { groupedBy, type History } from './history.js';
 import { REMEDIES } from './remedies.js';
@@ -27,8 +28,9 @@ const PATIENCE_MS = 1500;
 const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
 
 /** By key, in the order of the run. */
-function accessesOf(history: History): Map<ByteString, Access[]> {
-  const known = accessesByHistory.get(history) ?? findAccesses(history);
+function accessesOf({ history, ignoresPatterns }: Evidence): Map<ByteString, Access[]> {
+  if (ignoresPatterns) return findAccesses(history);
+  const known = accessesByHistory.get(history) ?? withPatterns(history, findAccesses(history));
   accessesByHistory.set(history, known);
   return known;
 }
@@ -48,6 +50,22 @@ function findAccesses(history: History): Map<ByteString, Access[]> {
     }));
   });
   return groupedBy(accesses, ({ key }) => key);
+}
+
+/** A command such as KEYS or FLUSHDB uses each key of the others that its pattern matches. */
+function withPatterns(history: History, byKey: Map<ByteString, Access[]>): Map<ByteString, Access[]> {
+  const broad = history.effective.filter(({ patterns }) => patterns.length > 0);
+  for (const [key, accesses] of broad.length === 0 ? [] : byKey) {
+    const { one: user } = accesses[0] as Access;
+    for (const one of broad) {
+      const patterns = patternsFor(one, user, key);
+      if (patterns.length === 0 || accesses.some((access) => access.one === one)) continue;
+      const writes = patterns.some((pattern) => pattern.writes);
+      accesses.push({ one, key, reads: !writes, writes });
+    }
+    accesses.sort((first, second) => history.positionOf(first.one) - history.positionOf(second.one));
+  }
+  return byKey;
 }
 
 /** The first one. */
@@ -70,15 +88,17 @@ function inversionIn(history: History, accesses: readonly Access[]): Inversion |
 }
 
 /** One per key. */
-export function inversionsOf({ history }: Evidence): Inversion[] {
-  return [...accessesOf(history).values()].flatMap((accesses) => inversionIn(history, accesses) ?? []);
+export function inversionsOf(evidence: Evidence): Inversion[] {
+  return [...accessesOf(evidence).values()].flatMap(
+    (accesses) => inversionIn(evidence.history, accesses) ?? [],
+  );
 }
 
 /** A client read the key, somebody else wrote it, and then the client wrote it without having looked again. */
 export function lostUpdates(evidence: Evidence): Difference[] {
   const { run, history } = evidence;
   const hasSlowTask = run.triggered.some(({ fault }) => fault.kind === 'slow-task');
-  return [...accessesOf(history).values()].flatMap((accesses) => {
+  return [...accessesOf(evidence).values()].flatMap((accesses) => {
     if (history.baseline !== null && inversionIn(history, accesses) === null) return [];
     // Tasks that share a connection cannot be told apart, except that they have changed their order.
     const mayShare = history.baseline !== null || hasSlowTask;
@@ -156,15 +176,17 @@ function race(evidence: Evidence, { one, key }: Access, rival: Access, remedy: s
   return testedBy(inUsualOrder(evidence, key), found);
 }
 
-function inUsualOrder({ run, history }: Evidence, key: ByteString): Experiment | undefined {
+function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefined {
+  const { run, history } = evidence;
   const condition = 'the commands on that key keep their usual order';
-  const accesses = accessesOf(history).get(key) ?? [];
+  const accesses = accessesOf(evidence).get(key) ?? [];
   const { baseline } = history;
   const inversion = inversionIn(history, accesses);
   if (baseline === null || inversion === null) return undefined;
   const usualPosition = ({ one }: Access): number => baseline.positionOf(history.counterpartOf(one) ?? one);
   const delay = run.triggered.findLast(
-    ({ overtakers, fault }) => overtakers.length > 0 && fault.kind !== 'stall',
+    ({ overtakers, fault }) =>
+      overtakers.length > 0 && (fault.kind === 'reorder' || fault.kind === 'slow-task'),
   );
   if (delay !== undefined) {
     const first = accesses.find(
@@ -185,7 +207,8 @@ function inUsualOrder({ run, history }: Evidence, key: ByteString): Experiment |
 
 /** @param commands how many may still overtake. */
 function withShorterDelay({ fault }: TriggeredFault, commands: number, condition: string): Experiment {
-  const milder = commands === 0 ? null : { ...fault, wait: { commands, ms: fault.wait?.ms ?? 0 } };
+  const milder =
+    commands === 0 ? null : { ...fault, wait: { ...fault.wait, commands, ms: fault.wait?.ms ?? 0 } };
   return {
     removals: [{ kind: 'fault', at: fault.at, milder }],
     condition,

@@ -58,6 +58,8 @@ export const REMEDIES = {
     'The process can die between any two commands. Send writes that belong together in one transaction or script.',
   sendScript:
     'The script cache is per node and can be emptied at any time. On NOSCRIPT, send the script with EVAL.',
+  sendScriptInMulti:
+    'The script cache is per node and can be emptied at any time. EXEC returns NOSCRIPT as one of its replies and still runs the other commands, so inside MULTI send the script with EVAL.',
   retryRefused:
     'This error is temporary and the command did not run. Retry it with backoff, through a cluster client that follows redirects.',
   retryLater: 'This error is temporary and the command did not run. Retry it with backoff.',

@@ -7,6 +7,8 @@ export interface ActiveFault {
   readonly affectsNodes: boolean;
   /** withFaults() does not settle before it has ended on its own. */
   readonly isAwaited?: boolean;
+  /** It ends at this command, which waits until it has. */
+  delays?(exchange: Exchange): boolean;
   endsBefore?(exchange: Exchange): boolean;
   endsAfter?(exchange: Exchange): boolean;
   endsWhenIdle?(): boolean;
@@ -34,10 +36,11 @@ export class ActiveFaults {
     return this.#faults.delete(fault);
   }
 
-  /** They end before the next command runs. */
-  endWhere(isOver: (fault: ActiveFault) => boolean | undefined): void {
-    for (const fault of this.#faults)
-      if (isOver(fault) === true) void this.#dispatcher.exclusively(() => this.#end(fault));
+  /** They end before the next command runs. @returns whether there are any. */
+  endWhere(isOver: (fault: ActiveFault) => boolean | undefined): boolean {
+    const over = [...this.#faults].filter((fault) => isOver(fault) === true);
+    for (const fault of over) void this.#dispatcher.exclusively(() => this.#end(fault));
+    return over.length > 0;
   }
 
   /** Call it in a job of the dispatcher. */

@@ -175,6 +175,14 @@ export function replyText(frame: ReplyFrame, secrets: Secrets): string {
   return shortened(text, LINE_LENGTH);
 }
 
+/** Whether one of the replies in the reply to an EXEC is NOSCRIPT. */
+export function hasNoScript(frame: ReplyFrame): boolean {
+  return decodeReplies<boolean>(frame.join(''), {
+    scalar: (type, value) => type === '-' && value?.startsWith('NOSCRIPT') === true,
+    aggregate: (_, items) => items.includes(true),
+  }).includes(true);
+}
+
 /** Redacts first: half a password would no longer be recognized. */
 function readable(bytes: ByteString, secrets: Secrets, length: number): string {
   return escaped(shortened(secrets.redact(fromByteString(bytes.slice(0, LONGEST_READ))), length));

@@ -1,6 +1,6 @@
 /** Holds back the command of a `reorder` or a `stall`, so that others overtake it. */
 import { ALL_COMMANDS } from '../schedule.js';
-import { conflicts, type TriggeredFault } from '../trace.js';
+import { isAwaitedBy, type TriggeredFault } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
@@ -21,7 +21,7 @@ export function holdCommand(
   active.add({
     affectsNodes: false,
     endsAfter: (other) => {
-      if (conflicts(exchange, other) && overtakers.push(other) === 1) onOvertaken?.();
+      if (isAwaitedBy(exchange, other, wait.signature) && overtakers.push(other) === 1) onOvertaken?.();
       if (overtakers.length >= wait.commands) return true;
       if (++passed === ALL_COMMANDS) onCutShort?.();
       return passed >= ALL_COMMANDS;

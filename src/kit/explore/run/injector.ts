@@ -14,11 +14,13 @@ import {
   type RestartStage,
 } from '../schedule.js';
 import { type CommandFacts, type Exchange, sharesKey, type TriggeredFault } from '../trace.js';
+import { sharesUnnamedKey } from '../unnamed-keys.js';
 import { type ActiveFault, ActiveFaults } from './active-faults.js';
 import { AppCrash } from './app-crash.js';
 import type { Dispatcher } from './dispatcher.js';
 import { holdCommand } from './held-command.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
+import { crashLater } from './lost-write.js';
 import { fillMemory, freeze, restartEmpty, restartInTurn } from './node-faults.js';
 import type { Recorder } from './recorder.js';
 import { Remover } from './remover.js';
@@ -91,10 +93,9 @@ export class Injector {
       const exchange = this.#recorder.identify(connection, request);
       const hit = this.#hitOf(connection, exchange);
       this.#active.endWhere((fault) => fault.endsBefore?.(exchange));
-      if (hit !== null) {
-        void this.#dispatcher.exclusively(() => this.#start(hit));
-        return;
-      }
+      const isDelayed = this.#active.endWhere((fault) => fault.delays?.(exchange));
+      if (hit !== null) void this.#dispatcher.exclusively(() => this.#start(hit));
+      if (hit !== null || isDelayed) return;
     }
     if (request.exchange === undefined || !this.remover.holds(connection, request.exchange))
       this.send(connection);
@@ -324,9 +325,13 @@ export class Injector {
     this.#atReply.set(exchange, () => {
       if (!exchange.wrote || !this.#active.forget(paused)) return;
       this.#trigger(hit);
-      void this.#dispatcher.exclusively(() =>
-        this.#crash(connection.node, 'before that write is replicated', resume),
-      );
+      const { node } = connection;
+      if (hit.fault.stage !== 'later') {
+        void this.#dispatcher.exclusively(() => this.#crash(node, 'before that write is replicated', resume));
+        return;
+      }
+      this.#recorder.note(node, `from that write on, nothing reaches the replicas of ${exchange.node}`);
+      crashLater(this.#tools, node, hit, () => this.#crash(node, 'before its replicas catch up', resume));
     });
   }
 
@@ -336,13 +341,14 @@ export class Injector {
       exchange: write,
     } = hit;
     const resume = this.#stage.pauseReplication(node);
+    const shares = hit.fault.stage === 'unnamed' ? sharesUnnamedKey : sharesKey;
     this.#trigger(hit);
     this.#recorder.note(node, `the replicas of ${write.node} fall behind`);
     this.#active.add({
       affectsNodes: true,
       endsBefore: ({ name, connection }) => name.startsWith('WAIT') && connection === write.connection,
       endsAfter: (read) =>
-        read.isOnReplica && read.id !== null && read.name !== 'MULTI' && sharesKey(write, read),
+        read.isOnReplica && read.id !== null && read.name !== 'MULTI' && shares(write, read),
       end: () => {
         resume();
         this.#recorder.note(node, 'the replicas catch up');

@@ -8,6 +8,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { PlannedFault } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import type { Exchange } from '../trace.js';
+import { noteUse } from '../unnamed-keys.js';
 import { wordText } from './command-facts.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { Stage } from './stage.js';
@@ -101,6 +102,7 @@ export class KeyWatch {
       for (const key of keys) this.#noteIfMissing(exchange, database, key);
     }
     if (RUNS_OTHERS.test(name)) return undefined;
+    noteUse(exchange, { name, argv, isWrite: command.isWrite }, keys);
     const noteDeadlines = (): void => {
       for (const key of keys)
         running.earliestMs = Math.min(running.earliestMs, database.expiresAtMs(key) ?? running.earliestMs);

@@ -11,7 +11,7 @@ import {
   type Note,
   type Phase,
 } from '../trace.js';
-import { familyOf, replyText, timerFacts, waitingFacts } from './command-facts.js';
+import { familyOf, hasNoScript, replyText, timerFacts, waitingFacts } from './command-facts.js';
 import type { InterceptedConnection, Request } from './intercepted-connection.js';
 import { KeyWatch } from './key-watch.js';
 import type { Stage } from './stage.js';
@@ -191,6 +191,7 @@ export class Recorder {
       if (isRecorded && exchange.mayWrite) exchange.frame = frame;
       exchange.isAnsweredInside = this.phase === 'during';
       exchange.errorCode = /^-(\w+)/.exec(startOf(frame, 20))?.[1] ?? null;
+      exchange.hasMissedScript = exchange.name === 'EXEC' && exchange.usesScriptCache && hasNoScript(frame);
       exchange.wrote = exchange.mayWrite && this.#stage.changesOn(connection.node) > changes;
       onReply(exchange);
       if (connection.isMuted) exchange.lost = 'reply';
@@ -239,6 +240,7 @@ export class Recorder {
       phase: this.phase,
       connection: number,
       node: this.#stage.labelOf(node),
+      shard: this.#stage.labelOf(node.master ?? node),
       isOnReplica: node.role === 'replica',
       isOnSentinel: this.#stage.isSentinel(node),
       isInGroup: this.#stage.sentinels.length > 0,
@@ -260,9 +262,12 @@ export class Recorder {
       source: null,
       site: null,
       errorCode: null,
+      hasMissedScript: false,
       wrote: false,
       lost: null,
       calls: [],
+      derivedKeys: new Set(),
+      patterns: [],
       expirable: [],
       missing: [],
       ...request.facts,

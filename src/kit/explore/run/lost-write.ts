@@ -1,0 +1,35 @@
+/** The later crash of a `lost-write`: the master goes on serving its clients while nothing reaches its replicas. */
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TriggeredFault } from '../trace.js';
+import type { FaultTools } from './timed-faults.js';
+
+/** Well below the time after which a replica gives up its master. */
+const LONGEST_LAG_MS = 5000;
+
+/** The master crashes when withFaults() settles, or as soon as a client could notice that its replicas are behind. */
+export function crashLater(
+  { dispatcher, active }: FaultTools,
+  master: TestNode,
+  { exchange: write, overtakers }: TriggeredFault,
+  crash: () => Promise<void>,
+): void {
+  const timer = dispatcher.startTimer(LONGEST_LAG_MS);
+  const isOver = (): boolean =>
+    timer.isDue ||
+    [...dispatcher.connections].some(
+      ({ node, blocked }) => node === master && blocked?.facts.name.startsWith('WAIT'),
+    );
+  active.add({
+    affectsNodes: true,
+    delays: ({ isOnReplica, shard, role }) => isOnReplica && shard === write.shard && role !== 'housekeeping',
+    endsAfter: (other) => {
+      if (other !== write && other.id !== null) overtakers.push(other);
+      return isOver();
+    },
+    endsWhenIdle: isOver,
+    end: () => {
+      timer.cancel();
+      return crash();
+    },
+  });
+}

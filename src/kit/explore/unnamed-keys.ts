@@ -1,0 +1,73 @@
+/** The keys that a command uses without naming them: those that a script derives, and those that a pattern stands for. */
+import type { ByteString } from '../../server/resp/byte-string.js';
+import { globMatches } from '../../server/structures/glob.js';
+import type { Exchange, KeyPattern } from './trace.js';
+
+const USES_ALL =
+  /^(?:DBSIZE|RANDOMKEY|FLUSHDB|FLUSHALL|SWAPDB|FT\.(?:SEARCH|AGGREGATE|HYBRID|PROFILE|TAGVALS|DROP(?:INDEX)?)|TS\.(?:M(?:REV)?RANGE|MGET|QUERYINDEX))$/;
+
+/** Notes what one call of the command uses. @param keys those that the call names. */
+export function noteUse(
+  exchange: Exchange,
+  { name, argv, isWrite }: { name: string; argv: readonly ByteString[]; isWrite: boolean },
+  keys: readonly ByteString[],
+): void {
+  const channels = name === 'SUBSCRIBE' ? argv.slice(1) : name === 'PUBLISH' ? argv.slice(1, 2) : [];
+  const used = [...keys, ...channels];
+  if (used.length > 0) {
+    const named = namedKeysOf(exchange);
+    for (const key of used) if (!named.has(key)) exchange.derivedKeys.add(key);
+  }
+  // SORT writes only to the key that it names.
+  const writes = isWrite && name !== 'SORT';
+  for (const glob of globsOf(name, argv))
+    if (!exchange.patterns.some((one) => one.glob === glob && one.writes === writes))
+      exchange.patterns.push({ glob, writes, isForChannels: name === 'PSUBSCRIBE' });
+}
+
+const namedKeys = new WeakMap<Exchange, ReadonlySet<ByteString>>();
+
+function namedKeysOf(exchange: Exchange): ReadonlySet<ByteString> {
+  const keys = namedKeys.get(exchange) ?? new Set(exchange.keys);
+  namedKeys.set(exchange, keys);
+  return keys;
+}
+
+function globsOf(name: string, argv: readonly ByteString[]): ByteString[] {
+  const after = (option: RegExp): ByteString[] =>
+    argv.filter((_, index) => index > 2 && option.test(argv[index - 1] as ByteString));
+  if (name === 'KEYS' || name === 'PSUBSCRIBE') return argv.slice(1);
+  if (name === 'SCAN') return [after(/^match$/i).at(-1) ?? '*'];
+  if (name === 'SORT' || name === 'SORT_RO')
+    return after(/^(?:by|get)$/i)
+      .filter((pattern) => pattern.includes('*'))
+      .map((pattern) => pattern.replace(/(\*.*?)->.+/s, '$1').replace(/[?[\\]/g, '\\$&'));
+  return USES_ALL.test(name) ? ['*'] : [];
+}
+
+export function hasUnnamedKeys({ derivedKeys, patterns }: Exchange): boolean {
+  return derivedKeys.size > 0 || patterns.length > 0;
+}
+
+/** The patterns of `one` that stand for a key of `other`. A message reaches every shard, but a key is in one. */
+export function patternsFor(one: Exchange, other: Exchange, key: ByteString): KeyPattern[] {
+  return one.patterns.filter(
+    ({ glob, isForChannels }) => (isForChannels || one.shard === other.shard) && globMatches(glob, key),
+  );
+}
+
+/** Both have run and used the same key, and at least one of them did not name it. */
+export function sharesUnnamedKey(one: Exchange, other: Exchange): boolean {
+  return reaches(one, other) || reaches(other, one);
+}
+
+function reaches(one: Exchange, other: Exchange): boolean {
+  if (!hasUnnamedKeys(one)) return false;
+  const isUsed = (key: ByteString): boolean =>
+    one.derivedKeys.has(key) || patternsFor(one, other, key).length > 0;
+  return (
+    other.keys.some(isUsed) ||
+    [...other.derivedKeys].some(isUsed) ||
+    (one.shard === other.shard && one.patterns.some(({ writes }) => writes) && other.patterns.length > 0)
+  );
+}
