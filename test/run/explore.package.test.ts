@@ -105,9 +105,19 @@ describe('run --explore', { timeout: 180_000 }, () => {
   it.each([
     [['--explore', '--hazards'], {}, '--hazards cannot be combined with --explore'],
     [['--timeout', '1m'], {}, '--timeout needs --explore'],
+    [['--explore', '--replay', 'junk'], {}, '--replay must be copied'],
     [['--explore'], { server: { engine: 'redis-server' } }, 'Remove the option engine'],
   ])('refuses %j with %j before the command starts', async (flags, options, message) => {
     const { code, stdout, stderr } = await project.start([node, '-p', '1'], { flags, options }).outcome;
-    expect([code === 0, stdout, stderr]).toEqual([false, '', expect.stringContaining(message)]);
+    expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining(message)]);
+  });
+
+  it('exits, as run without --explore does, if the folder for temporary files is missing', async () => {
+    const env = { TMPDIR: '/missing', TEMP: '/missing' };
+    for (const flags of [['--explore'], []])
+      expect(await project.start([node, '-p', '1'], { flags, env }).outcome).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('ENOENT'),
+      });
   });
 });

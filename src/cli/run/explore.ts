@@ -63,8 +63,6 @@ export async function exploreRuns(
   });
   const interruption = new AbortController();
   const { signal } = interruption;
-  const endings = new Endings(true);
-  endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   const search = new SuiteSearch({
     timeoutMs,
     replay,
@@ -74,6 +72,9 @@ export async function exploreRuns(
     progress,
     run: (run) => runOnce(new Tree(options, notices), given, maySkip, run, signal),
   });
+  // It keeps the process alive, so nothing may throw between this and the try.
+  const endings = new Endings(true);
+  endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {
     const result = await search.run();
     const text = reportOf(result, secrets, (id) =>

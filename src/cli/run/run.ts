@@ -29,8 +29,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   if (composition !== undefined && !given.quiet) summary.notice(composition.report);
   if (given.explore !== null)
     return await (await import('./explore.js')).exploreRuns(given, given.explore, options, maySkip);
-  const endings = new Endings(true);
   const tree = new Tree(options, summary);
+  const endings = new Endings(true);
   try {
     await tree.start(maySkip);
     noteOptions(summary, options, maySkip && !tree.nodes.services.skips);
