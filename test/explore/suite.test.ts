@@ -1,12 +1,14 @@
 /** The search of `run --explore`, with a function of this process in place of the command. test/run has the launcher and the source lines. */
 import assert from 'node:assert/strict';
-import { devNull } from 'node:os';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { devNull, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../src/index.js';
 import { Secrets } from '../../src/kit/explore/secrets.js';
-import { acceptedIn } from '../../src/kit/explore/suite/accepted.js';
+import { acceptedIn, entryFor, isAcceptedAt } from '../../src/kit/explore/suite/accepted.js';
 import { failingLines } from '../../src/kit/explore/suite/failing-output.js';
 import { reportOf } from '../../src/kit/explore/suite/report.js';
 import { type SuitePlan, SuiteSearch } from '../../src/kit/explore/suite/search.js';
@@ -235,6 +237,20 @@ describe('the search', () => {
     expect((await withEntry(entry)).text).toMatch(/no problems.*Accepted:\n {2}INCR charged:1 ran twice$/s);
     expect((await withEntry({ ...entry, key: 'other:*' })).causes).toEqual(['ran-twice']);
     expect((await withEntry({ ...entry, file: 'src/*' })).causes).toEqual(['ran-twice']);
+  });
+
+  it('prints an entry that accepts one line of a file, also after it has moved', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'rtc-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'app.js');
+    const { findings } = await exploreSuite(charge);
+    const at = (line: number) => ({ ...findings[0]!.place, frame: { file, line, library: null } });
+    writeFileSync(file, 'incr(id);\nincr(id);\nincr(money);\n');
+    const accept = acceptedIn({ accept: [entryFor('ran-twice', at(2), new Secrets())] });
+    const accepted = () => [1, 2, 3, 4, 9].filter((line) => isAcceptedAt(accept, 'ran-twice', at(line)));
+    expect(accepted()).toEqual([2]);
+    writeFileSync(file, 'incr(added);\r\nincr(id);\r\n  incr(id);\r\nincr(money);\r\n');
+    expect(accepted()).toEqual([3]);
   });
 
   it('names the places for which the time was too short, and fails if that is all of them', async () => {

@@ -236,6 +236,8 @@ export type AcceptedFinding = FindingCause | FindingPattern;
 export interface RunFindingPattern extends Pick<FindingPattern, 'cause' | 'command' | 'script' | 'key'> {
   /** The file in `Sent at`, relative to the working directory and with `/`, as a pattern of KEYS: `'node_modules/bullmq/*'`. */
   readonly file?: string;
+  /** Names one line of the file by its text, as the `Accept` entry of a finding prints it. It stays the same when lines move. */
+  readonly place?: string;
 }
 
 /** One way to break one assertion of the scenario, with the smallest schedule that does it. */
