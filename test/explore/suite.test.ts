@@ -151,6 +151,81 @@ describe('a lost reply', () => {
   });
 });
 
+describe('repeats of one place that cancel each other', () => {
+  const TOGGLE = "if redis.call('SREM', KEYS[1], 'u') == 0 then redis.call('SADD', KEYS[1], 'u') end";
+
+  it.each<[string, Suite]>([
+    [
+      'a counter',
+      async (redis) => {
+        for (const step of [-3, 3]) await redis.incrby('stock', step);
+        assert.equal(await redis.get('stock'), '0');
+      },
+    ],
+    [
+      'a pipeline',
+      async (redis) => {
+        await redis.pipeline().hincrby('stock', 'a', -3).hincrby('stock', 'a', 3).exec();
+        assert.equal(await redis.hget('stock', 'a'), '0');
+      },
+    ],
+    [
+      'a sum of two keys',
+      async (redis) => {
+        await redis.incrby('account:1', -3);
+        await redis.incrby('account:2', 3);
+        assert.equal(Number(await redis.get('account:1')) + Number(await redis.get('account:2')), 0);
+      },
+    ],
+    [
+      'a toggle, after a call that no test checks',
+      async (redis) => {
+        for (const id of [1, 2, 2]) await redis.eval(TOGGLE, 1, `likes:${id}`);
+        assert.equal(await redis.scard('likes:2'), 0);
+      },
+    ],
+    [
+      'a write that is first tried with others',
+      async (redis) => {
+        for (const key of ['a', 'b']) await redis.sadd(key, 1);
+        for (const step of [-3, 3]) await redis.zadd('scores', 'INCR', step, 'a');
+        assert.equal(await redis.zscore('scores', 'a'), '0');
+      },
+    ],
+  ])('are found and replayed for %s', async (_, suite) => {
+    const { causes, findings } = await exploreSuite(suite);
+    expect(causes).toEqual(['ran-twice']);
+    expect((await exploreSuite(suite, { replay: findings[0]?.replay })).causes).toEqual(causes);
+  });
+
+  it('are not looked for if all repeats add up', async () => {
+    const outcome = await exploreSuite(async (redis) => {
+      for (const step of [1, 2]) await redis.incrby('views', step);
+      for (const item of ['a', 'b']) await redis.multi().lpush('log', item).ltrim('log', 0, 9).exec();
+    });
+    expect(outcome).toMatchObject({ results: ['unnoticed', 'unnoticed'], runs: 3 });
+  });
+});
+
+describe('a retry that writes again', () => {
+  it.each<[string, string, Suite]>([
+    ['SUNIONSTORE', 'harmless', (redis) => redis.sunionstore('to', 'from')],
+    ['SORT with STORE', 'harmless', (redis) => redis.sort('from', 'STORE', 'to')],
+    ['COPY with REPLACE', 'harmless', (redis) => redis.copy('from', 'to', 'REPLACE')],
+    ['a list that is built anew', 'harmless', (redis) => redis.multi().del('to').rpush('to', 1).exec()],
+    [
+      'a ZUNIONSTORE that reads its destination',
+      'unnoticed',
+      (redis) => redis.zunionstore('to', 2, 'to', 'from'),
+    ],
+  ])('is, for %s, %s', async (_, result, write) => {
+    const { results } = await exploreSuite((redis, url) =>
+      redis.sadd('from', 1, 2).then(() => write(redis, url)),
+    );
+    expect(results).toEqual([result, 'harmless']);
+  });
+});
+
 describe('a failure is no finding', () => {
   it('if the reconnect alone causes it', async () => {
     const { results, text } = await exploreSuite(async (redis) => {

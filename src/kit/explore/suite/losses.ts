@@ -1,9 +1,10 @@
 /** Loses the replies at one place during a run, and pairs each lost write with its retry. */
 import type { ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import { isRefused } from '../diagnosis/retries.js';
-import { hasWritten, type WireListener, type Write } from './wire.js';
+import { type Change, Comparison, changeOf, Tally } from './effects.js';
+import { hasWritten, type KeyUse, type WireListener, type Write } from './wire.js';
 
-export const MOST_LOSSES = 100;
+const MOST_LOSSES = 100;
 /** After this many losses on one key, only every 8th, 16th, 32nd ... write loses its reply, so that no lock is starved. */
 const FIRST_OF_KEY = 4;
 /** A client that has left this many writes without a retry does not resend. */
@@ -13,6 +14,10 @@ export interface Loss {
   readonly first: Write;
   /** Null: the client has not sent it again. */
   again: Write | null;
+  /** The retry has left its keys as they were. */
+  isRedundant: boolean;
+  /** What both attempts have changed. */
+  readonly changes: Change[];
   /** False: it only shared a batch with a write of the place. */
   readonly isAtPlace: boolean;
   /** A retry comes on a connection with a higher number. */
@@ -22,7 +27,8 @@ export interface Loss {
 export interface LossPlan {
   /** It is asked once about each first attempt that had an effect. */
   readonly isAtPlace: (write: Write) => boolean;
-  readonly most: number;
+  /** Which of the place's replies are lost: all, the first, or those whose repeats cannot cancel each other. */
+  readonly choice: 'all' | 'first' | 'one-way';
   /** The retries that have no effect, and get the reply that was lost: none, those of other places, or all. */
   readonly undoes: 'none' | 'others' | 'all';
 }
@@ -37,6 +43,11 @@ export class Losses implements WireListener {
   readonly #countsOfKeys = new Map<string, number>();
   /** For each connection, the last batch with a retry. */
   readonly #retryBatches = new Map<number, number>();
+  readonly #changes = new WeakMap<Write, Change[]>();
+  readonly #comparisons = new WeakMap<Write, Comparison>();
+  readonly #tally = new Tally();
+  /** Writes of the place that must not run twice, even if their replies leave together with a lost one. */
+  readonly #spared = new WeakSet<Write>();
   #closed = 0;
 
   constructor(plan: LossPlan) {
@@ -63,22 +74,40 @@ export class Losses implements WireListener {
     const awaited = this.#awaited.get(write.fingerprint) as Loss[];
     awaited.splice(awaited.indexOf(loss), 1);
     const { undoes } = this.#plan;
-    return undoes === 'all' || (undoes === 'others' && !loss.isAtPlace) ? loss.first.frame : undefined;
+    if (undoes === 'all' || (undoes === 'others' && !loss.isAtPlace) || this.#spared.has(loss.first))
+      return loss.first.frame;
+    this.#comparisons.set(write, new Comparison());
+    this.#changes.set(write, loss.changes);
+    return undefined;
+  }
+
+  onKey(write: Write, use: KeyUse): (hasChanged: boolean) => void {
+    this.#comparisons.get(write)?.note(write, use);
+    return (hasChanged) => {
+      const change = hasChanged ? changeOf(use) : null;
+      if (change !== null && !this.#changes.get(write)?.push(change)) this.#changes.set(write, [change]);
+    };
   }
 
   afterRun(write: Write): boolean {
     const loss = this.#retries.get(write);
+    if (loss !== undefined) loss.isRedundant = this.#comparisons.get(write)?.isUnchanged(write) === true;
     if (loss !== undefined && isRefused(write)) {
       loss.again = null;
       this.#await(loss);
     }
     if (loss !== undefined || !hasWritten(write) || !this.#plan.isAtPlace(write)) return false;
+    const { choice } = this.#plan;
+    if (choice === 'one-way' && !this.#tally.add(this.#changes.get(write) ?? [])) {
+      this.#spared.add(write);
+      return false;
+    }
     this.#atPlace.add(write);
     const [key = ''] = write.keys;
     const nth = (this.#countsOfKeys.get(key) ?? 0) + 1;
     this.#countsOfKeys.set(key, nth);
     return (
-      this.#closed < this.#plan.most &&
+      this.#closed < (choice === 'first' ? 1 : MOST_LOSSES) &&
       (nth <= FIRST_OF_KEY || Number.isInteger(Math.log2(nth))) &&
       this.#retryBatches.get(write.connection) !== write.position.batch &&
       this.#unanswered < MOST_UNANSWERED
@@ -90,7 +119,14 @@ export class Losses implements WireListener {
     for (const first of writes) {
       const retried = this.#retries.get(first);
       if (retried === undefined ? !hasWritten(first) : retried.again === null) continue;
-      const loss = retried ?? { first, again: null, isAtPlace: this.#atPlace.has(first), newest };
+      const loss = retried ?? {
+        first,
+        again: null,
+        isRedundant: false,
+        changes: this.#changes.get(first) ?? [],
+        isAtPlace: this.#atPlace.has(first),
+        newest,
+      };
       loss.newest = newest;
       if (retried === undefined) this.#all.push(loss);
       this.#await(loss);

@@ -1,7 +1,7 @@
 /** What the run without faults has written, and which keys waited for their TTL. */
 import type { Database } from '../../../server/keyspace/database.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { hasWritten, type WireListener, type Write } from './wire.js';
+import { hasWritten, type KeyUse, type WireListener, type Write } from './wire.js';
 
 /** Bounds the memory. Later writes are not looked at. */
 export const MAX_WRITES = 100_000;
@@ -27,7 +27,7 @@ export class Recording implements WireListener {
     return this.writes.length >= MAX_WRITES;
   }
 
-  onKey(write: Write, name: string, database: Database, key: ByteString): () => void {
+  onKey(write: Write, { name, database, key }: KeyUse): () => void {
     const before = stateOf(database, key);
     return () => {
       const after = stateOf(database, key);

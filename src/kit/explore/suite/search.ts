@@ -8,18 +8,24 @@ import type { Secrets } from '../secrets.js';
 import type { RunFindingPattern } from '../types.js';
 import { isAcceptedAt } from './accepted.js';
 import { failingLines } from './failing-output.js';
-import { MOST_LOSSES } from './losses.js';
 import { isHarmless, isMild, type Place, Places } from './places.js';
 import { Recording, type TtlGap } from './recording.js';
 import type { Senders } from './senders.js';
-import { type CommandRun, type FailedRun, type RunOutcome, type Trial, Trials } from './trials.js';
+import {
+  type Choice,
+  type CommandRun,
+  type FailedRun,
+  type RunOutcome,
+  type Trial,
+  Trials,
+} from './trials.js';
 import { Wire } from './wire.js';
 
 /** The first run gets at least this much real time. */
 const FIRST_RUN_MS = 600_000;
 /** A later run counts as hung after twice the time of the first, plus this. */
 const SPARE_MS = 10_000;
-const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(:first)?$/;
+const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(first|one-way))?$/;
 
 export interface SuitePlan {
   readonly timeoutMs: number;
@@ -123,39 +129,43 @@ export class SuiteSearch {
     const mild = this.#candidates.filter(isMild);
     for (const place of this.#candidates) {
       if (place === mild[0] && mild.length > 2 && !this.#isLate)
-        for (const [one, trial] of (await trials.tryTogether(mild, MOST_LOSSES)) ?? [])
-          this.#trials.set(one, trial);
+        for (const [one, trial] of (await trials.tryTogether(mild)) ?? []) this.#trials.set(one, trial);
       if (this.#trials.has(place)) continue;
       if (this.#isLate) return 'timeout';
-      this.#note(place, await trials.try(place, MOST_LOSSES, false), '');
+      const trial = await trials.try(place, 'all', false);
+      this.#note(place, trial, 'all');
+      if (trial.result !== 'unnoticed' || !trial.mayHaveCancelled) continue;
+      const oneWay = await trials.try(place, 'one-way', false);
+      if (oneWay.result !== 'harmless' && oneWay.result !== 'not-reached')
+        this.#note(place, oneWay, 'one-way');
     }
     // Many reconnects can fail a test by their delay alone.
     for (const [place, trial] of this.#trials) {
       if (trial.result !== 'other-cause' || !trial.mayPassWithFewer || this.#isLate) continue;
-      const single = await trials.try(place, 1, false);
-      if ('repeat' in single) this.#note(place, single, ':first');
+      const single = await trials.try(place, 'first', false);
+      if ('repeat' in single) this.#note(place, single, 'first');
     }
     return 'complete';
   }
 
   async #repeat(places: Places, trials: Trials): Promise<SuiteResult['ending']> {
-    const [, fault, id, first = ''] = this.#replay as RegExpExecArray;
+    const [, fault, id, choice = 'all'] = this.#replay as RegExpExecArray;
     const place = places.all.find((one) => one.id === id);
     if (place === undefined) return 'replay-without-place';
     if (fault !== 'lost-reply') return 'replay';
     this.#candidates = [place];
-    this.#note(place, await trials.try(place, first === '' ? MOST_LOSSES : 1, true), first);
+    this.#note(place, await trials.try(place, choice as Choice, true), choice as Choice);
     return 'replay';
   }
 
-  #note(place: Place, trial: Trial, suffix: string): void {
+  #note(place: Place, trial: Trial, choice: Choice): void {
     this.#trials.set(place, trial);
     if (!('repeat' in trial)) return;
     const finding = {
       ...trial,
       fault: 'lost-reply',
       place,
-      replay: `lost-reply@${place.id}${suffix}`,
+      replay: `lost-reply@${place.id}${choice === 'all' ? '' : `:${choice}`}`,
     } as const;
     (trial.result === 'finding' ? this.#findings : this.#accepted).push(finding);
   }

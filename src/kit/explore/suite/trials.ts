@@ -2,6 +2,7 @@
 import { takeOf, type Verdict, verdictOnRepeat } from '../diagnosis/repeat-rules.js';
 import type { Secrets } from '../secrets.js';
 import type { FindingCause } from '../types.js';
+import { Tally } from './effects.js';
 import { type Loss, Losses, type LossPlan } from './losses.js';
 import type { Place, Places } from './places.js';
 import type { Senders } from './senders.js';
@@ -11,6 +12,8 @@ import { Wire, type Write } from './wire.js';
 const KEEPS = /^(?:B?LMOVE|B?RPOPLPUSH|XREADGROUP)$/;
 const POPS = /POP/;
 const ADDS = /^(?:[LR]PUSH|[SZX]ADD|HSET)$/;
+
+export type Choice = LossPlan['choice'];
 
 export interface CommandRun {
   readonly wire: Wire;
@@ -51,14 +54,9 @@ export interface FailedRun {
  */
 export type Trial =
   | {
-      readonly result:
-        | 'harmless'
-        | 'unnoticed'
-        | 'not-reached'
-        | 'not-resent'
-        | 'recoverable'
-        | 'unconfirmed';
+      readonly result: 'harmless' | 'not-reached' | 'not-resent' | 'recoverable' | 'unconfirmed';
     }
+  | { readonly result: 'unnoticed'; readonly mayHaveCancelled: boolean }
   | { readonly result: 'other-cause'; readonly mayPassWithFewer: boolean }
   | ({ readonly result: 'finding' | 'accepted' } & FailedRun);
 
@@ -76,9 +74,8 @@ export class Trials {
     this.#tools = tools;
   }
 
-  /** @param most how many replies may be lost in one run. */
-  async try(place: Place, most: number, isReplay: boolean): Promise<Trial> {
-    const { outcome, losses, closed } = await this.#run([place], { most, undoes: 'none' }, false, isReplay);
+  async try(place: Place, choice: Choice, isReplay: boolean): Promise<Trial> {
+    const { outcome, losses, closed } = await this.#run([place], { choice, undoes: 'none' }, false, isReplay);
     if (outcome.code === 0 || losses.length === 0) return passed(losses);
     const repeats = losses.flatMap(repeatOf);
     const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, place)) ?? repeats[0];
@@ -87,27 +84,33 @@ export class Trials {
     if (repeats.some(isRecoverable)) return { result: 'recoverable' };
     const failed = { repeat, outcome, losses: closed, passing: null };
     if (this.#tools.isAccepted(repeat.cause, place)) return { result: 'accepted', ...failed };
-    return isReplay ? { result: 'finding', ...failed } : await this.#prove(place, most, failed);
+    return isReplay ? { result: 'finding', ...failed } : await this.#prove(place, choice, failed);
   }
 
   /** One run for several places. @returns null if the command fails, and each has to be tried alone. */
-  async tryTogether(places: readonly Place[], most: number): Promise<Map<Place, Trial> | null> {
-    const { outcome, losses, placeOf } = await this.#run(places, { most, undoes: 'none' }, false, false);
+  async tryTogether(places: readonly Place[]): Promise<Map<Place, Trial> | null> {
+    const { outcome, losses, placeOf } = await this.#run(
+      places,
+      { choice: 'all', undoes: 'none' },
+      false,
+      false,
+    );
     if (outcome.code !== 0) return null;
     const trials = places.map(
       (place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const,
     );
-    // The others may have used up the losses.
-    return new Map(trials.filter(([, { result }]) => result !== 'not-reached'));
+    // The others may have used up the losses, or have hidden a repeat.
+    const undecided = mayCancel(losses.filter(didHarm)) ? ['not-reached', 'unnoticed'] : ['not-reached'];
+    return new Map(trials.filter(([, { result }]) => !undecided.includes(result)));
   }
 
-  async #prove(place: Place, most: number, failed: FailedRun): Promise<Trial> {
+  async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
     // The connections close and the retries come as before, so only the repeat is gone.
-    const experiment = await this.#run([place], { most, undoes: 'all' }, false, false);
+    const experiment = await this.#run([place], { choice, undoes: 'all' }, false, false);
     if (experiment.outcome.code !== 0) return { result: 'other-cause', mayPassWithFewer: failed.losses > 1 };
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
     // It must fail again, and without the help of other writes in the same pipeline.
-    const { outcome, losses } = await this.#run([place], { most, undoes: 'others' }, place.isShared, false);
+    const { outcome, losses } = await this.#run([place], { choice, undoes: 'others' }, place.isShared, false);
     const repeats = losses.flatMap(repeatOf);
     const isElsewhere = ({ again }: Repeat): boolean => {
       const sender = outcome.senders?.of(again.position) ?? null;
@@ -139,15 +142,25 @@ export class Trials {
 
 function passed(losses: readonly Loss[]): Trial {
   if (losses.length === 0) return { result: 'not-reached' };
-  const didHarm = losses
-    .flatMap(repeatOf)
-    .some((repeat) => repeat.cause !== 'retry-saw-own-write' && !isRecoverable(repeat));
-  return { result: didHarm ? 'unnoticed' : 'harmless' };
+  const harmful = losses.filter(didHarm);
+  return harmful.length === 0
+    ? { result: 'harmless' }
+    : { result: 'unnoticed', mayHaveCancelled: mayCancel(harmful) };
 }
 
-function repeatOf({ first, again }: Loss): Repeat[] {
+function didHarm(loss: Loss): boolean {
+  return repeatOf(loss).some((repeat) => repeat.cause !== 'retry-saw-own-write' && !isRecoverable(repeat));
+}
+
+function mayCancel(losses: readonly Loss[]): boolean {
+  const tally = new Tally();
+  return !losses.every(({ changes }) => tally.add(changes));
+}
+
+function repeatOf({ first, again, isRedundant }: Loss): Repeat[] {
   if (again === null || (again.reply === null && takeOf(first) === undefined)) return [];
-  const verdict = verdictOnRepeat(first, again);
+  const calls = isRedundant ? again.calls.map((call) => ({ ...call, hasChanged: false })) : again.calls;
+  const verdict = verdictOnRepeat(first, { ...again, calls });
   return verdict === null ? [] : [{ ...verdict, first, again }];
 }
 

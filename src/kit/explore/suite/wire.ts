@@ -45,11 +45,19 @@ export interface Write extends CommandFacts, Executed {
   isBlind: boolean;
 }
 
+/** One key of one call that may write. */
+export interface KeyUse {
+  readonly name: string;
+  readonly argv: readonly ByteString[];
+  readonly database: Database;
+  readonly key: ByteString;
+}
+
 export interface WireListener {
   /** @returns a reply, if the client is to get that and the command is to have no effect. */
   beforeRun?(write: Write): ReplyFrame | undefined;
   /** For each key that the write uses, also inside its script. @returns a function to call after that use. */
-  onKey?(write: Write, name: string, database: Database, key: ByteString): () => void;
+  onKey?(write: Write, use: KeyUse): (hasChanged: boolean) => void;
   /** @returns whether the reply is to be lost, with those that would leave together with it. */
   afterRun(write: Write): boolean;
   /** The connection has closed. @param newest the number of the last connection that was opened. */
@@ -84,11 +92,11 @@ export class Wire {
       const keys = command.keyPositions(argv).map((position) => argv[position] as ByteString);
       write.isBlind &&= OVERWRITES.test(name) && !argv.slice(3).some((word) => CONDITION.test(word));
       const afterUses = command.isWrite
-        ? keys.map((key) => listener.onKey?.(write, name, database, key))
+        ? keys.map((key) => listener.onKey?.(write, { name, argv, database, key }))
         : [];
       return (hasChanged) => {
         addCall(write, call, keys, hasChanged);
-        for (const afterUse of afterUses) afterUse?.();
+        for (const afterUse of afterUses) afterUse?.(hasChanged);
       };
     };
     this.#shared = {

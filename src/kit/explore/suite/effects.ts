@@ -1,0 +1,90 @@
+/** What writes do to their keys: whether a retry has changed anything, and whether two repeats can cancel each other. */
+import { digestOfValue } from '../../../server/commands/server/debug/digest.js';
+import type { Database } from '../../../server/keyspace/database.js';
+import { DEFAULT_VERSION } from '../../../server/releases/releases.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { KeyUse, Write } from './wire.js';
+
+/** Larger values are not compared, because that would delay the run. */
+const MOST_COMPARED = 1000;
+const COUNTS = /^(?:[HZ]?INCR|DECR)(?:BY(?:FLOAT)?)?$/;
+const APPENDS = /^(?:[LR]PUSHX?|APPEND|XADD)$/;
+const POPS = /^B?(?:[LRS]POP|[LZ]MPOP|ZPOP(?:MIN|MAX))$/;
+/** These neither add to an earlier repeat nor take it back. */
+const NEUTRAL = /^(?:H?P?EXPIRE(?:AT)?|[LX]TRIM)$/;
+
+/** Changes of one key in the same direction add up. Those with `any` can undo every other, as a toggle does. */
+type Direction = 'up' | 'down' | 'longer' | 'shorter' | 'any';
+
+export interface Change {
+  readonly key: ByteString;
+  readonly direction: Direction;
+}
+
+/** @returns null if the call does not matter for other repeats. */
+export function changeOf({ name, argv, key }: KeyUse): Change | null {
+  if (NEUTRAL.test(name)) return null;
+  if (APPENDS.test(name)) return { key, direction: 'longer' };
+  if (POPS.test(name)) return { key, direction: 'shorter' };
+  if (!COUNTS.test(name)) return { key, direction: 'any' };
+  const isNegative = argv[name.startsWith('H') ? 3 : 2]?.startsWith('-') === true;
+  return { key, direction: isNegative === name.startsWith('DECR') ? 'up' : 'down' };
+}
+
+/** Collects repeats whose effects can only add up. */
+export class Tally {
+  readonly #directions = new Map<ByteString, Direction>();
+  /** A test may check the sum of several counters, so a rise of one can hide the fall of another. */
+  #sign: Direction | undefined;
+
+  /** @returns false, and leaves the write out, if it can undo those before it. */
+  add(changes: readonly Change[]): boolean {
+    const signs = new Set(
+      changes.map((one) => one.direction).filter((one) => one === 'up' || one === 'down'),
+    );
+    const [sign] = signs.size === 1 ? signs : [];
+    const isOpposed = ({ key, direction }: Change): boolean =>
+      this.#directions.has(key) && (direction === 'any' || this.#directions.get(key) !== direction);
+    if (changes.some(isOpposed) || (sign !== undefined && sign !== (this.#sign ?? sign))) return false;
+    this.#sign ??= sign;
+    for (const { key, direction } of changes)
+      this.#directions.set(key, (this.#directions.get(key) ?? direction) === direction ? direction : 'any');
+    return true;
+  }
+}
+
+/** Compares the keys of one write before and after it. A node counts a value as changed even if it is replaced by an equal one. */
+export class Comparison {
+  readonly #before = new Map<string, { readonly use: KeyUse; readonly digest: string | null }>();
+
+  /** Call it before each use of a key. */
+  note(write: Write, use: KeyUse): void {
+    const { name, argv, database, key } = use;
+    const id = `${database.index} ${key}`;
+    // Such a command replaces its destination, unless that is also a source.
+    const replaces = write.name === name && /STORE$/.test(name) && !argv.includes(argv[1] ?? '', 2);
+    if (replaces || this.#before.has(id)) return;
+    const isCertain = (changeOf(use)?.direction ?? 'any') !== 'any';
+    this.#before.set(id, { use, digest: isCertain ? null : digestOf(database, key) });
+  }
+
+  /** Call it right after the write. */
+  isUnchanged({ calls }: Write): boolean {
+    return (
+      calls.every(({ hasChanged, keys }) => !hasChanged || keys.length > 0) &&
+      [...this.#before.values()].every(
+        ({ use, digest }) => digest !== null && digest === digestOf(use.database, use.key),
+      )
+    );
+  }
+}
+
+/** Null: the value is too large, or has more state than a digest covers, as a stream with its groups. */
+function digestOf(database: Database, key: ByteString): string | null {
+  const value = database.peekStored(key) ?? '';
+  if (typeof value !== 'string' && value.type !== 'string') {
+    if (value.type === 'stream' || value.type === 'module' || value.type === 'array') return null;
+    if (value.size > MOST_COMPARED) return null;
+  }
+  return digestOfValue(database, key, DEFAULT_VERSION).toString();
+}
