@@ -278,6 +278,28 @@ describe('a key that gets its TTL from a second write', () => {
   });
 
   it.each<[string, Suite]>([
+    ['GETEX', (redis) => redis.getex('a', 'EX', 60)],
+    ['SETEX with the same value', (redis) => redis.setex('a', 60, 1)],
+    ['a script', (redis) => redis.eval("redis.call('EXPIRE', 'a', 60) redis.call('SET', 'b', 1)", 0)],
+    [
+      'a script that counts',
+      (redis) => redis.eval("redis.call('INCR', 'a') redis.call('EXPIRE', 'a', 60)", 0),
+    ],
+  ])('is a finding if that write is %s', async (_, second) => {
+    const { causes } = await exploreSuite((redis, url) => redis.set('a', 1).then(() => second(redis, url)));
+    expect(causes).toEqual(['partial-update']);
+  });
+
+  it('is none if a script finishes a job', async () => {
+    const script =
+      "redis.call('SET', 'job', 'done') redis.call('SADD', 'done', 1) redis.call('EXPIRE', 'job', 9)";
+    const { causes } = await exploreSuite((redis) =>
+      redis.set('job', 'new').then(() => redis.eval(script, 0)),
+    );
+    expect(causes).toEqual([]);
+  });
+
+  it.each<[string, Suite]>([
     ['a transaction', (redis) => redis.multi().set('a', 1).expire('a', 60).exec()],
     ['a pipeline', (redis) => redis.pipeline().set('a', 1).expire('a', 60).exec()],
     ['a renewal', (redis) => redis.set('a', 1, 'EX', 9).then(() => redis.expire('a', 60))],

@@ -5,7 +5,8 @@ import { hasWritten, type KeyUse, type WireListener, type Write } from './wire.j
 
 /** Bounds the memory. Later writes are not looked at. */
 export const MAX_WRITES = 100_000;
-const SETS_TTL = /^P?EXPIRE(?:AT)?$/;
+/** Other commands that set a TTL also write a value. */
+const SETS_TTL = /^(?:P?EXPIRE(?:AT)?|GETEX)$/;
 /** A TTL that comes later is taken for a decision of its own, as when a finished job is kept for a day. */
 const LONGEST_GAP_MS = 1000;
 
@@ -19,9 +20,13 @@ export interface TtlGap {
 export class Recording implements WireListener {
   /** Those that had an effect, in order. */
   readonly writes: Write[] = [];
-  readonly gaps: TtlGap[] = [];
+  readonly #gaps: TtlGap[] = [];
   /** For each key without a TTL, the write that created it or took its TTL away. */
   readonly #bare = new WeakMap<Database, Map<ByteString, Write>>();
+
+  get gaps(): TtlGap[] {
+    return this.#gaps.filter((gap) => !isNewStage(gap));
+  }
 
   get isFull(): boolean {
     return this.writes.length >= MAX_WRITES;
@@ -29,6 +34,7 @@ export class Recording implements WireListener {
 
   onKey(write: Write, { name, database, key }: KeyUse): () => void {
     const before = stateOf(database, key);
+    const value = database.peekStored(key);
     return () => {
       const after = stateOf(database, key);
       if (after === before || this.isFull) return;
@@ -38,9 +44,11 @@ export class Recording implements WireListener {
       bare.delete(key);
       if (after === 'bare' && name !== 'PERSIST') bare.set(key, write);
       if (first === undefined || first === write || before !== 'bare' || after !== 'expiring') return;
-      // A script that sets the TTL of an older key has made a decision of its own.
-      if (SETS_TTL.test(name) && !/EVAL|FCALL/.test(write.kind) && write.atMs - first.atMs <= LONGEST_GAP_MS)
-        this.gaps.push({ key, first, second: write });
+      // SETNX and then SETEX with the same value is the same mistake.
+      const keepsValue =
+        SETS_TTL.test(name) || (typeof value === 'string' && value === database.peekStored(key));
+      if (keepsValue && write.atMs - first.atMs <= LONGEST_GAP_MS)
+        this.#gaps.push({ key, first, second: write });
     };
   }
 
@@ -49,6 +57,14 @@ export class Recording implements WireListener {
     write.frame = [];
     return false;
   }
+}
+
+/** A script that changes the value of the key and other keys too has made a decision of its own, as when it finishes a job. */
+function isNewStage({ key, second: { kind, calls } }: TtlGap): boolean {
+  const changed = calls.flatMap(({ name, hasChanged, keys }) =>
+    hasChanged && !SETS_TTL.test(name) ? keys : [],
+  );
+  return /EVAL|FCALL/.test(kind) && changed.includes(key) && changed.some((other) => other !== key);
 }
 
 function stateOf(database: Database, key: ByteString): 'missing' | 'bare' | 'expiring' {
