@@ -108,7 +108,8 @@ export class PendingCalls {
 
   /** What a test that has timed out may be waiting for, here and at `others`. What handles with one clock share is said once. */
   describe(others: readonly PendingCalls[] = []): string {
-    const handles = [this, ...others];
+    // If nothing else is pending, the state of a handle with a pending call is shown.
+    const handles = [this, ...others].sort((one, other) => Math.sign(other.count) - Math.sign(one.count));
     const lines = handles
       .flatMap((handle) => [...handle.#pending.keys()])
       .filter((call) => call.cancellation === null && !call.isStep)
