@@ -92,7 +92,7 @@ export const REMEDIES = {
   everySentinel:
     'Give the client the address of every Sentinel, and let it try them without a limit (with ioredis: sentinelRetryStrategy). If it has both, the client has a bug; try a newer release of it.',
   socketTimeout:
-    'Close a connection that stays silent: set socketTimeout (ioredis), or socketTimeout with pingInterval (node-redis). A command timeout alone leaves it in use.',
+    'Close a connection that stays silent: set socketTimeout (ioredis), or socketTimeout with pingInterval (node-redis). A command timeout alone leaves it in use. After socketTimeout, node-redis reconnects only with a reconnectStrategy of your own.',
   followSentinels:
     'Leave a primary that the Sentinels have replaced (with ioredis: failoverDetector), or close a connection that stays silent (socketTimeout).',
   pingSubscriber:
