@@ -47,6 +47,7 @@ export async function benchRun({ quick, hasRedis }: Settings): Promise<Row[]> {
     installInto(folder, ['vitest', 'ioredis', 'bullmq']);
     for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(folder, name), text);
     const cost = (launches: boolean, ...args: string[]): Cost => medianCost(folder, runs, launches, args);
+    const first = medianCost(folder, 1, true, ['starts.cjs', '0']);
     const launcher = per(1, cost(true, 'starts.cjs', '0'), cost(false, 'starts.cjs', '0'));
     const starts = per(
       1,
@@ -58,6 +59,7 @@ export async function benchRun({ quick, hasRedis }: Settings): Promise<Row[]> {
     const value = median(Array.from({ length: runs }, () => wallMsOf(folder, [], 6379, LAUNCHER)));
     return [
       row('run: what the launcher adds to a command', launcher),
+      row('run: the same, while it writes the code cache', per(1, first, cost(false, 'starts.cjs', '0'))),
       row('run: what it adds to each further process', per(PROCESSES, starts, launcher)),
       row('run: a jump with four members', jump),
       {

@@ -86,6 +86,8 @@ export function startWatchdog(pid: number, paths: readonly string[]): () => void
   const watchdog = spawn(process.execPath, [program, String(pid), ...paths], {
     detached: true,
     windowsHide: true,
+    // Preloads and certificates would only compete with the start of the command.
+    env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   // Without it, the members still end themselves.

@@ -1,7 +1,9 @@
 /** The launcher's side of the lines to all processes and threads of the tree. */
 import { once } from 'node:events';
+import { writeSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { type Answer, type Hello, type Message, socketIn } from '../../kit/tree/protocol.js';
+import { identityOf } from '../../runtime/internals/callbacks.js';
 
 const QUESTION = Buffer.from('?');
 
@@ -12,6 +14,8 @@ export interface Member extends Hello {
 
 interface Line {
   readonly socket: Socket;
+  /** -1 on Windows. */
+  readonly fd: number;
   /** Null until its hello. */
   member: Member | null;
   isAsked: boolean;
@@ -28,14 +32,12 @@ export interface MemberListener {
 export class Members {
   /** Grows when one joins, leaves, blocks or goes on. */
   changes = 0;
+  /** Those that have said hello, and have not left. */
+  all: readonly Member[] = [];
   readonly listeners: MemberListener[] = [];
   readonly #lines = new Set<Line>();
   readonly #server = createServer((socket) => this.#accept(socket));
   #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
-
-  get all(): Member[] {
-    return [...this.#lines].flatMap(({ member }) => member ?? []);
-  }
 
   async listen(folder: string): Promise<void> {
     await once(this.#server.listen(socketIn(folder)), 'listening');
@@ -76,7 +78,7 @@ export class Members {
       const answer = line.member?.answer;
       if (line.isAsked || (answer && (answer.isBlocked || !isMeant(answer)))) continue;
       line.isAsked = true;
-      line.socket.write(QUESTION);
+      sendQuestion(line);
     }
   }
 
@@ -89,7 +91,7 @@ export class Members {
   }
 
   #accept(socket: Socket): void {
-    const line: Line = { socket, member: null, isAsked: false };
+    const line: Line = { socket, fd: identityOf(socket).fd, member: null, isAsked: false };
     let rest = '';
     this.#lines.add(line);
     this.changes++;
@@ -102,6 +104,7 @@ export class Members {
     socket.once('close', () => {
       const { member } = line;
       this.#lines.delete(line);
+      this.all = this.all.filter((other) => other !== member);
       this.changes++;
       if (member !== null) for (const listener of this.listeners) listener.onLeave?.(member);
       if (this.#round !== null && line.isAsked) this.#round.slowest = member;
@@ -114,7 +117,10 @@ export class Members {
       for (const listener of this.listeners) listener.onConnecting?.(message.key);
       return;
     }
-    if (message.kind === 'hello') line.member = { ...message, answer: null };
+    if (message.kind === 'hello') {
+      line.member = { ...message, answer: null };
+      this.all = [...this.all, line.member];
+    }
     const member = line.member as Member;
     if (message.kind !== 'answer' || message.isBlocked) this.changes++;
     if (message.kind === 'hello') for (const listener of this.listeners) listener.onJoin?.(member);
@@ -127,5 +133,16 @@ export class Members {
       if (this.#round !== null) this.#round.slowest = member;
       this.#checkRound();
     }
+  }
+}
+
+/** A member has at most one question to read, so the byte always fits, and the stream's bookkeeping can be left out. */
+function sendQuestion({ socket, fd }: Line): void {
+  if (socket.destroyed) return;
+  try {
+    if (fd < 0) socket.write(QUESTION);
+    else writeSync(fd, QUESTION);
+  } catch {
+    // The member has ended, and its line closes.
   }
 }

@@ -106,7 +106,10 @@ export class Follower implements Waiter {
           if (turn === this.#answers) this.#answer();
         }),
       );
-    const isDue = this.#needsRearming && this.#timers.outlook.nextMs < machineMs() + DUE_MS;
+    const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
+    const isDue = nextMs < machineMs() + DUE_MS;
+    // Without a timer nothing can be late, since Node.js schedules a new one by itself.
+    this.#needsRearming = Number.isFinite(nextMs);
     this.#rearm(isDue ? answerSoon : null);
     if (!isDue) answerSoon();
   }

@@ -44,9 +44,10 @@ export class Line {
       this.#socket.write(text);
       return;
     }
-    for (let rest = Buffer.from(text); rest.length > 0; )
+    for (let sent = 0, size = Buffer.byteLength(text), bytes: Buffer | undefined; sent < size; )
       try {
-        rest = rest.subarray(write(this.#fd, rest));
+        if (sent > 0) bytes ??= Buffer.from(text);
+        sent += bytes === undefined ? write(this.#fd, text) : write(this.#fd, bytes, sent);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
       }
