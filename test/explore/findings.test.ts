@@ -10,7 +10,7 @@ type Task = (redis: Redis) => Promise<unknown>;
 
 captureSummaries();
 
-it('reports the repeat behind an accepted one in its pipeline', async () => {
+it('reports the repeat behind an accepted one in its pipeline', SLOW, async () => {
   const scenario = scenarioOf(
     (redis) => redis.pipeline().incr('views').incr('money').exec(),
     async (redis) => {

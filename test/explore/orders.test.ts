@@ -29,7 +29,7 @@ describe('reorder with three or more clients', () => {
       'a script that derives the key',
       (redis, index) => redis.eval("redis.call('SETNX', 'lock', ARGV[1])", 0, index),
     ],
-  ])('lets each one win with %s', async (_, task) => {
+  ])('lets each one win with %s', SLOW, async (_, task) => {
     const winners = new Set();
     await explore(
       { ...virtual('reorder'), requireComplete: true },

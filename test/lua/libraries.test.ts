@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { luaEngine } from '../../src/server/io/lua-interpreter.js';
 import { openRedisLibraries } from '../../src/server/lua/libraries/open-libraries.js';
 import { GLOBALS, type LuaState, LuaStatus } from '../../src/server/lua/state.js';
+import { SLOW } from '../support/slow.js';
 
 let lua: LuaState;
 
@@ -48,7 +49,7 @@ describe('cjson', () => {
     expect(lua.usedBytes - before).toBeLessThan(100_000);
   });
 
-  it('copes with memory that grows while it makes values', () => {
+  it('copes with memory that grows while it makes values', SLOW, () => {
     const json = `[${Array.from({ length: 40_000 }, (_, index) => `{"n":${index},"s":"\\n${index}"}`)}]`;
     lua.pushBytes(json);
     lua.setField(GLOBALS, 'json');

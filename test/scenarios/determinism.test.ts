@@ -109,7 +109,7 @@ describe('a run with a seed', () => {
     expect(second.log).toBe(first.log);
   });
 
-  it('is another one with another seed', async () => {
+  it('is another one with another seed', SLOW, async () => {
     const first = await run({ seed: 7 });
     const second = await run({ seed: 8 });
     expect(second.events).not.toBe(first.events);

@@ -3,13 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { type RankedEntry, RankedTree } from '../../src/server/structures/ranked-tree.js';
 import { Random } from '../../src/server/time/random.js';
 
-/** The same, kept in order by sorting. */
+/** The same, as a plain array. */
 class SortedArray {
   readonly entries: RankedEntry[] = [];
 
   insert(entry: RankedEntry): void {
-    this.entries.push(entry);
-    this.entries.sort((a, b) => a.score - b.score || (a.member < b.member ? -1 : 1));
+    const isBefore = ({ score, member }: RankedEntry): boolean =>
+      score < entry.score || (score === entry.score && member < entry.member);
+    this.entries.splice(this.entries.findLastIndex(isBefore) + 1, 0, entry);
   }
 
   remove(member: string): void {

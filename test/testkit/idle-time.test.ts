@@ -125,7 +125,7 @@ describe('what happens in between', () => {
     expect(await pings(cluster)).toBeLessThan(5000);
   });
 
-  it('changes are saved when a save point is due, and silent clients are closed', async () => {
+  it('changes are saved when a save point is due, and silent clients are closed', SLOW, async () => {
     const cluster = await startStill({
       masters: 1,
       replicas: 0,

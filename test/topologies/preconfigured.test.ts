@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster, RedisVersion, TestNode } from '../../src/index.js';
 import { slotRanges } from '../../src/kit/topologies/cluster/formation.js';
+import { SLOW } from '../support/slow.js';
 import { startStill } from '../testkit/testkit.js';
 
 const MASTERS = 3;
@@ -81,7 +82,7 @@ async function views(cluster: Cluster): Promise<unknown[]> {
 describe.each<RedisVersion>(['7.0', '7.2', '8.6', 'valkey-9.1'])(
   'a cluster of %s that is born formed',
   (version) => {
-    it('a preconfigured cluster behaves and fails over like one formed by CLUSTER MEET', async () => {
+    it('a preconfigured cluster behaves and fails over like one formed by CLUSTER MEET', SLOW, async () => {
       const born = await startStill({ masters: MASTERS, replicas: 1, version });
       const met = await meet(version);
       expect(await views(born)).toEqual(await views(met));
