@@ -1,4 +1,5 @@
 /** The state of jest-circus 29 and 30 in the globals of a test file, which has no public form. */
+import { symbolOf } from '../runtime/internals/symbols.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -25,9 +26,7 @@ export function isInJest(globals: object = globalThis): boolean {
 }
 
 export function stateOfJest(globals: object = globalThis): JestState | undefined {
-  const key = Object.getOwnPropertySymbols(globals).find(
-    ({ description }) => description === 'JEST_STATE_SYMBOL',
-  );
+  const key = symbolOf(globals, 'JEST_STATE_SYMBOL');
   return key && Reflect.get(globals, key);
 }
 

@@ -1,6 +1,7 @@
 /** The undocumented parts of the async resources of Node.js: requests, streams, child processes and worker threads. */
 import type { Readable } from 'node:stream';
 import { runInNewContext } from 'node:vm';
+import { symbolOf } from './symbols.js';
 
 /** A synchronous crypto job has no callback, and never ends as an async resource: lib/internal/crypto/random.js and others, 20 to 26. */
 export function isAsyncCryptoJob(job: object): boolean {
@@ -14,7 +15,7 @@ export function isFileStreamRead(type: string, request: object): boolean {
 
 /** A property whose key is a symbol that Node.js does not export. */
 export function hidden(owner: object | undefined, description: string): object | undefined {
-  const key = Object.getOwnPropertySymbols(owner ?? {}).find((symbol) => symbol.description === description);
+  const key = symbolOf(owner ?? {}, description);
   return key && (Reflect.get(owner ?? {}, key) ?? undefined);
 }
 

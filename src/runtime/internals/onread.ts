@@ -1,6 +1,6 @@
 /** The option `onread` for a socket without a handle: lib/net.js and lib/internal/stream_base_commons.js, 20 to 26. */
 import type { Socket } from 'node:net';
-import { symbolOf } from './sockets.js';
+import { symbolOf } from './symbols.js';
 
 /** Until the socket closes, gives its data to the callback of that option, which only a handle would call. */
 export function serveOnread(socket: Socket): void {

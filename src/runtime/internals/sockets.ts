@@ -2,6 +2,7 @@
 import { createHook } from 'node:async_hooks';
 import net, { type Socket } from 'node:net';
 import { constants } from 'node:os';
+import { symbolOf } from './symbols.js';
 
 /** The handle of a socket: src/stream_base.cc and src/handle_wrap.cc, 20 to 26. */
 interface StreamHandle {
@@ -160,10 +161,6 @@ export function keepAliveDelayOf(socket: Socket): number | null {
   return stored('kSetKeepAlive')
     ? 1000 * Math.max(0, Number(stored('kSetKeepAliveInitialDelay')) || 0)
     : null;
-}
-
-export function symbolOf(socket: Socket, name: string): symbol | undefined {
-  return Object.getOwnPropertySymbols(socket).find(({ description }) => description === name);
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import { bytesOfWrite, SOCKET_WRITE } from '../internals/sockets.js';
+import { symbolOf } from '../internals/symbols.js';
 import type { Patches } from '../patches.js';
 
 type Listener = (direction: 'requests' | 'replies', bytes: Buffer) => void;
@@ -26,7 +27,7 @@ export function tapSocket(socket: Socket, listener: Listener): void {
     if (Buffer.isBuffer(chunk)) report('replies', chunk);
   });
   // With the option `onread`, which postgres.js uses, bytes do not pass push().
-  const onRead = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'kBufferCb');
+  const onRead = symbolOf(socket, 'kBufferCb');
   if (onRead !== undefined && Reflect.get(socket, onRead))
     before(socket, onRead, (count, into) => {
       const { buffer, byteOffset } = into as Uint8Array;
