@@ -15,7 +15,7 @@ import {
   STAND_INS,
   START,
 } from './lazy-parts.js';
-import { CLI_WRAPPER, SETUP_ENTRIES } from './setup-entries.js';
+import { CLI_WRAPPER, OWN_SETUP_CHECK, SETUP_ENTRIES } from './setup-entries.js';
 
 export const TARGET = 'dist/src';
 export const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
@@ -140,7 +140,7 @@ async function writeEntry(entry) {
   await writeFile(
     `${TARGET}/${file}`,
     `const built = require('./loader.cjs').loadBuilt(module.filename, '${file}') ?? require('./shared/${file}');
-${names.map((name) => `exports.${name} = built.${name};\n`).join('')}`,
+${names.map((name) => `exports.${name} = built.${name};\n`).join('')}${entry === 'hooks' ? OWN_SETUP_CHECK : ''}`,
   );
   if (entry in FOR_BOTH)
     await writeFile(`${TARGET}/${entry}.js`, `export { ${names.join(', ')} } from './${file}';\n`);

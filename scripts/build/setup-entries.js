@@ -50,6 +50,11 @@ require('node:module').runMain(process.argv[1]);
 `,
 };
 
+/** The end of hooks.cjs. Jest has no main module while its setup files run. */
+export const OWN_SETUP_CHECK = `if (Symbol.for('jest-native-promise') in globalThis && !require.main)
+  require('./loader.cjs').loadBuilt(module.filename, 'of-setup.cjs')?.expectOwnSetUp(module);
+`;
+
 /** Stands before the machine's redis-cli, redis-benchmark or their Valkey forms on the PATH of a child: see src/kit/guard/cli-wrappers.ts. */
 export const CLI_WRAPPER = `#!/bin/sh
 folder=\${0%/*}

@@ -156,7 +156,7 @@ async function begin(entry: JestTest): Promise<void> {
 
 function onFailure(entry: JestTest, error: unknown): void {
   const isTimeout = /^Exceeded timeout of /.test(typeof error === 'string' ? error : Object(error).message);
-  const text = tests.get(entry)?.test.fail(isTimeout) ?? '';
+  const text = tests.get(entry)?.test.fail(isTimeout, error) ?? '';
   // The error of a timeout is a string, which Jest prints in quotes.
   if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));
 }

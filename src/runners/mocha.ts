@@ -91,7 +91,7 @@ function mochaTestOf({ currentTest: runnable }: MochaContext): RunningTest | und
     runnable.run = run;
     test.run(() =>
       run.call(runnable, (error) => {
-        if (error) addToError(error, test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT'));
+        if (error) addToError(error, test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT', error));
         // Mocha goes on from here, and its next hooks are no part of this test.
         runAs(undefined, () => done(error));
       }),

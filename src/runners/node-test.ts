@@ -102,7 +102,7 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
   let resource: NodeTest | undefined;
   const noticeFailure = (): void => {
     if (!resource?.error) return;
-    const text = test.fail(resource.error.failureType === 'testTimeoutFailure');
+    const text = test.fail(resource.error.failureType === 'testTimeoutFailure', resource.error);
     // The error of a timeout is printed without its message's further lines.
     for (const line of text === '' ? [] : text.split('\n')) context.diagnostic?.(line);
   };

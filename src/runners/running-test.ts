@@ -21,7 +21,8 @@ export class RunningTest {
   readonly #owner = new CallOwner();
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];
-  readonly #notes = new Set<() => string>();
+  readonly #notes = new Set<(error: string) => string>();
+  #error = '';
   #outcome: 'passing' | 'failed' | 'timed out' = 'passing';
 
   constructor(identity?: unknown) {
@@ -47,14 +48,14 @@ export class RunningTest {
     this.#cleanUps.push(cleanUp);
   }
 
-  /** If the test fails, the text is added to its error. */
-  noteOnFailure(note: () => string): void {
+  /** If the test fails, the text is added to its error. `note` gets the message of that error. */
+  noteOnFailure(note: (error: string) => string): void {
     this.#notes.add(note);
   }
 
   /** What would be added to its error now. */
   get notes(): string[] {
-    return [...this.#notes].map((note) => note()).filter((text) => text !== '');
+    return [...this.#notes].map((note) => note(this.#error)).filter((text) => text !== '');
   }
 
   // For the runners
@@ -65,9 +66,11 @@ export class RunningTest {
   }
 
   /** Call it as early as possible: after a timeout it ends the calls. @returns text for the error; only the first time. */
-  fail(isTimeout: boolean): string {
+  fail(isTimeout: boolean, error?: unknown): string {
     if (this.#outcome !== 'passing') return '';
     this.#outcome = isTimeout ? 'timed out' : 'failed';
+    const { message } = Object(error);
+    this.#error = typeof message === 'string' ? message : '';
     const waiting = isTimeout ? this.#owner.describe() : '';
     const { notes } = this;
     if (isTimeout) this.#owner.timeOut();

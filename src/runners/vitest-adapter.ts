@@ -98,7 +98,7 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   // Those of earlier attempts.
   const earlier = errors().length;
   const fail = (error: unknown): void =>
-    addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message)));
+    addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message), error));
   const onAbort = (): void => fail(signal?.reason);
   // These callbacks run after the hooks and fixtures, and the first one runs last.
   onTestFinished(async () => {

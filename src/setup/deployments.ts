@@ -13,7 +13,9 @@ import {
 } from '../kit/guard/address-book.js';
 import type { Boundary } from '../kit/guard/boundary.js';
 import { addressesIn, type Variables } from '../kit/guard/environment.js';
+import { NOWHERE_ADDRESS } from '../kit/guard/inheritance.js';
 import type { Nodes, NodesData } from '../kit/guard/nodes.js';
+import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
 import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
 import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
 import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
@@ -100,10 +102,25 @@ export class Deployments implements Nodes {
 
   #add(one: Planned, [handle, listed, forUsual = listed]: Started): void {
     this.handles.push(handle);
+    handle.parts.network.surroundings = {
+      redirect: (host, port) =>
+        this.#targetFor(handle, { host: this.#book.nameOf(canonicalHost(host)), port }),
+      onErrorReply: warnOfWrongTopology,
+    };
     this.startOptions.set(handle, one.options);
     this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
     if (this.#usual.includes(one)) this.#usualLists.push(forUsual);
     this.#lists.set(USUAL, () => this.#usualLists.flatMap((nodes) => nodes()));
+  }
+
+  /** Where a node of this deployment connects for MIGRATE or REPLICAOF. */
+  #targetFor(from: Deployment, address: Address): Address | undefined {
+    const route = this.#find(address)?.route;
+    if (route === undefined) return undefined;
+    if (route === 'refused') return NOWHERE_ADDRESS;
+    // The connecting node is in the middle of a command, and cannot run others.
+    if (this.#handleOf(route) !== from) this.#allow(route, address, process.env);
+    return { host: route.host, port: route.port };
   }
 
   /** Leads all these addresses to one node. */

@@ -1,6 +1,5 @@
 /** Warns of a global setup or an earlier setup file that may use Redis. They run before the entry, and no runner tells a test file about them. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { isLocalPortInUse } from '../kit/guard/own-servers.js';
 import { REDIS_PORT } from '../kit/guard/urls.js';
@@ -8,9 +7,20 @@ import { USE_RUN, warnOnce } from '../kit/guard/warnings.js';
 import type { Runner } from '../runners/adapter.js';
 import { threadGlobals } from '../runtime/thread.js';
 import type { Installation } from './installation.js';
+import { requiredByMocha } from './mocha-requires.js';
 import { ENTRY } from './options.js';
+import {
+  codeOf,
+  fileAt,
+  mentions,
+  namesIn,
+  pathOf,
+  textsIn,
+  upToPackage,
+  valuesOf,
+  valuesOfFlag,
+} from './project-files.js';
 
-const VALUE = String.raw`["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)`;
 /** What a runner runs for each test file, in this order. Jest calls the setup() of an environment after its setupFiles. */
 const SETUP_SETTINGS = [
   ['setupFiles', /^--setup-?files$/i],
@@ -21,14 +31,7 @@ const MENTION = /redis(?!.?test.?cluster)|valkey|\bbull(mq)?\b/i;
 /** Many setup files only set variables or mocks. */
 const CLIENT_IMPORT =
   /(\bfrom|\b(require|import)\s*\(?)\s*["'`](ioredis|iovalkey|redis|@redis\/client|bull(mq)?)["'`]/;
-const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
-/** The usual path aliases, which stand for the project's folder or for its src. */
-const ALIASED_PATH = /["'`](?:[@~#]|@?src)\/([^"'`]+)["'`]/g;
-const MOCHA_CONFIG = /^\.mocharc\.(jsonc?|[cm]?js)$/;
 const OTHER_CONFIG = /(^vitest|config).*\.[cm]?[jt]s$/;
-const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', '/index.js'];
-/** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
-const MAX_FILES = 50;
 
 export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Installation): void {
   // Whoever has listed a real server knows of it.
@@ -36,7 +39,7 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
   const words = commandLineOfRunner(runner.configFiles !== undefined);
   const { flagged, configs } = settingsOf(runner, words);
   const early = configs
-    .flatMap((config) => setupFilesBeforeEntry(config, words))
+    .flatMap((config) => filesBeforeEntry(setupTextsOf(config, words), config))
     .find((file) => mentions(file, CLIENT_IMPORT));
   if (early !== undefined)
     warnOnce(
@@ -44,7 +47,9 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
     );
   const required =
     words.some((word) => /\bmocha\b/.test(word)) && runner.configFiles === undefined
-      ? requiredBeforeEntry().find((file) => mentions(file, CLIENT_IMPORT))
+      ? filesBeforeEntry(requiredByMocha(words), join(process.cwd(), 'package.json')).find((file) =>
+          mentions(file, CLIENT_IMPORT),
+        )
       : undefined;
   if (required !== undefined)
     warnOnce(
@@ -64,16 +69,20 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
     );
 }
 
+/** The setup files that the runner's configuration and flags name. */
+export function setupFilesOf(runner: Runner): string[] {
+  const words = commandLineOfRunner(true);
+  return settingsOf(runner, words).configs.flatMap((config) =>
+    setupTextsOf(config, words).flatMap((text) => fileAt(pathOf(text, config)) ?? []),
+  );
+}
+
 /** The global setups that flags name, and the files of the runner's configuration. */
 function settingsOf(
   { folders, configFiles, hidesFlags }: Runner,
   words: readonly string[],
 ): { flagged: string[]; configs: string[] } {
-  const flagged = (names: RegExp): string[] =>
-    words.flatMap((word, index) => {
-      const [name = '', value = words[index + 1]] = word.split(/=(.*)/s);
-      return names.test(name) && value !== undefined ? resolve(value) : [];
-    });
+  const flagged = (names: RegExp): string[] => valuesOfFlag(names, words).map((value) => resolve(value));
   const found = flagged(/^--(test-)?global-?(setup|teardown)$/i);
   if (configFiles === undefined) return { flagged: found, configs: [] };
   const chosen = flagged(/^(-c|--config)$/);
@@ -104,21 +113,12 @@ function globalSetupsIn(config: string): string[] {
 }
 
 /** @param words the command line, whose flags override the configuration. */
-function setupFilesBeforeEntry(config: string, words: readonly string[]): string[] {
-  const texts = SETUP_SETTINGS.flatMap(([name, flag]) => {
+function setupTextsOf(config: string, words: readonly string[]): string[] {
+  return SETUP_SETTINGS.flatMap(([name, flag]) => {
     const given = wordsAfter(flag, words);
     if (given.length === 0) return valuesOf(name, config).flatMap(textsIn);
     return name === 'testEnvironment' ? given.slice(0, 1) : given;
   });
-  return filesBeforeEntry(texts, config);
-}
-
-/** By Mocha's configuration. */
-function requiredBeforeEntry(): string[] {
-  return namesIn(process.cwd())
-    .filter((name) => MOCHA_CONFIG.test(name))
-    .map((name) => join(process.cwd(), name))
-    .flatMap((config) => filesBeforeEntry(valuesOf('require', config).flatMap(textsIn), config));
 }
 
 function filesBeforeEntry(texts: readonly string[], config: string): string[] {
@@ -141,20 +141,6 @@ function wordsAfter(flag: RegExp, words: readonly string[]): string[] {
   });
 }
 
-function valuesOf(setting: string, config: string): string[] {
-  return [...codeOf(config).matchAll(new RegExp(`\\b${setting}${VALUE}`, 'g'))].map(
-    ([, value = '']) => value,
-  );
-}
-
-function textsIn(value: string): string[] {
-  return [...value.matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, text = '']) => text);
-}
-
-function pathOf(text: string, config: string): string {
-  return resolve(dirname(config), text.replace(/^(<rootDir>|\$\{.*\})/, '.'));
-}
-
 /** @param hasWorkers this may be a worker, whose parent has the flags. Only Linux shows those of another process. */
 function commandLineOfRunner(hasWorkers: boolean): string[] {
   // Jest's copy of `process` always has send().
@@ -163,53 +149,4 @@ function commandLineOfRunner(hasWorkers: boolean): string[] {
   if (!hasWorkers || (isMainThread && send === undefined)) return own;
   const words = codeOf(`/proc/${isMainThread ? process.ppid : process.pid}/cmdline`).split('\0');
   return [...own, ...words];
-}
-
-/** TypeScript imports a .ts file by the name of its .js file. */
-function fileAt(path: string): string | undefined {
-  return [path, path.replace(/\.[cm]?js$/, '')]
-    .flatMap((stem) => ENDINGS.map((ending) => stem + ending))
-    .find((one) => codeOf(one) !== '');
-}
-
-/** The folder, and those above it up to the first that has a package.json. */
-function upToPackage(folder: string): string[] {
-  const isLast = dirname(folder) === folder || namesIn(folder).includes('package.json');
-  return [folder, ...(isLast ? [] : upToPackage(dirname(folder)))];
-}
-
-/** Also in the files of the project that it names. */
-function mentions(start: string, pattern: RegExp): boolean {
-  const files = new Set([start]);
-  for (const file of files) {
-    const path = fileAt(file);
-    if (path === undefined) continue;
-    const code = codeOf(path);
-    if (pattern.test(code)) return true;
-    for (const [, imported = ''] of code.matchAll(RELATIVE_PATH))
-      if (files.size < MAX_FILES) files.add(resolve(dirname(path), imported));
-    for (const [, imported = ''] of code.matchAll(ALIASED_PATH))
-      for (const base of ['.', 'src']) {
-        const found = files.size < MAX_FILES ? fileAt(join(process.cwd(), base, imported)) : undefined;
-        if (found !== undefined) files.add(found);
-      }
-  }
-  return false;
-}
-
-function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
-
-/** Without the lines that are comments; '' if it cannot be read. */
-function codeOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8').replace(/^\s*(\/\/|\/?\*).*/gm, '');
-  } catch {
-    return '';
-  }
 }

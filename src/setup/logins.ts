@@ -38,12 +38,16 @@ export class Logins {
   allow({ parts }: Deployment, address: Address, variables: Variables, isInTest: boolean): void {
     // Sentinels would lose the nodes without a password of their own.
     const mayRequire = parts.nodes.nodes.length === parts.members.length;
-    const logins: Wanted[] = [
+    const given: Wanted[] = [
       ...addressesIn(variables).flatMap(({ login, isCertain, ...named }) =>
         login !== null && isSame(named, address) ? [{ ...login, isRequired: isCertain && mayRequire }] : [],
       ),
       ...separateLoginsIn(variables).map((login) => ({ ...login, isRequired: false })),
     ];
+    // A URL may have only the name, while the password is in a variable of its own.
+    const hasPassword = (name: string): boolean =>
+      given.some((one) => one.username === name && one.password !== '');
+    const logins = given.filter(({ username, password }) => password !== '' || !hasPassword(username));
     if (logins.length === 0) this.#warnOfPassword(parts, address, variables);
     for (const node of logins.length === 0 ? [] : parts.members) {
       const server = node.state === 'running' ? node.instance.builtIn?.node : undefined;

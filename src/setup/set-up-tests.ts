@@ -3,7 +3,7 @@
 import type { MochaHooks } from '../runners/adapter.js';
 import type { TestHooks } from '../session/test-hooks.js';
 import type { SetupOptions } from './options.js';
-import { guardUntilCalled, setUp } from './set-up.js';
+import { guardUncalledExport, guardUntilCalled, setUp } from './set-up.js';
 
 /**
  * Does what `redis-test-cluster/setup` does, with options from code. Call it in your own setup file, in place of that entry.
@@ -29,4 +29,9 @@ export async function setUpTests(
 /** For the Jest entry, which is text in scripts/build/setup-entries.js. @internal @public */
 export function expectSetUp(hooks: TestHooks | undefined, isCalled: () => boolean): void {
   guardUntilCalled(hooks, isCalled);
+}
+
+/** For the entry of the hooks, when a setup file of Jest loads it: see scripts/build/setup-entries.js. @internal @public */
+export function expectOwnSetUp(loaded: NodeJS.Module): void {
+  guardUncalledExport(loaded);
 }

@@ -1,4 +1,5 @@
 /** Joins the setup entry's installation to the hooks of the runner. */
+import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
 import { followParent, guardFile } from '../kit/guard/guard.js';
@@ -8,6 +9,7 @@ import { whenJestHasHooks } from '../runners/jest.js';
 import { findRunner } from '../runners/runners.js';
 import { perThread } from '../runtime/thread.js';
 import { hooksOf, type TestHooks } from '../session/test-hooks.js';
+import { fileWithUncalledExport } from './default-exports.js';
 import { warnOfGlobalSetup } from './global-setups.js';
 import { Installation } from './installation.js';
 import { ENTRY, readOptions, type SetupOptions } from './options.js';
@@ -22,9 +24,11 @@ interface Installed {
 }
 
 let installed: Installed | null = null;
+let hasRun = false;
 
 /** Everything up to the first `await` comes before the code that is imported after the entry. */
 export async function setUp(given: unknown, hooks: TestHooks | undefined): Promise<MochaHooks> {
+  hasRun = true;
   const mochaHooks: MochaHooks = { beforeAll: [], beforeEach: [], afterAll: [] };
   const runner = findRunner(hooks, mochaHooks, isChild);
   if (runner === 'child') return mochaHooks;
@@ -60,16 +64,37 @@ export async function setUp(given: unknown, hooks: TestHooks | undefined): Promi
  * @param isCalled is asked before the first test.
  */
 export function guardUntilCalled(hooks: TestHooks | undefined, isCalled: () => boolean): void {
+  refuseUntilCalled(
+    hooks,
+    isCalled,
+    `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29), or let your own setup file export it: module.exports = require('${ENTRY}/jest'). In a native ES module, write await setUpTests().`,
+  );
+}
+
+/** The same for a setup file of the user's that Jest is not going to call. @param loaded the module of the hooks. */
+export function guardUncalledExport(loaded: NodeJS.Module): void {
+  const file = hasRun ? undefined : fileWithUncalledExport(loaded);
+  if (file === undefined) return;
+  refuseUntilCalled(
+    jestGlobalsOf(loaded),
+    () => hasRun,
+    `${relative(process.cwd(), file)} has setUpTests() in its default export, which Jest never calls, so there are no nodes. Write module.exports = () => setUpTests(options), also in TypeScript. In a native ES module, write await setUpTests(options) at the top level.`,
+  );
+}
+
+function jestGlobalsOf(loaded: NodeJS.Module): TestHooks | undefined {
+  try {
+    return loaded.require('@jest/globals');
+  } catch {
+    return undefined;
+  }
+}
+
+function refuseUntilCalled(hooks: TestHooks | undefined, isCalled: () => boolean, message: string): void {
   guardFile(globalThis).close();
   const found = hooks?.beforeAll ? hooks : (globalThis as TestHooks);
   const check = async (): Promise<void> => {
-    if (isCalled()) return;
-    await Promise.reject(
-      new RedisTestClusterError(
-        'NOT_STARTED',
-        `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29), or let your own setup file export it: module.exports = require('${ENTRY}/jest').`,
-      ),
-    );
+    if (!isCalled()) await Promise.reject(new RedisTestClusterError('NOT_STARTED', message));
   };
   whenJestHasHooks(found, () => found.beforeAll?.(check));
 }

@@ -7,6 +7,9 @@ import type { RunningTest } from '../runners/running-test.js';
 
 /** A note names this many addresses. */
 const MAX_NAMED = 3;
+const LOGIN_ERROR = /\b(WRONGPASS|NOAUTH)\b|called without any password configured/;
+const LOGIN_ADVICE =
+  'Built-in nodes know the logins that the environment names. Declare any other in the option config, with requirepass or user, as in "redisTestCluster": { "server": { "config": { "requirepass": "secret" } } } in package.json.';
 
 export class Surprises {
   /** The addresses that were in the environment before any test. */
@@ -24,10 +27,12 @@ export class Surprises {
     const used = new Set<string>();
     this.#used.add(used);
     test.onEnd(() => this.#used.delete(used));
-    test.noteOnFailure(() => {
+    test.noteOnFailure((error) => {
       if (used.size === 0) return '';
       const named = [...used].slice(0, MAX_NAMED);
-      return `redis-test-cluster has redirected this test's connections to ${named.join(', ')}${used.size > MAX_NAMED ? ' and others' : ''} to its nodes. If the test expects an address to fail, list it in the option unreachable, as in "redisTestCluster": { "unreachable": [${JSON.stringify(named[0])}] } in package.json.`;
+      const redirected = `redis-test-cluster has redirected this test's connections to ${named.join(', ')}${used.size > MAX_NAMED ? ' and others' : ''} to its nodes.`;
+      if (LOGIN_ERROR.test(error)) return `${redirected} ${LOGIN_ADVICE}`;
+      return `${redirected} If the test expects an address to fail, list it in the option unreachable, as in "redisTestCluster": { "unreachable": [${JSON.stringify(named[0])}] } in package.json.`;
     });
   }
 

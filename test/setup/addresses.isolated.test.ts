@@ -11,6 +11,7 @@ import { currentDeployment, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
 import type { SetupOptions } from '../../src/setup/options.js';
+import { needs, redisServer } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { listening, server } from '../virtual-time/helpers.js';
 
@@ -30,6 +31,33 @@ const site = createServer((_, response) => response.end('web'))
 const web = site.address() as net.AddressInfo;
 afterAll(() => outside.stop());
 
+it('names the option for a client of another topology', async () => {
+  const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warning.mockRestore());
+  const installation = new Installation({ virtualTime: false });
+  await installation.start();
+  onTestFinished(() => installation.close());
+  const redis = ioredis('redis://cache.test');
+  await expect(redis.cluster('INFO')).rejects.toThrow('cluster support disabled');
+  expect(warning).not.toHaveBeenCalled();
+  await expect(redis.cluster('SLOTS')).rejects.toThrow('cluster support disabled');
+  await expect(redis.call('SENTINEL', 'masters')).rejects.toThrow('unknown command');
+  await errorAt(26_379, 'localhost');
+  const options = warning.mock.calls.map(([text]) => /Set the option (\w+)/.exec(String(text))?.[1]);
+  expect(options).toEqual(['cluster', 'sentinel', 'sentinel']);
+});
+
+it('redirects the target of MIGRATE on an engine', needs(redisServer()), async () => {
+  const servers = [{ engine: redisServer().path }, { addresses: [`localhost:${outside.port}`] }];
+  const installation = new Installation({ servers, virtualTime: false });
+  await installation.start();
+  onTestFinished(() => installation.close());
+  const source = ioredis('redis://cache.test');
+  await source.set('moved', 'value');
+  expect(await source.call('MIGRATE', '127.0.0.1', outside.port, 'moved', 0, 5000)).toBe('OK');
+  expect(await outside.primary.command('EXISTS', 'moved')).toBe(0);
+});
+
 for (const virtualTime of [true, false])
   describe(`the setup entry with virtualTime: ${virtualTime}`, () => {
     async function install(options: SetupOptions = {}): Promise<Installation> {
@@ -48,6 +76,41 @@ for (const virtualTime of [true, false])
         expect(await portAt(url)).toBe(currentDeployment('server').port);
       expect(await errorAt(26_379, 'localhost')).toBe('ECONNREFUSED');
       expect(await errorAt(6379, 'wrong.test')).toBe('ECONNREFUSED');
+    });
+
+    it('creates the user of a URL without a password, unless a variable has one', async () => {
+      await install();
+      const url = 'redis://bob@cache.test';
+      vi.stubEnv('REDIS_URL', url);
+      const redis = ioredis(url);
+      expect(await redis.acl('WHOAMI')).toBe('bob');
+      const client = await createClient({ url, RESP: 2 }).connect();
+      expect(await client.aclWhoAmI().finally(() => client.destroy())).toBe('bob');
+      vi.stubEnv('REDIS_URL', 'redis://ann@cache.test');
+      vi.stubEnv('REDIS_PASSWORD', 'secret');
+      expect(await ioredis('redis://ann:secret@cache.test').acl('WHOAMI')).toBe('ann');
+      await expect(redis.call('AUTH', 'ann', '')).rejects.toThrow('WRONGPASS');
+    });
+
+    it('advises on the login when a test fails with a login error', async () => {
+      const test = new RunningTest();
+      await (await install()).beginTest(test, true);
+      const error = await ioredis('redis://cache.test')
+        .call('AUTH', 'a', 'b')
+        .catch((thrown) => thrown);
+      expect(test.fail(false, error)).toMatch(/^(?!.*unreachable).*requirepass/s);
+      await test.end();
+    });
+
+    it('redirects the target of MIGRATE, which has the password of its URL', async () => {
+      await install({ servers: 2 });
+      vi.stubEnv('TARGET_URL', 'redis://:secret@b.test');
+      const source = ioredis('redis://a.test');
+      await source.set('key', 'value');
+      await expect(source.call('MIGRATE', 'a.test', 6379, 'key', 0, 1)).rejects.toThrow('IOERR');
+      expect(await source.call('MIGRATE', 'b.test', 6379, 'key', 0, 1000, 'AUTH', 'secret')).toBe('OK');
+      expect(await ioredis('redis://:secret@b.test').get('key')).toBe('value');
+      expect(await source.exists('key')).toBe(0);
     });
 
     it('does not find a host that is a URL, or has a port, white space, quotes, brackets or a number out of range', async () => {

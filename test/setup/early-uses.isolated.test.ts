@@ -10,6 +10,7 @@ import { refuseOrWarn } from '../../src/kit/guard/unlisted.js';
 import type { Runner } from '../../src/runners/adapter.js';
 import { warnOfGlobalSetup } from '../../src/setup/global-setups.js';
 import { Installation } from '../../src/setup/installation.js';
+import { requiredByMocha } from '../../src/setup/mocha-requires.js';
 
 beforeEach(() => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
@@ -77,4 +78,19 @@ it('names the entry for other runners when a file has no nodes', () => {
   boundary.close();
   boundary.route('localhost', 6379, false);
   expect(lastWarning()).toContain('In a runner other than Jest');
+});
+
+it.each<[Record<string, string>, string]>([
+  [{ '.mocharc.yml': 'exit: true\r\nrequire:\r\n  - a # first\r\n# - c\r\n  - "b"\r\nspec:\r\n  - d' }, ''],
+  [{ '.mocharc.yaml': "require: [a,\n 'b']", '.mocharc.json': '{"require":"c"}' }, ''],
+  [
+    { '.mocharc.yml': 'require: a', 'package.json': '{"exports":{"require":"c"},"mocha":{"require":"b"}}' },
+    '',
+  ],
+  [{ 'other.yml': 'require:\n- b', '.mocharc.yml': 'require: c' }, '-r a spec.js --config other.yml'],
+  [{ '.mocharc.yml': 'require: c' }, '--require=a,b --no-config'],
+])("reads Mocha's option require from %j and the flags %j", (files, flags) => {
+  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folderWith(files));
+  onTestFinished(() => cwd.mockRestore());
+  expect(requiredByMocha(flags.split(' '))).toEqual(['a', 'b']);
 });

@@ -284,6 +284,20 @@ function ownSetup(file: string, code: string): Project {
   return { name: 'a setup file with options', files, tests: ['a.cjs'], passes: 1, setup: `./${file}` };
 }
 
+/** The client connects at its import, before any hook can fail. */
+function uncalledExport(): Runner {
+  const project = ownSetup('setup.cjs', 'exports.default = () => setUpTests(options);');
+  const test = "require('node:net').connect(6379).on('error', () => {}); it('passes', () => {});";
+  return failing(
+    jest({
+      ...project,
+      name: 'a setup file with a default export',
+      files: { ...project.files, 'a.cjs': test },
+    }),
+    /^(?=.*6379 was refused).*setup.cjs has setUpTests\(\) in its default export/s,
+  );
+}
+
 export function failing(runner: Runner, success: RegExp): Runner {
   return { ...runner, status: 1, success };
 }
@@ -326,6 +340,7 @@ export const setupEntry: readonly Runner[] = [
   }),
   jest(twoFiles, '--runInBand'),
   mocha(ownSetup('setup.mjs', 'export const { mochaHooks } = await setUpTests(options);')),
+  uncalledExport(),
   hangs(vitest),
   nodeTest(withoutEntry),
   failing(

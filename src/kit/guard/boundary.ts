@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
-import { AddressBook, type AddressBookData, NOWHERE } from './address-book.js';
+import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from './address-book.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
 import { addressesIn, type Variables } from './environment.js';
 import { FamilyHead, FamilyMember } from './family.js';
@@ -13,6 +13,7 @@ import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.j
 import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
 import { RedirectedSockets } from './redirected-sockets.js';
 import { warnOnce } from './warnings.js';
+import { warnOfMissingSentinels } from './wrong-topology.js';
 
 /** A child's variable has room for this many of the ports that the suite has closed again. */
 const MAX_CLOSED_PORTS = 200;
@@ -167,6 +168,12 @@ export class Boundary implements Rule {
         : this.#nodes.routeOf({ host, port }, book.relocationOf(given));
     if (found === undefined) return this.lookUp(host, false) && { realHost: host };
     if ('route' in found && found.route !== 'refused') this.#member?.shareLogins({ host, port });
+    else if (
+      this.#nodes !== null &&
+      !book.data.hasSentinels &&
+      book.placeOf({ host, port })?.[0] === SENTINELS
+    )
+      warnOfMissingSentinels({ host, port });
     return 'wait' in found
       ? found
       : { address: isName(given) ? this.#aliasOf(given) : ipOf(given), ...found };

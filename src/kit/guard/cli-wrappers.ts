@@ -6,7 +6,8 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import type { Variables } from './environment.js';
-import { PRELOAD } from './preload.js';
+import { IS_ZIPPED, PRELOAD } from './preload.js';
+import { unplugWrapper } from './unplugged-wrappers.js';
 
 /** The wrappers run this Node.js. */
 const NODE = 'REDIS_TEST_CLUSTER_NODE';
@@ -17,23 +18,25 @@ const SHELL_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/b
 const WRAPPERS =
   PRELOAD === null || process.platform === 'win32'
     ? []
-    : ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark'].map((name) => ({
-        name,
-        folder: join(dirname(PRELOAD as string), 'wrappers', name),
-      }));
+    : ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark'];
 
 export function isWrapped(program: string): boolean {
-  return WRAPPERS.some(({ name }) => name === program);
+  return WRAPPERS.includes(program);
 }
 
 /** @param file the program of the child. @returns false if the machine has none of the wrapped programs. */
 export function addCliWrappers(variables: Variables, file: string): boolean {
   const folders = variables['PATH']?.split(delimiter) ?? foldersWithoutPath(file);
-  const needed = WRAPPERS.filter(({ name }) => folders.some((folder) => existsSync(join(folder, name))));
+  const needed = WRAPPERS.filter((name) => folders.some((folder) => existsSync(join(folder, name))));
   if (needed.length === 0) return false;
-  variables['PATH'] = [...needed.map(({ folder }) => folder), ...folders].join(delimiter);
+  variables['PATH'] = [...needed.flatMap((name) => folderOf(name) ?? []), ...folders].join(delimiter);
   variables[NODE] = process.execPath;
   return true;
+}
+
+function folderOf(name: string): string | undefined {
+  const entries = dirname(PRELOAD as string);
+  return IS_ZIPPED ? unplugWrapper(entries, name) : join(entries, 'wrappers', name);
 }
 
 /** A program that Node.js would not find gets none, so that it still fails to start. */
@@ -49,6 +52,6 @@ export function removeCliWrappers(variables: Variables): void {
   const folders = variables['PATH']?.split(delimiter);
   if (folders !== undefined)
     variables['PATH'] = folders
-      .filter((one) => !WRAPPERS.some(({ folder }) => folder === one))
+      .filter((one) => !WRAPPERS.some((name) => one.endsWith(`/wrappers/${name}`)))
       .join(delimiter);
 }

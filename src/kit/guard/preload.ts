@@ -10,6 +10,9 @@ export const PRELOAD = ((): string | null => {
 
 export const PRELOAD_FLAG = PRELOAD === null ? '' : `--require ${JSON.stringify(PRELOAD)}`;
 
+/** Under Yarn's Plug'n'Play, only Node.js can read the package's files. */
+export const IS_ZIPPED = /\.zip[\\/]|__virtual__/.test(PRELOAD ?? '');
+
 const REQUIRE = /(?:^|\s)(?:--require[= ]|-r )\s*(?:"(?:\\.|[^"\\])*"|\S+)/g;
 const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
 
@@ -21,8 +24,7 @@ const earlier = (
 /** Puts the flag behind those that came before the package in this process too, and before any others. */
 export function withPreload(given = ''): string {
   if (PRELOAD === null || given.includes(PRELOAD_FLAG)) return given;
-  const isZipped = /\.zip[\\/]|__virtual__/.test(PRELOAD);
-  const missing = earlier.filter((flag) => isZipped && flag.includes('.pnp.') && !given.includes(flag));
+  const missing = earlier.filter((flag) => IS_ZIPPED && flag.includes('.pnp.') && !given.includes(flag));
   const options = [...missing, given].join(' ');
   const end = Math.max(
     0,

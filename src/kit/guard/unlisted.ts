@@ -8,7 +8,7 @@ import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isCalledByRedisClient, isPartOfHeader } from './clients.js';
 import { warnOnce } from './warnings.js';
 
-const OTHER_TOPOLOGIES =
+export const OTHER_TOPOLOGIES =
   'A Cluster client also needs the option cluster, and a Sentinel client the option sentinel.';
 
 /** @returns the error for a connection that begins to speak RESP, if it is to be refused, and null if its server is known. Otherwise there is a warning. */

@@ -157,7 +157,10 @@ function splitHost(text: string, isOfSentinel: boolean): Address {
 
 function loginOf(credentials: string): Login | null {
   const [username = '', ...rest] = credentials.split(':');
-  return loginWith(decoded(username), decoded(rest.join(':')));
+  const password = decoded(rest.join(':'));
+  // For a name alone, ioredis and node-redis send AUTH with an empty password.
+  if (username !== '' && username !== 'default') return { username: decoded(username), password };
+  return loginWith(username, password);
 }
 
 function decoded(text: string): string {

@@ -7,7 +7,7 @@ import { inheritedNodes } from '../guard/inheritance.js';
 import { NO_NODES, type Nodes } from '../guard/nodes.js';
 import { shareBook } from '../guard/shared-book.js';
 import { shareLogins } from '../guard/shared-logins.js';
-import { howToList } from '../guard/unlisted.js';
+import { howToList, OTHER_TOPOLOGIES } from '../guard/unlisted.js';
 import { type Address, textOf, UNIX } from '../routing/hosts.js';
 import type { Journal } from './journal.js';
 import type { Services } from './protocol.js';
@@ -79,7 +79,7 @@ export class Redirects {
     if (this.leavesRefusals) return null;
     // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
     if (this.boundary.book.isMeantAsReal(address)) return null;
-    const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough.`;
+    const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
     this.#journal.appendOnce({ kind: 'notice', text });
     return systemError('write', 'ECONNREFUSED', `: ${text}`);
   }

@@ -94,6 +94,7 @@ export interface NodeHost {
   readonly processId: number;
   /** Starts a placeholder process for a background save; null if that fails. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
+  onErrorReply?(command: string, error: string): void;
   onUnknownCommand?(name: ByteString): void;
   /** SHUTDOWN has passed all checks and is about to end the process. */
   onShutdown?(): void;

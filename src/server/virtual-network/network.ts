@@ -19,6 +19,7 @@ import type {
 } from './frames.js';
 import type { Lane, WaitingFrame } from './lane.js';
 import type { Resolver } from './resolver.js';
+import type { Surroundings } from './surroundings.js';
 import { RETRANSMISSION_LIMIT_MS } from './tcp-timeouts.js';
 
 export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Verdict } from './frames.js';
@@ -59,6 +60,8 @@ export class Network implements ConnectionNetwork {
   readonly halfOpenClients = new Set<{ destroy(): void }>();
   /** Null: nodes know only real addresses. */
   resolver: Resolver | null = null;
+  /** Null unless addresses are redirected to these nodes. */
+  surroundings: Surroundings | null = null;
   /** Open connections to an address that swallows packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
   /** For each partition, the frames that cross it. Asking these counts no hit of a fault. */

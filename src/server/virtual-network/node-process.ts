@@ -180,6 +180,10 @@ export class NodeProcess implements NodeHost {
     if (this.#node !== null) shiftTime(this.#node, byMs);
   }
 
+  onErrorReply(command: string, error: string): void {
+    this.network.surroundings?.onErrorReply(command, error);
+  }
+
   onUnknownCommand(name: string): void {
     this.options.onUnknownCommand?.(name);
   }
@@ -429,7 +433,9 @@ export class NodeProcess implements NodeHost {
     if (listed === null) return null;
     const ip = listed ?? (host === 'localhost' ? this.options.ip : host);
     if (this.outside === null || this.network.isOwn(ip, port)) return connectStream(this, ip, port, handlers);
-    return this.outside.connectStream(this, host, port, handlers);
+    const to = this.network.surroundings?.redirect(host, port) ?? { host, port };
+    if (this.network.isOwn(to.host, to.port)) return connectStream(this, to.host, to.port, handlers);
+    return this.outside.connectStream(this, to.host, to.port, handlers);
   }
 
   connectBlocking(
@@ -448,8 +454,12 @@ export class NodeProcess implements NodeHost {
       spend(timeoutMs);
       return 'timeout';
     }
-    if (this.outside !== null && !network.isOwn(ip, port))
-      return this.outside.connectBlocking(this, host, port, timeoutMs);
+    if (this.outside !== null && !network.isOwn(ip, port)) {
+      const to = network.surroundings?.redirect(host, port) ?? { host, port };
+      return network.isOwn(to.host, to.port)
+        ? this.connectBlocking(to.host, to.port, timeoutMs, spend)
+        : this.outside.connectBlocking(this, to.host, to.port, timeoutMs);
+    }
     const isLost = (): boolean => network.resolver?.route(ip) === 'swallowed';
     return connectBlocking({ from, fromIp: this.ip, ip, port, ...route, network, spend, isLost }, timeoutMs);
   }

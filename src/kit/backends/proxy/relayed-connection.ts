@@ -18,6 +18,8 @@ import { withServerTimestamps } from './timestamps.js';
 const PLACEHOLDER = 'refused-by-redis-test-cluster';
 /** The errors that EXEC returns as they are, without EXECABORT. */
 const ROUTING_ERRORS = new Set(['MOVED', 'ASK', 'TRYAGAIN', 'CROSSSLOT', 'CLUSTERDOWN']);
+/** Their first two arguments are a host and a port to which the server connects. */
+const CONNECTING = new Set(['migrate', 'replicaof', 'slaveof']);
 /** The relay stops reading from the server while a client has this much unread output. */
 const UNREAD_BYTES = 4 * 1024 * 1024;
 const UNREAD_POLL_MS = 5;
@@ -128,7 +130,7 @@ export class RelayedConnection {
       this.#send(
         name === 'client'
           ? this.#clientCommand(argv)
-          : withServerTimestamps(name, argv, this.#output.aheadMs),
+          : withServerTimestamps(name, this.#redirected(name, argv), this.#output.aheadMs),
       );
       this.#matcher.expect({ name, argv, sentAtMs: realNowMs(), ...options });
       if (name === 'quit') this.#stopReading();
@@ -181,6 +183,15 @@ export class RelayedConnection {
   #clientCommand(argv: readonly ByteString[]): readonly ByteString[] {
     const silences = argv.length === 3 && /^reply (?:off|skip)$/i.test(`${argv[1]} ${argv[2]}`);
     return silences ? [...argv.slice(0, 2), 'on'] : this.#context.clientAddresses.inRequest(argv);
+  }
+
+  #redirected(name: string, argv: readonly ByteString[]): readonly ByteString[] {
+    if (!CONNECTING.has(name)) return argv;
+    const [command = '', host = '', port = '', ...rest] = argv;
+    const to = /^\d+$/.test(port)
+      ? this.#context.host.network.surroundings?.redirect(host, Number(port))
+      : undefined;
+    return to === undefined ? argv : [command, to.host, String(to.port), ...rest];
   }
 
   #answer(argv: readonly ByteString[], reply: Reply): void {

@@ -175,8 +175,13 @@ export class RelayedOutput {
   #observe(source: RelayedCommand, frame: ReplyFrame): void {
     const session = this.#session;
     if (frame[0]?.[0] === '-') {
-      if (session.isIntercepted)
-        this.#context.host.interceptor?.onErrorReply(session, new ErrorReply(frame.join('').slice(1, -2)));
+      const { interceptor, network } = this.#context.host;
+      const text = frame.join('').slice(1, -2);
+      if (session.isIntercepted) interceptor?.onErrorReply(session, new ErrorReply(text));
+      network.surroundings?.onErrorReply(
+        source.name === 'cluster' ? `cluster|${source.argv[1]}` : source.name,
+        text,
+      );
     } else if (startOf(frame, 7) !== '+QUEUED') {
       followCommand(session, source);
       this.#context.observers.follow(session, source);

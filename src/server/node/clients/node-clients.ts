@@ -221,6 +221,7 @@ export class NodeClients implements SessionOwner {
   onErrorReply(session: Session, error: ErrorReply): void {
     if (error.isCounted) return;
     if (session.isIntercepted === true) this.#host.interceptor?.onErrorReply(session, error);
+    this.#host.onErrorReply?.(session.lastCommand, error.text);
     this.#node.stats.totalErrorReplies++;
     const isOfScript = session.kind !== 'script' && this.#node.scripting?.running != null;
     countError(this.#node.stats.errors, this.#node.version, error.code, isOfScript);

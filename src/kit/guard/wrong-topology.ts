@@ -1,0 +1,27 @@
+/** Leads the user to the options `cluster` and `sentinel`. Clients hide the node's error behind one of their own, or retry for good. */
+import { type Address, textOf } from '../routing/hosts.js';
+import { warnOnce } from './warnings.js';
+
+export function warnOfMissingSentinels(address: Address): void {
+  warnOnce(
+    `A connection to ${textOf(address)} was refused, because that is an address for Sentinels, and none were started. ${howToStart('sentinel')} If the test expects this failure, list the address in the option unreachable.`,
+    'no Sentinels',
+  );
+}
+
+/** @param command its full name, such as `cluster|slots`. @param error the text of a node's reply to it. */
+export function warnOfWrongTopology(command: string, error: string): void {
+  // CLUSTER INFO is how an application asks which topology it has.
+  if (/^cluster\|(slots|shards)$/i.test(command) && error.includes('cluster support disabled'))
+    warnOnce(
+      `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster')} Beside another deployment, list the client's addresses in cluster.addresses.`,
+    );
+  else if (/^ERR unknown command .sentinel\b/i.test(error))
+    warnOnce(
+      `A Sentinel client has reached a node that is not a Sentinel. ${howToStart('sentinel')} Unless their port is 26379, list the client's addresses in sentinel.addresses.`,
+    );
+}
+
+function howToStart(option: 'cluster' | 'sentinel'): string {
+  return `Set the option ${option}, as in "redisTestCluster": { "${option}": {} } in package.json.`;
+}

@@ -1,0 +1,7 @@
+/** What the nodes share with the setup entry or the launcher, which lead an application's addresses to them. */
+export interface Surroundings {
+  /** Where a node has to connect for an address that a command gives it; undefined if that address is not redirected. */
+  redirect(host: string, port: number): { readonly host: string; readonly port: number } | undefined;
+  /** @param command its full name, such as `cluster|slots`. */
+  onErrorReply(command: string, error: string): void;
+}

@@ -1,0 +1,82 @@
+/** Searches the text of a project's configuration and source files, without running them. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+
+const VALUE = String.raw`["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)`;
+const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
+/** The usual path aliases, which stand for the project's folder or for its src. */
+const ALIASED_PATH = /["'`](?:[@~#]|@?src)\/([^"'`]+)["'`]/g;
+const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', '/index.js'];
+/** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
+const MAX_FILES = 50;
+
+export function valuesOf(setting: string, config: string): string[] {
+  return [...codeOf(config).matchAll(new RegExp(`\\b${setting}${VALUE}`, 'g'))].map(
+    ([, value = '']) => value,
+  );
+}
+
+export function textsIn(value: string): string[] {
+  return [...value.matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, text = '']) => text);
+}
+
+export function pathOf(text: string, config: string): string {
+  return resolve(dirname(config), text.replace(/^(<rootDir>|\$\{.*\})/, '.'));
+}
+
+/** TypeScript imports a .ts file by the name of its .js file. */
+export function fileAt(path: string): string | undefined {
+  return [path, path.replace(/\.[cm]?js$/, '')]
+    .flatMap((stem) => ENDINGS.map((ending) => stem + ending))
+    .find((one) => codeOf(one) !== '');
+}
+
+/** The folder, and those above it up to the first that has a package.json. */
+export function upToPackage(folder: string): string[] {
+  const isLast = dirname(folder) === folder || namesIn(folder).includes('package.json');
+  return [folder, ...(isLast ? [] : upToPackage(dirname(folder)))];
+}
+
+/** Also in the files of the project that it names. */
+export function mentions(start: string, pattern: RegExp): boolean {
+  const files = new Set([start]);
+  for (const file of files) {
+    const path = fileAt(file);
+    if (path === undefined) continue;
+    const code = codeOf(path);
+    if (pattern.test(code)) return true;
+    for (const [, imported = ''] of code.matchAll(RELATIVE_PATH))
+      if (files.size < MAX_FILES) files.add(resolve(dirname(path), imported));
+    for (const [, imported = ''] of code.matchAll(ALIASED_PATH))
+      for (const base of ['.', 'src']) {
+        const found = files.size < MAX_FILES ? fileAt(join(process.cwd(), base, imported)) : undefined;
+        if (found !== undefined) files.add(found);
+      }
+  }
+  return false;
+}
+
+export function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+}
+
+/** Without the lines that are comments; '' if it cannot be read. */
+export function codeOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8').replace(/^\s*(\/\/|\/?\*).*/gm, '');
+  } catch {
+    return '';
+  }
+}
+
+/** The value of each use of a flag in a command line. */
+export function valuesOfFlag(names: RegExp, words: readonly string[]): string[] {
+  return words.flatMap((word, index) => {
+    const [name = '', value = words[index + 1]] = word.split(/=(.*)/s);
+    return names.test(name) && value !== undefined ? value : [];
+  });
+}
