@@ -2,7 +2,7 @@
  * Loads the package's own files with V8's code cache, kept in node_modules/.cache. Node.js's compile cache is no substitute:
  * it applies to the whole process and needs Node.js 22.
  */
-import {
+import fs, {
   accessSync,
   constants,
   existsSync,
@@ -17,9 +17,7 @@ import { join, resolve, sep } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { readSwitch } from '../base/environment.js';
-
-/** Saved, because a file may first be needed in a test that has stubbed fs.readFileSync(). */
-const readFile = readFileSync;
+import { unstubbedReads } from '../runtime/unstubbed-reads.js';
 
 /**
  * An entry starts with checksums of the source and of the rest (V8 itself compares only the source's length), and the uses
@@ -50,6 +48,7 @@ export class CodeCache {
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #files = new Map<string, CompiledFile>();
+  readonly #unstubbed = unstubbedReads(fs);
   #uses = 0;
 
   /** @param sources a folder of CommonJS files. @param folder where their compiled code is kept. */
@@ -89,9 +88,12 @@ export class CodeCache {
   /** Like require(). */
   load(name: string): unknown {
     const loaded = this.#modules.get(name);
-    if (loaded !== undefined) return loaded.exports;
+    return loaded === undefined ? this.#unstubbed(() => this.#evaluate(name)) : loaded.exports;
+  }
+
+  #evaluate(name: string): unknown {
     const filename = this.#sources + sep + name;
-    const source = readFile(filename);
+    const source = readFileSync(filename);
     const sourceSum = crc32(source);
     const entry = this.#read(name, sourceSum);
     const code = `(function (exports, require, module, __filename, __dirname) {${source.toString().replace(/^#!/, '//')}\n})`;
@@ -123,7 +125,7 @@ export class CodeCache {
 
   #read(name: string, sourceSum: number): Buffer | undefined {
     try {
-      const entry = readFile(`${this.#folder}${sep}${name}.bin`);
+      const entry = readFileSync(`${this.#folder}${sep}${name}.bin`);
       const isWhole = entry.length > HEADER_BYTES && entry.readUInt32LE(4) === crc32(entry.subarray(USES_AT));
       return isWhole && entry.readUInt32LE(0) === sourceSum ? entry : undefined;
     } catch {

@@ -3,9 +3,10 @@
  * went through the caller's require(), jest.resetModules() would give a running server a second copy of its own classes.
  * This is built into loader.cjs, which the entry points require first.
  */
-import { existsSync } from 'node:fs';
+import fs, { existsSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
+import { unstubbedReads } from '../runtime/unstubbed-reads.js';
 import { type CodeCache, codeCacheOf, openCodeCache } from './code-cache.js';
 import { isSandbox, SandboxLoader } from './sandbox-loader.js';
 
@@ -74,6 +75,7 @@ class PlainLoader implements Loader {
   readonly #sources: string;
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, Module>();
+  readonly #unstubbed = unstubbedReads(fs);
 
   constructor(sources: string) {
     this.#sources = sources;
@@ -88,7 +90,7 @@ class PlainLoader implements Loader {
     module.require = (id: string) => (id.startsWith('./') ? this.load(id.slice(2)) : this.#require(id));
     this.#modules.set(name, module);
     try {
-      module.load(filename);
+      this.#unstubbed(() => module.load(filename));
     } catch (error) {
       this.#modules.delete(name);
       throw error;

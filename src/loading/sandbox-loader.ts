@@ -6,6 +6,7 @@
  * files that outlive the sandbox.
  */
 import { type Context, isContext, runInThisContext, type Script } from 'node:vm';
+import { unstubbedReads } from '../runtime/unstubbed-reads.js';
 
 type Wrapper = (
   exports: unknown,
@@ -38,10 +39,12 @@ export class SandboxLoader {
   readonly #builtin: GetBuiltin;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #context = ownContext();
+  readonly #unstubbed: ReturnType<typeof unstubbedReads>;
 
   private constructor(entries: string, builtin: GetBuiltin) {
     this.#entries = entries;
     this.#builtin = builtin;
+    this.#unstubbed = unstubbedReads(builtin('node:fs'));
   }
 
   /** @param entries the folder dist/src. @returns null if only the runner can load the files. */
@@ -68,7 +71,7 @@ export class SandboxLoader {
       const isPerThread = id.startsWith('../thread/');
       if (/^\..*\.cjs$/.test(id) && !isPerThread) return this.#loadFile(join(folder, id));
       const requireOutside = this.#builtin('node:module').createRequire(filename);
-      if (isPerThread) return requireOutside(id);
+      if (isPerThread) return this.#unstubbed(() => requireOutside(id));
       if (id.startsWith('.') || DEPENDENCIES.test(id)) return this.#loadFile(requireOutside.resolve(id));
       shareContainerSettings();
       return requireOutside(id);
@@ -76,7 +79,7 @@ export class SandboxLoader {
     const module = { exports: {} };
     this.#modules.set(filename, module);
     try {
-      this.#compile(filename)(module.exports, require, module, filename, folder);
+      this.#unstubbed(() => this.#compile(filename)(module.exports, require, module, filename, folder));
     } catch (error) {
       this.#modules.delete(filename);
       throw error;

@@ -46,6 +46,12 @@ const TEMPORAL = [
   'Temporal.Now.plainTimeISO',
 ] as const;
 const STAMPS = ['Event.prototype.timeStamp', 'File', 'File.prototype.constructor', 'buffer.File'] as const;
+const MEASUREMENTS = [
+  'performance.timerify',
+  'perf_hooks.createHistogram',
+  'perf_hooks.PerformanceObserver.prototype.takeRecords',
+  'perf_hooks.PerformanceObserverEntryList.prototype.*',
+] as const;
 const HIDDEN_WORK = [
   'WebAssembly.compile',
   'WebAssembly.compileStreaming',
@@ -116,6 +122,11 @@ export const CATALOGUE = [
     targets: ['net.Socket.prototype.on', 'tls.TLSSocket.prototype._init'],
   },
   {
+    purpose: 'A connection in memory is listed like a real one, so that a test finds a leaked client.',
+    periods: ['connections'],
+    targets: ['process.getActiveResourcesInfo'],
+  },
+  {
     purpose: 'A timer belongs to the code that sent the command.',
     periods: ['connections'],
     targets: ['async_hooks.AsyncResource.prototype.runInAsyncScope'],
@@ -153,13 +164,15 @@ export const CATALOGUE = [
   {
     purpose: 'Monotonic clocks are virtual.',
     periods: ['virtual time'],
-    targets: [...MONOTONIC_CLOCKS, 'process.hrtime.bigint'],
+    targets: [...MONOTONIC_CLOCKS, 'process.hrtime.bigint', 'os.uptime'],
   },
   {
-    purpose: 'Events and new files show virtual time, and skipped time counts as idle.',
+    purpose: 'Events, new files and measurements show virtual time, and skipped time counts as idle.',
     periods: ['virtual time'],
     targets: [
       ...STAMPS,
+      ...MEASUREMENTS,
+      'perf_hooks.timerify',
       'performance.eventLoopUtilization',
       'perf_hooks.eventLoopUtilization',
       'perf_hooks.monitorEventLoopDelay',
@@ -260,12 +273,10 @@ export const CATALOGUE = [
     periods: ['run'],
     targets: [
       ...STAMPS,
-      'performance.timerify',
+      ...MEASUREMENTS,
       'performance.eventLoopUtilization',
       'performance.nodeTiming.duration',
       'perf_hooks.monitorEventLoopDelay',
-      'perf_hooks.PerformanceObserver.prototype.takeRecords',
-      'perf_hooks.PerformanceObserverEntryList.prototype.*',
     ],
   },
   {
@@ -360,7 +371,7 @@ export const CATALOGUE = [
 export type Target = (typeof CATALOGUE)[number]['targets'][number];
 
 const MODULES =
-  /^(async_hooks|buffer|child_process|crypto|dgram|dns|fs|http|module|net|perf_hooks|tls|vm|worker_threads)$/;
+  /^(async_hooks|buffer|child_process|crypto|dgram|dns|fs|http|module|net|os|perf_hooks|tls|vm|worker_threads)$/;
 
 const ROOTS: Readonly<Record<string, () => unknown>> = {
   // lib/dns.js calls `getaddrinfo(request, hostname, family, ...)` on it, 20 to 26.

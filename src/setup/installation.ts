@@ -86,6 +86,7 @@ export class Installation {
     setUpDeployments.push(...handles);
     setUpFile.lender = this.#lender;
     setUpFile.startNodes = () => deployments.onFirstUse?.();
+    setUpFile.onStarted = ({ parts }) => this.#time.scope?.lead(parts);
     this.boundary.serve(deployments);
   }
 
@@ -136,6 +137,7 @@ export class Installation {
       setUpDeployments.splice(0);
       setUpFile.lender = null;
       setUpFile.startNodes = null;
+      setUpFile.onStarted = null;
     }
     await this.#session?.close();
     if (reservation !== null) await releasePort(reservation.port);

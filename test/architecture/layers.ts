@@ -51,7 +51,7 @@ const library = [...belowKit, ...kit];
 const ALLOWED: Record<string, readonly string[]> = {
   base: [],
   fixtures: ['base'],
-  loading: ['base'],
+  loading: ['base', 'runtime'],
   ...core,
   // These two share the real timers of natives.ts, and the state of runtime/thread.ts.
   io: ['base', 'fixtures', ...CORE, 'runtime'],

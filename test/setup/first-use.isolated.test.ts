@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { currentDeployment } from '../../src/index.js';
+import { currentDeployment, startServer } from '../../src/index.js';
 import { setUpDeployments } from '../../src/kit/start/current-deployment.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
@@ -49,6 +49,26 @@ describe("the setup entry's server", () => {
     await install({ virtualTime, server: { version: '7.4' } });
     expect(setUpDeployments).toEqual([]);
     expect(await ask('INFO', 'server')).toContain('redis_version:7.4');
+  });
+
+  it('is not needed for a server of the test to follow the jumps', async () => {
+    (await install()).session.beginTests();
+    await sleep(HOUR_MS);
+    const own = await startServer();
+    onTestFinished(() => own.stop());
+    await own.primary.command('SET', 'session', 'open', 'PXAT', Date.now() + 600_000);
+    await sleep(500_000);
+    expect(await own.primary.command('GET', 'session')).toBe('open');
+    await sleep(101_000);
+    expect(await own.primary.command('GET', 'session')).toBeNull();
+  });
+
+  it('lets time pass for a script that polls TIME', async () => {
+    (await install({ server: { version: '7.0' }, maxHold: '1h' })).session.beginTests();
+    const script = `local function now() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end
+      local start = now() while now() - start < 5 do end return 1`;
+    await ask('CONFIG', 'SET', 'busy-reply-threshold', '0');
+    expect(await ask('EVAL', script, '0')).toBe(1);
   });
 
   it('starts under fake timers, and whatever engine the environment names by then', async () => {

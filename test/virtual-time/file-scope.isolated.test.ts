@@ -329,6 +329,56 @@ describe('a whole file in virtual time', () => {
     expect([await redis.get('lock'), await popping]).toEqual([null, null]);
   });
 
+  describe.each([
+    ['Atomics.wait()', (ms: number) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)],
+    [
+      'a busy loop',
+      (ms: number) => {
+        for (const endMs = Date.now() + ms; Date.now() < endMs; );
+      },
+    ],
+  ])('after %s', (_, block) => {
+    it('fires overdue timers in order, with their microtasks, before a file operation ends', async () => {
+      const seen: string[] = [];
+      setTimeout(() => seen.push('second'), 3);
+      void sleep(2).then(() => seen.push('first'));
+      block(5);
+      await stat('.');
+      expect(seen).toEqual(['first', 'second']);
+    });
+
+    it('has run the commands that were sent before', async () => {
+      await redis.set('renewed', 'held', 'PX', 4);
+      const sent = [redis.pexpire('renewed', 9000), redis.set('lock', 'held', 'PX', 4)];
+      block(8);
+      expect(await Promise.all([...sent, redis.get('lock')])).toEqual([1, 'OK', null]);
+    });
+
+    it('answers beside an interval that is always overdue', async () => {
+      const interval = setInterval(block, 1, 2);
+      onTestFinished(() => clearInterval(interval));
+      await sleep(5);
+      expect(await redis.ping()).toBe('PONG');
+    });
+  });
+
+  it('lists an open client among the active resources', async () => {
+    const sockets = () => process.getActiveResourcesInfo().filter((type) => type === 'TCPSocketWrap').length;
+    const leaked = client(first);
+    await leaked.ping();
+    const open = sockets();
+    leaked.stream.destroy();
+    expect(sockets()).toBe(open - 1);
+  });
+
+  it('ends a sleep beside a loop of messages', SLOW, async () => {
+    const { port1, port2 } = new MessageChannel();
+    onTestFinished(() => port1.close());
+    port1.on('message', () => port2.postMessage(1));
+    port2.postMessage(1);
+    expect(await timed(() => sleep(500))).toBe(500);
+  });
+
   it('does not count the synchronous wait of a compiler', () => {
     const code = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)';
     const startMs = Date.now();

@@ -1,3 +1,5 @@
+import { uptime } from 'node:os';
+import { createHistogram } from 'node:perf_hooks';
 import { createContext, runInContext, runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { server, sleep } from './helpers.js';
@@ -19,6 +21,27 @@ describe('the times that Node.js takes from its own clock', () => {
       await sleep(HOUR);
       expect(new File([], 'a').lastModified).toBe(Date.now());
       expect(new File([], 'a', { lastModified: 5 }).lastModified).toBe(5);
+    }));
+
+  it('are virtual in histograms and in the uptime of the machine', () =>
+    inVirtualTime(async () => {
+      const [histogram, startSeconds] = [createHistogram(), uptime()];
+      histogram.recordDelta();
+      await performance.timerify(() => sleep(5000), { histogram })();
+      histogram.recordDelta();
+      const seconds = [histogram.min / 1e9, histogram.max / 1e9, uptime() - startSeconds];
+      expect([histogram.count, ...seconds.map(Math.round)]).toEqual([2, 5, 5, 5]);
+    }));
+
+  it('are virtual in the fields of a timer, which can change its period', () =>
+    inVirtualTime(async () => {
+      let runs = 0;
+      const timer = setInterval(() => Reflect.set(timer, '_repeat', ++runs < 2 ? 200 : null), 20);
+      expect(timer).toMatchObject({ _idleStart: performance.now(), _idleTimeout: 20 });
+      await sleep(219);
+      expect(runs).toBe(1);
+      await sleep(1000);
+      expect(runs).toBe(2);
     }));
 
   it('count a jump as idle time of the event loop', () =>

@@ -40,7 +40,13 @@ export interface Lender {
 }
 
 /** The setup entry sets it. `startNodes()` adds a server to `setUpDeployments` that has been waiting for its first use. @internal */
-export const setUpFile: { lender: Lender | null; startNodes: (() => void) | null } = {
+export const setUpFile: {
+  lender: Lender | null;
+  startNodes: (() => void) | null;
+  /** Called for each start of built-in nodes whose clock flows. */
+  onStarted: ((handle: Deployment) => void) | null;
+} = {
+  onStarted: null,
   lender: null,
   startNodes: null,
 };

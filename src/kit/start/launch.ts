@@ -17,6 +17,7 @@ import { type LogListener, logListenerOfEnvironment, logText } from '../testkit/
 import type { Kit } from '../testkit/kit.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
+import { setUpFile } from './current-deployment.js';
 import { repeatLine } from './repeat-line.js';
 
 interface Launch<Handle extends Deployment> {
@@ -79,6 +80,7 @@ async function launchOnce<Handle extends Deployment>(
     if (backend.kind === 'built-in')
       noteCodeUse(TOPOLOGIES[how.topology].hasClusterMode ? 'cluster' : 'server');
     keepCompiledCode(handle.parts);
+    if (backend.kind === 'built-in' && options.clock === 'flowing') setUpFile.onStarted?.(handle);
     return handle;
   } catch (error) {
     await (handle?.parts.life.stop() ?? backend.close());

@@ -38,6 +38,10 @@ export class ApplicationClock {
   isFixed = false;
   /** The sum of its jumps. */
   skippedMs = 0;
+  /** Called before it moves on from `sinceMs` within a turn of the event loop, for a synchronous wait or a busy loop. */
+  onBlocked: ((sinceMs: number) => void) | undefined;
+  /** Called after each jump. */
+  onSkipped: ((durationMs: number) => void) | undefined;
   /** The monotonic times since the real time `sinceMs`. */
   #history = { sinceMs: 0, times: new Offset(0, realMonotonicMs) };
   #nodes: VirtualClock | null = null;
@@ -105,11 +109,13 @@ export class ApplicationClock {
     const { times } = this.#history;
     this.skippedMs += skippedMs;
     times.add(this.monotonicMs - times.ms);
+    if (skippedMs > 0) this.onSkipped?.(skippedMs);
   }
 
   /** A synchronous call has blocked the thread until then. */
   waitUntil(monotonicMs: number): void {
     if (!this.isRunning) return;
+    this.onBlocked?.(this.monotonicMs);
     this.#waitedUntilMs = monotonicMs;
     this.#reachedMs = Math.max(this.#reachedMs, monotonicMs);
     this.onMoved(0);
@@ -234,6 +240,7 @@ export class ApplicationClock {
 
   #countRead(): void {
     const reads = ++this.#reads;
+    if ((this.#isLooping || reads % READS_PER_MS === 0) && this.isRunning) this.onBlocked?.(this.monotonicMs);
     if (this.#followed !== null) this.syncWithRealTime();
     else if (reads % READS_PER_MS === 0) this.#reachedMs = this.monotonicMs + 1;
     else if (reads % MIN_READS === 0) this.#watchLoop(reads);

@@ -62,6 +62,8 @@ export class Application implements ApplicationParts {
   readonly policy: Policy;
   /** Grows with each setImmediate() and each new timer. */
   activity = 0;
+  /** Counts the calls of postMessage() on ports. */
+  messages = 0;
   isActive = false;
   random = new SeededRandomness(0);
   readonly clock = new ApplicationClock();
@@ -84,6 +86,10 @@ export class Application implements ApplicationParts {
 
   constructor(policy: keyof typeof POLICIES = 'call') {
     this.policy = POLICIES[policy];
+    this.clock.onBlocked = (sinceMs) => {
+      this.connections.setAsideSent(sinceMs);
+      this.timers.fireOverdue();
+    };
   }
 
   /**

@@ -50,6 +50,8 @@ interface Scheduler {
   /** The end has something to receive. */
   onReady(end: End): void;
   onWrite(): void;
+  /** A client begins or ceases to keep the process alive. */
+  onHold(change: 1 | -1): void;
 }
 
 export class Connections {
@@ -58,6 +60,10 @@ export class Connections {
   attempts = 0;
   /** Counts what is written in either direction. */
   writes = 0;
+  /** The clients that keep the process alive. */
+  referenced = 0;
+  /** What clients had sent when the thread was blocked, oldest first. */
+  readonly #setAside: { readonly sentMs: number; readonly receive: () => void }[] = [];
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
   /** The ends that have something to receive, and when the first of it was sent. What follows travels with it. */
@@ -71,6 +77,9 @@ export class Connections {
       this.#onReady();
     },
     onWrite: () => void this.writes++,
+    onHold: (change) => {
+      this.referenced += change;
+    },
   };
 
   constructor(inside: (run: () => void) => void, onReady: () => void, transit: Transit) {
@@ -81,6 +90,10 @@ export class Connections {
 
   get hasPending(): boolean {
     return this.#ready.size > 0;
+  }
+
+  get hasSetAside(): boolean {
+    return this.#setAside.length > 0;
   }
 
   /** Call it only with something pending. */
@@ -118,11 +131,30 @@ export class Connections {
     this.#scheduler.onReady(client);
   }
 
+  /** A real server works while the client's thread is blocked, so what has been sent must not travel with what follows. */
+  setAsideSent(sentMs: number): void {
+    for (const end of this.#ready.keys()) {
+      const receive = this.#open.has(end.socket) ? end.setAside() : null;
+      if (receive !== null) this.#setAside.push({ sentMs, receive });
+    }
+  }
+
+  /** Hands that to the nodes at once. @param reach moves them to the time of each part. @returns whether there was any. */
+  deliverSetAside(reach?: (monotonicMs: number) => void): boolean {
+    if (!this.hasSetAside) return false;
+    for (const { sentMs, receive } of this.#setAside.splice(0)) {
+      reach?.(sentMs);
+      receive();
+    }
+    return true;
+  }
+
   /**
    * Delivers, in the next turn, everything that has arrived.
    * @param inFixedOrder by connection instead of by arrival, which real work may have shuffled.
    */
   exchange(inFixedOrder: boolean): void {
+    this.deliverSetAside();
     const ends: End[] = [];
     for (const [end, sentUs] of this.#ready) {
       if (this.transit.msToArrival(sentUs) > 0) break;
@@ -252,9 +284,11 @@ class End implements SocketDriver {
   /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
   holdProcess(holds: boolean): void {
     if (!holds) {
+      if (this.#releaseProcess !== null) this.#scheduler.onHold(-1);
       this.#releaseProcess?.();
       this.#releaseProcess = null;
     } else if (this.#releaseProcess === null && !this.#isClosed && !this.#hasEnded) {
+      this.#scheduler.onHold(1);
       void holdProcessFor(
         new Promise<void>((release) => {
           this.#releaseProcess = release;
@@ -316,6 +350,15 @@ class End implements SocketDriver {
     if (this.#peer !== null) this.#peer.#onEnding(resets ? 'reset' : 'end');
     this.#take();
     this.#scheduler.later(this.#context, done);
+  }
+
+  /** @returns a function that receives the bytes which are on their way now; null if there are none to read. */
+  setAside(): (() => void) | null {
+    if (!this.#isReading || this.#queuedBytes === 0) return null;
+    const bytes = this.#take();
+    return () => {
+      if (!this.#isClosed) this.#context.runInAsyncScope(() => this.#push(bytes));
+    };
   }
 
   deliver(): void {

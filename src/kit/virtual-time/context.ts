@@ -22,6 +22,7 @@ export interface ApplicationParts {
   readonly policy: Policy;
   readonly isLingering: boolean;
   activity: number;
+  messages: number;
   readonly clock: ApplicationClock;
   readonly random: SeededRandomness;
   readonly timers: Timers;

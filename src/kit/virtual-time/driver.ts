@@ -13,6 +13,7 @@ import {
   EARLIER_TIMER,
   HeldTime,
   LONG_SCRIPT,
+  MESSAGE_LOOP,
   RESTLESS_LOOP,
   Restlessness,
   SlowSleeps,
@@ -47,6 +48,10 @@ const ROUNDS_PER_MS = 20;
 const RECONNECT_MS = 10;
 /** Rounds with such an attempt before that applies, so that a busy test which opens a few connections keeps its times. */
 const FREE_ATTEMPTS = 200;
+/** A port handles 1,000 messages in one turn, so a loop of them makes few rounds. This many take no time, like the free rounds. */
+const FREE_MESSAGES = 100_000;
+/** After those. With half, timeouts overtake a long series of messages sooner. With double, a sleep beside it is slower than in real time. */
+const MESSAGES_PER_MS = 100;
 /**
  * The test's waits end after this many rounds beside such code. With half, advance() returns in the middle of a reaction of 50
  * round trips, such as a cluster client reconnecting. With double, each step of waitFor() beside a busy client costs twice the CPU.
@@ -101,6 +106,10 @@ export class Driver {
   /** The rounds among them in which a connection was attempted. */
   #connectingRounds = 0;
   #seenAttempts = 0;
+  /** The count of messages up to which no more time is due. */
+  #paidMessages: number;
+  /** In real time: since when messages have moved the clock. */
+  #messagingSinceMs: number | null = null;
   /** In real time. */
   #heldSinceMs: number | null = null;
   #stuckSinceMs: number | null = null;
@@ -119,6 +128,7 @@ export class Driver {
     this.#nodes = nodes;
     this.#application = application;
     this.#host = host;
+    this.#paidMessages = application.messages + FREE_MESSAGES;
   }
 
   /** Resolves when the host has closed. While it has nothing to do, it does not keep the process alive. */
@@ -143,7 +153,12 @@ export class Driver {
         application.clock.onTurn();
         quiet = before === application.activity + nodes.traffic ? quiet + 1 : 0;
         if (quiet === 0) this.#stuckSinceMs = null;
-        if (quiet === 0 && ++turns < MAX_TURNS) {
+        // Such a turn takes long, so replies and timers cannot wait for more of them.
+        const isLong =
+          application.clock.areNodesBehindWait ||
+          application.connections.hasSetAside ||
+          nodes.script === 'busy';
+        if (quiet === 0 && ++turns < MAX_TURNS && !isLong) {
           awaitTurn();
           return;
         }
@@ -198,6 +213,7 @@ export class Driver {
     if (debug.enabled) this.#explain(isHeld, work[0] && (holding[0] ?? work[0]).what, peers[0]);
     if (isHeld && holding.some(({ isSelfContained }) => isSelfContained)) return 'sleep';
 
+    if (this.#application.connections.deliverSetAside(this.#catchUp)) this.#catchUp(clock.monotonicMs);
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
     if (clock.areNodesBehindWait) return 'acted';
     this.#passTransitTime();
@@ -212,14 +228,35 @@ export class Driver {
     const hasDelivered = this.#deliver();
     if (hasFired || hasDelivered || hasEnded || quiet === 0) {
       this.#onBusyRound(isHeld);
+      if (!hasFired && !hasDelivered) this.#passMessageTime(isHeld);
       this.#watchRestlessLoop(isHeld, hasDelivered);
       return 'acted';
     }
     if (quiet < QUIET_TURNS) return 'again';
     this.#rounds = 0;
     this.#connectingRounds = 0;
+    this.#paidMessages = this.#application.messages + FREE_MESSAGES;
+    this.#messagingSinceMs = null;
     if (this.#nodes.endDueWaits() || this.#host.check()) return 'acted';
     return isHeld ? 'sleep' : this.#jump();
+  }
+
+  /** Moves the nodes to a time that the application has passed while its thread was blocked. */
+  readonly #catchUp = (monotonicMs: number): void => {
+    const { clock } = this.#application;
+    const behindMs = (): number => clock.aheadMs - (clock.monotonicMs - monotonicMs);
+    while (clock.isRunning && behindMs() > 0) this.#advance(behindMs());
+  };
+
+  #passMessageTime(isHeld: boolean): void {
+    const dueMs = Math.floor((this.#application.messages - this.#paidMessages) / MESSAGES_PER_MS);
+    if (dueMs <= 0) return;
+    this.#paidMessages += dueMs * MESSAGES_PER_MS;
+    if (this.#nodes.endDueWaits() || this.#host.check() || isHeld) return;
+    this.#messagingSinceMs ??= realNowMs();
+    if (this.#msToNextWakeUp() !== Number.POSITIVE_INFINITY)
+      this.#host.onRealSpeed(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
+    this.#advance(Math.min(dueMs, this.#allowedMs()));
   }
 
   #countSlowSleeps(cause: string | undefined): void {

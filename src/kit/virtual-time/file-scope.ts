@@ -9,6 +9,7 @@ import { realMonotonicMs } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
+import { Followers } from './followers.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { USED_UP_TIMEOUT } from './real-speed.js';
 import { type Overrun, RunnerTimeouts } from './runner-timeouts.js';
@@ -49,6 +50,7 @@ export class FileScope implements FileClockPolicy {
   /** Empty from openAhead() until join(). */
   readonly #kits: Kit[];
   readonly #seeding: Seeding;
+  readonly #followers = new Followers();
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
   #scope: Scope | undefined;
@@ -108,6 +110,7 @@ export class FileScope implements FileClockPolicy {
       this.#firesTimeouts,
     );
     this.application.timers.onRunnerTimer = (resource, kind) => this.#onRunnerTimer(resource, kind);
+    this.application.clock.onSkipped = (durationMs) => this.#followers.skip(durationMs);
   }
 
   #enter(scope: Scope): this {
@@ -122,6 +125,11 @@ export class FileScope implements FileClockPolicy {
     this.#kits.push(kit);
     this.#hasJoined = true;
     this.#scope?.join(kit);
+  }
+
+  /** @param kit has just been started by the file's own code, with a clock that flows. */
+  lead(kit: Kit): void {
+    if (this.#scope !== undefined) this.#followers.add(kit, this.application.clock.dateMs);
   }
 
   /**

@@ -11,6 +11,9 @@ const MAX_INSTANTS = 2000;
 /** Flowing clocks stop one after the other, which takes a while on a busy machine. A larger difference between their dates is intended. */
 const MAX_DRIFT_MS = 1000;
 
+/** A script that has called TIME this often is taken to be waiting for it. */
+const POLLING_READS = 1000;
+
 interface Part {
   readonly kit: Kit;
   readonly waits: Waits;
@@ -66,14 +69,15 @@ export class NodeClocks {
     return traffic;
   }
 
-  /** The state of a Lua script that has outlasted its first slice of real time; 'busy' after busy-reply-threshold. */
+  /** The state of a Lua script that has outlasted its first slice of real time; 'busy' after busy-reply-threshold, or if it polls TIME. */
   get script(): 'running' | 'busy' | null {
     let state: 'running' | null = null;
     for (const { kit } of this.#parts)
       for (const { instance } of kit.members) {
         const { builtIn } = instance;
         if (builtIn?.state !== 'running' || !builtIn.node.isInScript) continue;
-        if (!builtIn.node.halted) return 'busy';
+        const { halted, scripting } = builtIn.node;
+        if (!halted || (scripting?.runner.timeReads ?? 0) >= POLLING_READS) return 'busy';
         state = 'running';
       }
     return state;

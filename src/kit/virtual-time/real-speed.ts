@@ -6,6 +6,7 @@ export const WORKER_REPLY = 'a reply from a worker thread';
 export const EARLIER_TIMER = 'a timer of a client that connected before the call';
 export const RESTLESS_LOOP = 'code that never waits, such as a loop around setImmediate()';
 export const BUSY_WAIT = 'code that never waits, such as a loop around Date.now()';
+export const MESSAGE_LOOP = 'code that never waits, such as a loop around postMessage()';
 export const LONG_SCRIPT = 'a Lua script that is still running';
 export const USED_UP_TIMEOUT = 'a test that has used up the option timeout';
 

@@ -50,6 +50,13 @@ export function patchSockets(patches: Patches): void {
     return real.apply(self, args);
   });
 
+  patches.intercept('process.getActiveResourcesInfo', (real, self, args) => {
+    const types = real.apply(self, args) as string[];
+    for (const { connections } of present)
+      types.push(...new Array(connections.referenced).fill('TCPSocketWrap'));
+    return types;
+  });
+
   subscribe('net.server.socket', onAccepted);
   patches.onUndo(() => unsubscribe('net.server.socket', onAccepted));
 }

@@ -34,7 +34,10 @@ export function patchThreads(patches: Patches): void {
   // Within one thread a message arrives in the next turn of the event loop, like the callback of setImmediate().
   patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
     const application = current();
-    if (application !== undefined) application.activity++;
+    if (application !== undefined) {
+      application.activity++;
+      application.messages++;
+    }
     return real.apply(self, args);
   });
 }

@@ -6,8 +6,8 @@ import { isCancelled } from '../../api/calls/cancellation.js';
 import type { RunnerTimer } from '../../runners/adapter.js';
 import { runnerTimerOf } from '../../runners/runners.js';
 import { type CallSites, captureCallSites, stackOf } from '../../runtime/call-sites.js';
-import { DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
-import { nextTurn } from '../../server/io/natives.js';
+import { beforeNextPoll, DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
+import { nextTurn, outsideVirtualTime } from '../../server/io/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
 import type { KnownCallbacks } from './known-callbacks.js';
@@ -17,6 +17,8 @@ import { SavedContext } from './saved-context.js';
 const STACK_FRAMES = 16;
 /** Cleared timers are dropped when they come due, or when there are this many more timers than at the last sweep. */
 const SWEEP_AFTER = 1024;
+/** An interval that blocks for longer than its period is always overdue, and must not keep the event loop from turning. */
+const PASSES_PER_TURN = 2;
 
 export interface PendingTimer {
   readonly remainingMs: number;
@@ -58,6 +60,11 @@ export class Timers {
   readonly #queue = new TimerQueue();
   readonly #byQueued = new WeakMap<QueuedTimer, Entry>();
   #sweepAt = SWEEP_AFTER;
+  /** Those that have left the queue and fire in the next turn. */
+  readonly #firing = new Map<Entry, () => void>();
+  #hasOverdue = false;
+  /** Over the overdue timers, in this turn of the event loop. */
+  #passes = 0;
   /** Those that are in real time between two scopes. */
   readonly #released = new Map<object, { readonly origin: Origin; readonly remainingMs?: number }>();
 
@@ -141,6 +148,7 @@ export class Timers {
       const soon = (run: () => void): void =>
         entry.context.runInAsyncScope(() => this.#inside(() => nextTurn(run)));
       const { delayer } = this;
+      if (delayer === null) this.#firing.set(entry, fire);
       if (delayer === null) soon(fire);
       else
         soon(() => {
@@ -151,6 +159,26 @@ export class Timers {
         });
     }
     return count > 0;
+  }
+
+  /** The clock has moved while the thread was blocked. As in Node.js, what is due by then fires before any input is read. */
+  fireOverdue(): void {
+    if (this.#hasOverdue) return;
+    this.#hasOverdue = true;
+    if (this.#passes < PASSES_PER_TURN) beforeNextPoll(() => this.#passOverdue());
+  }
+
+  #passOverdue(): void {
+    this.#hasOverdue = false;
+    if (this.#clock.isRunning) this.fireDue();
+    for (const [{ context }, fire] of this.#firing)
+      beforeNextPoll(() => context.runInAsyncScope(() => this.#inside(fire)));
+    if (this.#passes++ > 0) return;
+    const onTurn = (): void => {
+      if (this.#hasOverdue && this.#passes >= PASSES_PER_TURN) beforeNextPoll(() => this.#passOverdue());
+      this.#passes = 0;
+    };
+    outsideVirtualTime(() => nextTurn(onTurn));
   }
 
   /** Lets the pending ones run out in real time. */
@@ -187,16 +215,22 @@ export class Timers {
     entry.queued?.cancel();
     entry.queued = this.#queue.add(this.#clock.monotonicMs + delayMs, nothing);
     this.#byQueued.set(entry.queued, entry);
+    entry.timeout.showStart(entry.queued.dueAtMs - entry.timeout.delayMs);
   }
 
   #fire(entry: Entry): void {
     const { timeout, queued } = entry;
-    if (timeout.repeats) this.#arm(entry);
+    const { repeats } = timeout;
+    const startMs = this.#clock.monotonicMs;
+    this.#firing.delete(entry);
+    if (repeats) this.#arm(entry);
     try {
       if (!timeout.isCleared) timeout.run();
     } finally {
+      if (entry.queued !== null && timeout.renewPeriod())
+        this.#arm(entry, startMs + timeout.delayMs - this.#clock.monotonicMs);
       // Unless the callback has refreshed it.
-      if (entry.queued === queued) {
+      if (entry.queued === queued || (repeats && !timeout.repeats)) {
         this.#remove(entry);
         timeout.finish();
       }
@@ -215,6 +249,7 @@ export class Timers {
   #remove(entry: Entry): void {
     entry.queued?.cancel();
     entry.queued = null;
+    this.#firing.delete(entry);
     this.#entries.delete(entry.resource);
   }
 

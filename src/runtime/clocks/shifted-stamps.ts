@@ -21,9 +21,13 @@ export function shiftStamps(
 ): void {
   shiftEvents(patches, (realMs) => offset.shifted(realMs));
   shiftFiles(patches, readDateMs);
-  shiftEntries(patches, offset);
+  shiftEntries(patches, (realMs) => offset.shifted(realMs));
   patches.replace('performance.nodeTiming.duration', { get: now });
+  shiftHistograms(patches, now);
+  shiftUtilization(patches, () => offset.ms - offset.bornMs, offset.realNow);
+}
 
+export function shiftHistograms(patches: Patches, now: () => number): void {
   const timerify: Handler = (real, self, [measured, options]) => {
     // Node.js checks the arguments.
     const checked = real.call(self, measured, options);
@@ -34,7 +38,28 @@ export function shiftStamps(
   };
   patches.intercept('performance.timerify', timerify);
   patches.intercept('perf_hooks.timerify', timerify);
-  shiftUtilization(patches, () => offset.ms - offset.bornMs, offset.realNow);
+  patches.intercept('perf_hooks.createHistogram', (real, self, args) => {
+    const histogram = real.apply(self, args) as RecordableHistogram;
+    let lastMs: number | undefined;
+    const recordDelta = (): void => {
+      const nowMs = now();
+      if (lastMs !== undefined) histogram.record(sampleOf(nowMs - lastMs));
+      lastMs = nowMs;
+    };
+    const { reset: clear } = histogram;
+    const reset = (): void => {
+      lastMs = undefined;
+      clear.call(histogram);
+    };
+    for (const [name, value] of Object.entries({ recordDelta, reset }))
+      Object.defineProperty(histogram, name, { value, writable: true, configurable: true });
+    return histogram;
+  });
+}
+
+/** A histogram takes only positive whole nanoseconds. */
+function sampleOf(durationMs: number): number {
+  return Math.min(Number.MAX_SAFE_INTEGER, Math.max(1, Math.ceil(durationMs * 1e6)));
 }
 
 /** @param shifted gets the time that Node.js has put on an event. */
@@ -86,15 +111,15 @@ export function shiftFiles(patches: Patches, readDateMs: Source<number>): void {
 }
 
 /** Those of timerify(), HTTP, DNS, sockets and the garbage collector, which reach only an observer. */
-function shiftEntries(patches: Patches, offset: Offset): void {
+export function shiftEntries(patches: Patches, shifted: (realMs: number) => number): void {
   const done = new WeakSet<object>();
   const shifting: Handler = (real, self, args) => {
     const entries = real.apply(self, args) as { entryType: string; startTime: number; duration: number }[];
     for (const entry of entries) {
       if (SHIFTED_TYPE.test(entry.entryType) || done.has(entry)) continue;
       done.add(entry);
-      const startMs = offset.shifted(entry.startTime);
-      retime(entry, startMs, offset.shifted(entry.startTime + entry.duration) - startMs);
+      const startMs = shifted(entry.startTime);
+      retime(entry, startMs, shifted(entry.startTime + entry.duration) - startMs);
     }
     return entries;
   };
@@ -105,7 +130,7 @@ function shiftEntries(patches: Patches, offset: Offset): void {
 function recording(timed: Callable, histogram: RecordableHistogram, now: () => number): Callable {
   const measure = (run: () => unknown, mayBeAsync: boolean): unknown => {
     const startMs = now();
-    const record = (): void => histogram.record(Math.max(1, Math.ceil((now() - startMs) * 1e6)));
+    const record = (): void => histogram.record(sampleOf(now() - startMs));
     const result = run();
     if (mayBeAsync && typeof Object(result).finally === 'function')
       return (result as Promise<unknown>).finally(record);

@@ -4,7 +4,13 @@ import type { Patches, Source } from '../patches.js';
 import { watchRealms } from '../sandboxes.js';
 import type { JumpingClock } from './clock.js';
 import { replaceDate } from './realm-date.js';
-import { shiftEvents, shiftFiles, shiftUtilization } from './shifted-stamps.js';
+import {
+  shiftEntries,
+  shiftEvents,
+  shiftFiles,
+  shiftHistograms,
+  shiftUtilization,
+} from './shifted-stamps.js';
 
 /** So that an event shows the same time at each read. */
 const stamps = new WeakMap<object, number>();
@@ -13,6 +19,8 @@ const contexts = new WeakSet<object>();
 
 export function patchStamps(patches: Patches, clockOf: Source<JumpingClock>): void {
   shiftUtilization(patches, () => clockOf()?.skippedMs, realMonotonicMs);
+  shiftHistograms(patches, () => clockOf()?.readMonotonicMs() ?? realMonotonicMs());
+  shiftEntries(patches, (realMs) => clockOf()?.monotonicMsAt(realMs) ?? realMs);
   const onRealm = (realm: typeof globalThis): void => {
     // The runner's sandbox of this file has the virtual Date already.
     if (realm.Object !== Object) replaceDate(realm, (realMs) => clockOf()?.readDateMs() ?? realMs);

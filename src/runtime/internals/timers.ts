@@ -1,6 +1,7 @@
 /** The undocumented parts of the timers of Node.js. README.md in this folder says how each use is described. */
 import { createHook } from 'node:async_hooks';
-import { startClientTimer } from '../../server/io/natives.js';
+import { setTimeout } from 'node:timers';
+import { outsideVirtualTime, startClientTimer } from '../../server/io/natives.js';
 
 /** The longest delay of a timer, about 25 days. */
 const NEVER_MS = 2 ** 31 - 1;
@@ -14,21 +15,47 @@ interface TimeoutFields extends NodeJS.Timeout {
   readonly _destroyed: boolean;
 }
 
+/** Saved, because fake timers also replace the exports of node:timers. */
+const startTimeout = setTimeout;
+
+/** Runs a callback when the event loop next looks at its timers, which is before it polls. setTimeout() would wait for 1 ms. */
+export function beforeNextPoll(run: () => void): void {
+  const timeout = outsideVirtualTime(() => startTimeout(run, NEVER_MS)) as TimeoutFields;
+  timeout._idleTimeout = 0;
+  timeout.refresh();
+  // listOnTimeout() compares this with the time at which it began, which may be before this call.
+  timeout._idleStart = 0;
+}
+
 /** A timer of Node.js that never fires by itself. It stays a real timer, so ref(), unref() and clearTimeout() work as usual. */
 export class DetachedTimeout {
-  readonly delayMs: number;
+  delayMs: number;
   readonly #timeout: TimeoutFields;
+  #startMs = 0;
 
   /** @param onRefresh replaces refresh() until the timer has fired or is released. */
   constructor(resource: object, onRefresh: () => void) {
     const timeout = resource as TimeoutFields;
     this.#timeout = timeout;
-    this.delayMs = Math.trunc(timeout._idleTimeout);
+    const { _idleTimeout: givenMs } = timeout;
+    this.delayMs = Math.trunc(givenMs);
+    // Only the list that it is in decides when it fires, so its fields can then show what libraries and tests expect.
+    const onScheduled = (): void => {
+      Object.defineProperty(timeout, '_idleStart', { value: this.#startMs, writable: true });
+      timeout._idleTimeout = givenMs;
+    };
     timeout._idleTimeout = NEVER_MS;
     // A new timer is scheduled after this. One that is refreshed after it has fired is already scheduled.
-    if (timeout._idleStart !== null) this.#schedule();
+    if (timeout._idleStart === null) {
+      Object.defineProperty(timeout, '_idleStart', { get: () => null, set: onScheduled });
+    } else {
+      this.#schedule();
+      onScheduled();
+    }
     timeout.refresh = () => {
-      if (!timeout._destroyed) onRefresh();
+      if (timeout._destroyed || timeout._idleTimeout < 0) return timeout;
+      if (timeout._idleStart !== null) this.delayMs = wholeDelayOf(timeout._idleTimeout);
+      onRefresh();
       return timeout;
     };
   }
@@ -54,7 +81,22 @@ export class DetachedTimeout {
   }
 
   get repeats(): boolean {
-    return this.#timeout._repeat !== null;
+    return Boolean(this.#timeout._repeat);
+  }
+
+  /** @param startMs the monotonic time from which its delay counts. */
+  showStart(startMs: number): void {
+    this.#startMs = startMs;
+    if (this.#timeout._idleStart !== null) this.#timeout._idleStart = startMs;
+  }
+
+  /** After each run of an interval, Node.js reads its period again. @returns whether that has changed. */
+  renewPeriod(): boolean {
+    const { _repeat: periodMs } = this.#timeout;
+    if (!periodMs || this.isCleared || wholeDelayOf(periodMs) === this.delayMs) return false;
+    this.#timeout._idleTimeout = periodMs;
+    this.delayMs = wholeDelayOf(periodMs);
+    return true;
   }
 
   get hasRef(): boolean {
@@ -62,7 +104,7 @@ export class DetachedTimeout {
   }
 
   run(): void {
-    this.#timeout._onTimeout(...(this.#timeout._timerArgs ?? []));
+    this.#timeout._onTimeout?.(...(this.#timeout._timerArgs ?? []));
   }
 
   /** Leaves it as a timer that has fired, which refresh() can start again. */
@@ -87,6 +129,10 @@ export class DetachedTimeout {
   #schedule(): void {
     (Object.getPrototypeOf(this.#timeout) as TimeoutFields).refresh.call(this.#timeout);
   }
+}
+
+function wholeDelayOf(delayMs: number): number {
+  return Math.max(1, Math.trunc(delayMs) || 1);
 }
 
 /** A timer that stays with Node.js. */

@@ -15,6 +15,9 @@ export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
   };
 }
 
+/** Saved, because the first script may run in a test that has stubbed fs.readFileSync(). */
+const readFile = readFileSync;
+
 let engine: LuaEngine | null = null;
 
 /** The process's interpreter. */
@@ -26,7 +29,7 @@ export function luaEngine(): LuaEngine {
 /** The compiled interpreter. */
 export function readInterpreter(): Uint8Array {
   const require = createRequire(ownFileName());
-  return readFileSync(require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
+  return readFile(require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
 }
 
 /** This file's name or URL, by which dependencies are found. There is no expression for it that both module systems know, but a stack trace does. */

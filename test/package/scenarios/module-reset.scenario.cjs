@@ -1,6 +1,7 @@
 // @ts-nocheck: it runs in a project that has the installed package.
 // biome-ignore-all lint/correctness/useImportExtensions: these files run unbuilt, as CommonJS.
 const assert = require('node:assert/strict');
+const fs = require('node:fs');
 const { Server } = require('redis-test-cluster');
 const { useServer } = require('redis-test-cluster/hooks');
 const { describe, hooks, it, resetModules } = require('./runner.cjs');
@@ -11,6 +12,16 @@ describe('a server whose module registry is reset', () => {
     resetModules();
     return server.primary.command(...args);
   };
+
+  it('runs its first script while fs.readFileSync() is stubbed', async () => {
+    const { readFileSync } = fs;
+    fs.readFileSync = () => '{"port":6379}';
+    try {
+      assert.equal(await server.primary.command('EVAL', 'return 1', 0), 1);
+    } finally {
+      fs.readFileSync = readFileSync;
+    }
+  });
 
   it('runs commands whose code loads on first use', async () => {
     assert.equal(

@@ -33,6 +33,18 @@ const POSTGRES = [send(POSTGRES_STARTUP), get(postgres('RSKZ'))];
 
 describe('the PostgreSQL reader', () => {
   it.for([
+    ['idle_session_timeout', '200', 'all'],
+    ['idle_session_timeout', '0', undefined],
+    ['app.tenant', '7', undefined],
+  ] as const)('reads the parameters %s and %s of set_config()', ([name, value, reach]) => {
+    const statements: string[] = [];
+    const values = [name, value].map((text) => `\0\0\0${String.fromCharCode(text.length)}${text}`).join('');
+    const parse = postgres('P', 'set\0SELECT set_config($1, $2, false)\0\0\0');
+    following([...POSTGRES, send(parse), send(postgres('B', `\0set\0\0\0\0\x02${values}\0\0`))], statements);
+    expect(statements.map((text) => invitationIn(text)).find(Boolean)?.reach).toBe(reach);
+  });
+
+  it.for([
     ['a query with a notice and two results', 'Q', 'NTDCTDCZ'],
     ['a failed query', 'Q', 'EZ'],
     ['a pipeline', 'PBDESBES', '12TDCZ2DCZ'],

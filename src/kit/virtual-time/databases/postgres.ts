@@ -17,6 +17,9 @@ const ENDS = new Map(
 );
 const EXTENDED = 'PBCDE';
 
+/** A call that gets the name of the setting as a parameter. */
+const SET_CONFIG = /\bset_config\s*\(\s*(?:cast\s*\(\s*)?\$(\d+)[^,]{0,40},\s*(?:\$(\d+)|'(\w*)')?/gi;
+
 const isStartup = (message: Buffer): boolean => message.readUInt16BE(4) === 3;
 const typeOf = (message: Buffer): string => String.fromCharCode(message.readUInt8(0));
 const typedLength = (start: Buffer): number | null => (start.length < 5 ? null : 1 + start.readInt32BE(1));
@@ -24,6 +27,19 @@ const typedLength = (start: Buffer): number | null => (start.length < 5 ? null :
 export function startsPostgres(request: Buffer): boolean {
   if (request.length < 8 || request.length !== request.readInt32BE(0)) return false;
   return isStartup(request) || request.readInt32BE(4) === SSL_REQUEST;
+}
+
+/** The values of a Bind message, with '' for each that is not one word. A long message has been cut off. */
+function parametersOf(message: Buffer, formatsAt: number): string[] {
+  const countAt = (at: number): number => (at + 2 <= message.length ? message.readUInt16BE(at) : 0);
+  const start = formatsAt + 2 + 2 * countAt(formatsAt);
+  const words: string[] = [];
+  for (let at = start + 2; words.length < countAt(start) && at + 4 <= message.length; ) {
+    const end = at + 4 + Math.max(0, message.readInt32BE(at));
+    words.push(/^\w+$/.exec(message.toString('latin1', at + 4, end))?.[0] ?? '');
+    at = end;
+  }
+  return words;
 }
 
 export class Postgres implements Protocol {
@@ -46,6 +62,8 @@ export class Postgres implements Protocol {
   #awaitsSslAnswer = false;
   /** After an error in the extended protocol, the server discards everything up to a Sync. */
   #isDiscarding = false;
+  /** Those calls, by the name of their prepared statement. */
+  readonly #settings = new Map<string, RegExpExecArray[]>();
 
   constructor(onStatement: OnStatement) {
     this.#onStatement = onStatement;
@@ -64,9 +82,31 @@ export class Postgres implements Protocol {
       return;
     }
     const type = typeOf(message);
-    if (type === 'Q' || type === 'P') this.#onStatement(message.toString('latin1', 5));
+    if (type === 'Q') this.#onStatement(message.toString('latin1', 5));
+    if (type === 'P') this.#onParse(message.toString('latin1', 5));
+    if (type === 'B' && this.#settings.size > 0) this.#onBind(message);
     if (type === 'S' || type === 'X') this.#isDiscarding = false;
     if (ENDS.has(type) && !this.#isDiscarding) this.#sent.push(type);
+  }
+
+  #onParse(text: string): void {
+    const [name = ''] = text.split('\0', 1);
+    const calls = [...text.matchAll(SET_CONFIG)];
+    if (calls.length > 0) this.#settings.set(name, calls);
+    else this.#settings.delete(name);
+    this.#onStatement(text);
+  }
+
+  #onBind(message: Buffer): void {
+    const nameAt = message.indexOf(0, 5) + 1;
+    const nameEnd = message.indexOf(0, nameAt);
+    const calls = this.#settings.get(message.toString('latin1', nameAt, nameEnd));
+    if (calls === undefined) return;
+    const words = parametersOf(message, nameEnd + 1);
+    for (const [, name, value, literal = ''] of calls)
+      this.#onStatement(
+        `set_config('${words[Number(name) - 1] ?? ''}', '${words[Number(value) - 1] ?? literal}')`,
+      );
   }
 
   #onReply(type: string): void {

@@ -109,6 +109,8 @@ export class RunningScript implements ScriptRun {
   hasFailed = false;
   /** Errors in its reply that were already counted. */
   countedErrors = 0;
+  /** Its calls of TIME. */
+  timeReads = 0;
   readonly kind: 'eval' | 'function';
   readonly caller: CommandContext;
   readonly session: ClientSession;
@@ -173,6 +175,7 @@ export class RunningScript implements ScriptRun {
     if (refusal !== null || command === undefined) return this.#refuse(command, refusal ?? '');
     const { session } = this;
     session.lastCommand = command.fullName;
+    if (command.fullName === 'time') this.timeReads++;
     const reply = executor.executeForScript(
       session,
       command,

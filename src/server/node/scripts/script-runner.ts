@@ -91,6 +91,11 @@ export class ScriptRunner {
     return this.#left;
   }
 
+  /** How often the running script has called TIME. */
+  get timeReads(): number {
+    return this.#run?.running.timeReads ?? 0;
+  }
+
   /** What most commands are refused with: a script has been running for longer than busy-reply-threshold. */
   get busyError(): ErrorReply | null {
     if (!this.#busy || this.#run === null) return null;

@@ -1,0 +1,33 @@
+/** The deployments that the code of a file has started by itself. Their clocks flow, and skip what the file's clock skips. */
+import { realNowMs } from '../../server/io/natives.js';
+import type { Kit } from '../testkit/kit.js';
+
+export class Followers {
+  readonly #kits = new Set<Kit>();
+
+  /** @param dateMs of the file, from which its clients compute the deadlines of EXPIREAT. */
+  add(kit: Kit, dateMs: number): void {
+    const { pump, foundation } = kit;
+    const { leadMs } = pump;
+    const aheadMs = Math.floor(dateMs - realNowMs());
+    this.#kits.add(kit);
+    if (aheadMs <= 0 || typeof foundation.startTimeMs === 'number') return;
+    pump.shift(aheadMs);
+    pump.creditRealTime(aheadMs, leadMs);
+  }
+
+  skip(durationMs: number): void {
+    for (const kit of this.#kits) {
+      const { pump, calls } = kit;
+      if (kit.isStopped) this.#kits.delete(kit);
+      // The file's clock also jumps while the test awaits a call of that handle, which is no sleep.
+      if (kit.isStopped || pump.mode !== 'flowing' || calls.count > 0) continue;
+      const { leadMs, clock } = pump;
+      const targetMs = clock.nowMs() + durationMs;
+      pump.jump(() => {
+        while (clock.nowMs() < targetMs) pump.rush(targetMs);
+      });
+      pump.creditRealTime(durationMs, leadMs);
+    }
+  }
+}
