@@ -191,6 +191,7 @@ it.each(['3.0', '0x3', 'abc', '-1'])('rejects %s as the parameter for the count 
 // The wording of yo.
 it.each([
   ['FT.SEARCH i * FILTER n 2 1', 'Invalid numeric range (min > max)'],
+  ['FT.AGGREGATE i * GROUPBY 0 REDUCE collect 3 FIELDS 1 @n', 'REDUCE COLLECT is not supported by'],
   ['FT.SEARCH i * SORTBY n MAX 2', 'SORTBY MAX is not supported by FT.SEARCH'],
   ['FT.AGGREGATE i * RETURN 1 a', 'RETURN is not supported on FT.AGGREGATE'],
   ['FT.AGGREGATE i * GROUPBY 0 REDUCE FIRST_VALUE 2 @a BY', 'Missing arguments for FIRST_VALUE'],

@@ -2,7 +2,7 @@
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
 import { Arguments } from '../arguments.js';
-import { badArguments, fail } from '../errors.js';
+import { badArguments, fail, unsupported } from '../errors.js';
 import { asNumber, compareSortKeys, identityOf, type Value } from '../values.js';
 import type { Properties } from './expression.js';
 
@@ -59,6 +59,7 @@ export function reducerOf(
   random: Random,
 ): Reduce {
   const name = written.toUpperCase();
+  if (name === 'COLLECT') unsupported('REDUCE COLLECT');
   if (!OF_NUMBERS.has(name) && !OF_VALUES.has(name) && !OTHERS.includes(name))
     fail(`SEARCH_REDUCER_NOT_FOUND No such reducer: ${written}`);
   if (name === 'COUNT')
