@@ -227,6 +227,34 @@ describe('a service', () => {
   });
 });
 
+describe('the arguments of modules', () => {
+  const stack = (fields: string) => read(`services: { cache: { image: redis/redis-stack, ${fields} } }`);
+
+  it.each([
+    // https://github.com/RediSearch/RediSearch/issues/4493
+    ['', 'search-max-search-results', '10000'],
+    ['environment: [REDISEARCH_ARGS=maxsearchresults -1]', 'search-max-search-results', '2147483647'],
+    ['environment: [REDISEARCH_ARGS=NOGC DEFAULT_DIALECT 2]', 'search-default-dialect', '2'],
+    ['environment: [REDISTIMESERIES_ARGS=DUPLICATE_POLICY LAST]', 'ts-duplicate-policy', 'LAST'],
+    ['environment: [REDISBLOOM_ARGS=INITIAL_SIZE 400]', 'bf-initial-size', '400'],
+    [
+      'command: redis-server --protected-mode no --loadmodule /redisearch.so MINPREFIX 1',
+      'search-min-prefix',
+      '1',
+    ],
+  ])('with %j set %s to %s', async (fields, name, value) => {
+    const { options, report } = await stack(fields);
+    expect(JSON.stringify(options.servers)).toMatch(new RegExp(`"${name}":\\W+${value}\\b`));
+    expect(report.includes('module arguments')).toBe(fields.includes('NOGC'));
+  });
+
+  it('are named without their values if they have no effect', async () => {
+    const { options, report } = await stack('environment: [REDISEARCH_ARGS=TIMEOUT=5 OSS_GLOBAL_PASSWORD p]');
+    expect(report).toContain('arguments of cache have no effect: TIMEOUT=..., OSS_GLOBAL_PASSWORD.');
+    expect(JSON.stringify(options.servers)).not.toContain('search-');
+  });
+});
+
 describe('a group', () => {
   const reportOf = async (primary: string, other: string, image = 'redis:7.2'): Promise<string> =>
     (

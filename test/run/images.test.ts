@@ -67,6 +67,7 @@ describe('the command of a container', () => {
       ['--requirepass', 'é x'],
     );
     expect(await argvOf('redis/redis-stack', undefined, { REDIS_ARGS: '--save 60 1' })).toEqual([
+      ...['--loadmodule', '/opt/redis-stack/lib/redisearch.so', 'MAXSEARCHRESULTS', '10000'],
       '--save',
       '60',
       '1',

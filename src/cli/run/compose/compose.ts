@@ -253,7 +253,9 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
       monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
       Number(monitors[0]?.args[4]) > Number(quorum) &&
         `The quorum is lowered to ${quorum}, the number of Sentinels.`,
-      ...members.flatMap(({ service, hasTls, published, isDaemon, values }) => [
+      ...members.flatMap(({ service, hasTls, published, isDaemon, values, ignoredArguments }) => [
+        ignoredArguments.length > 0 &&
+          `These module arguments of ${service.name} have no effect: ${ignoredArguments.join(', ')}.`,
         values.unixsocket !== '' &&
           `${service.name} has no Unix socket. To lead Node.js clients from its path to the first server, list that path in the option addresses.`,
         isDaemon && `What the script of ${service.name} does after the start of its server is not run.`,

@@ -8,6 +8,7 @@ import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Image } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
+import { ignoredModuleArguments, moduleDirectivesOf } from '../images/module-arguments.js';
 import { type MountedFiles, sourceOf } from '../images/mounted-files.js';
 import { configurationOf, ServerCommand, serverCommandOf } from '../images/server-command.js';
 import { settingIn, usualProtection } from '../images/server-mistakes.js';
@@ -17,6 +18,8 @@ export interface ComposedServer {
   readonly service: Service;
   readonly image: Image;
   readonly modules: readonly ModuleName[];
+  /** The arguments of its modules that have no effect. */
+  readonly ignoredArguments: readonly string[];
   readonly role: 'data' | 'sentinel' | 'cluster';
   readonly lines: readonly ConfigLine[];
   readonly values: ConfigValues;
@@ -77,7 +80,8 @@ function serverOf(
     const loaded = all.flatMap((line) => moduleLoadedBy(line, version) ?? []);
     const modules = [...new Set([...(way.hasModules ? image.modules : []), ...loaded])];
     const lines = all
-      .filter(({ name }) => name !== 'loadmodule' && name !== 'dir')
+      .flatMap((line) => (line.name === 'loadmodule' ? moduleDirectivesOf(line) : line))
+      .filter(({ name }) => name !== 'dir')
       .map((line) => (isOnHost ? line : seenFromOutside(line)));
     const { isSentinel } = command;
     const { values } = new Config(
@@ -106,6 +110,7 @@ function serverOf(
     return {
       ...{ service, image, modules, lines, ports, hosts: service.hosts, hasTls: values['tls-port'] !== 0 },
       values,
+      ignoredArguments: ignoredModuleArguments(all),
       lookedUp: way.lookedUp,
       isDaemon: values.daemonize,
       role: isSentinel ? 'sentinel' : values['cluster-enabled'] ? 'cluster' : 'data',

@@ -8,6 +8,7 @@ import { bitnamiArguments } from './bitnami.js';
 import { type Image, titleOf } from './image.js';
 import { Lacking } from './lacking.js';
 import { moduleIn, moduleLoadedBy } from './loaded-modules.js';
+import { stackModuleFlags } from './module-arguments.js';
 import { assertServes } from './server-mistakes.js';
 import { Shell } from './shell.js';
 import type { Files, Program, Streams, Surroundings } from './shell-tools.js';
@@ -103,6 +104,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     ...(files.read('/redis-stack.conf') === null
       ? []
       : ['/redis-stack.conf', '--protected-mode', 'no', '--daemonize', 'no']),
+    ...stackModuleFlags((name) => words(shell, name)),
     // The script of the image passes them through a shell that does not remove quotes.
     ...words(shell, 'REDIS_ARGS'),
     ...args,

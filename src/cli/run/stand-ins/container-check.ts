@@ -5,6 +5,7 @@ import { ConfigError } from '../../../server/config/config-error.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { CONTAINER_NAME, type Image } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
+import { ignoredModuleArguments } from '../images/module-arguments.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
 import { type ContainerStart, configurationOf, serverCommandOf, shellOf } from '../images/server-command.js';
 
@@ -45,7 +46,7 @@ export function healthCheckOf({ Healthcheck }: CreateOptions): readonly string[]
   return kind === 'CMD-SHELL' ? ['sh', '-c', words.join(' ')] : kind === 'CMD' ? words : [];
 }
 
-/** @returns the methods whose options have no effect. @throws Lacking */
+/** @returns the methods and the module arguments that have no effect. @throws Lacking */
 export async function checkContainer(
   image: Image,
   { options, copies, texts, scripts, needs }: ContainerRequest,
@@ -69,14 +70,16 @@ export async function checkContainer(
   const shell = shellOf(start, files, { 'redis-cli': () => 0, 'valkey-cli': () => 0 });
   const [program, flag, script] = healthCheckOf(options);
   for (const one of [...scripts, (flag === '-c' ? script : program) ?? '']) shell.assertCanRun(one);
+  const ignored = fields.map((name) => `${WITHOUT_EFFECT[name]}()`);
   try {
     // A file may yet come in an archive. If none does, the server fails as a real one.
     const lines = configurationOf(command, image, files, () => '');
     const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
     if (last('unixsocket') !== '') throw new Lacking('its server listens on a Unix socket');
     if (last('daemonize').toLowerCase() === 'yes') throw new Lacking('its server daemonizes');
+    ignored.push(...ignoredModuleArguments(lines).map((name) => `the module argument ${name}`));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
   }
-  return [...new Set(fields.map((name) => `${WITHOUT_EFFECT[name]}()`))];
+  return [...new Set(ignored)];
 }

@@ -13,6 +13,7 @@ import { VirtualClock } from '../../../server/time/virtual-clock.js';
 import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
+import { moduleDirectivesOf } from '../images/module-arguments.js';
 
 export interface ServerStart extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest'> {
   readonly image: Image;
@@ -71,10 +72,10 @@ export class Host {
     log.isSentinel = sentinel !== undefined;
     const loaded = new Set(sentinel === undefined ? image.modules : []);
     const adapt: ConfigSource['adapt'] = (lines) =>
-      source.adapt(lines).filter((line) => {
+      source.adapt(lines).flatMap((line) => {
         const module = moduleLoadedBy(line, version);
         if (module !== undefined) loaded.add(module);
-        return module === undefined;
+        return module === undefined ? line : moduleDirectivesOf(line);
       });
     let server: Server;
     pump.sync();
