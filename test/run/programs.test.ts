@@ -24,6 +24,17 @@ describe('the programs that run names as not covered', () => {
     [['sh', '-c', 'trap "" TERM INT; trap - HUP; ulimit -n 999; umask 022; node a.js'], []],
     [['sh', '-c', 'trap "kill 0; node b.js; ruby clean.rb" EXIT; node a.js'], ['ruby']],
     [['sh', '-c', './node_modules/.bin/absent test'], []],
+    [['bash', '-c', 'redis-server <(echo port 7000) --daemonize yes --save no'], []],
+    [
+      ['bash', '-c', 'redis-server --dir $(dirname $(pwd)) --appendonly no --port `ruby a.rb` --save no'],
+      ['ruby'],
+    ],
+    [
+      ['sh', '-c', 'A=$(pwd) ruby a.rb; (cd a) && perl a.pl'],
+      ['ruby', 'perl'],
+    ],
+    [['sh', '-c', 'until node a.js; do sleep 1; done; while ! ruby a.rb; do :; done'], ['ruby']],
+    [['sh', '-c', 'for i in $(seq 3); do { pidof redis-server; }; done'], []],
   ])('in %j are %j', (args, uncovered) => {
     const envPairs = [`PATH=${dirname(process.execPath)}`];
     expect(programOf({ file: args[0] as string, args, envPairs, cwd }).uncovered).toEqual(uncovered);

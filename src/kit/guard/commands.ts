@@ -14,7 +14,7 @@ export interface Command {
 }
 
 const SHELL = /^(sh|bash|dash|zsh|ash|ksh|cmd)$/;
-const TOKEN = /\d?>&\d|\$\(|[;&|()`\n]+|(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s;&|()`"'\\])+/gs;
+const TOKEN = /\d?>&\d|\$\(|[;&|()`\n]|(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s;&|()`"'\\])+/gs;
 /** They run the words that follow, after their own flags and numbers. */
 const PREFIX = /^(\w+=.*|exec|env|nohup|nice|setsid|time|timeout|if|then|else|do|fi|done|-.*|[\d.]+[smh]?)$/s;
 /** A first line that replaces or removes NODE_OPTIONS, so that Node.js starts without the guard. */
@@ -26,23 +26,40 @@ export function commandOf(file: string, args: readonly string[], folder: string)
   const flag = SHELL.test(nameOfProgram(file)) ? args.findIndex((arg) => /^(-[a-z]*c|\/c)$/i.test(arg)) : -1;
   const script = flag < 0 ? undefined : args[flag + 1];
   if (script === undefined) return { steps: [withoutPrefix([file, ...args.slice(1)])], folder, scriptAt: -1 };
-  const steps: string[][] = [[]];
-  // Node.js puts the command of cmd.exe in quotes.
-  for (const [token] of (args[flag] === '/c' ? script.replace(/^"(.*)"$/s, '$1') : script).matchAll(TOKEN)) {
-    const step = steps.at(-1) as string[];
-    if (/^(\$\(|[;&|()`\n]+)$/.test(token)) steps.push([]);
-    else if (step.length > 0 || !PREFIX.test(token))
-      step.push(token.replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/gs, '$1$2'));
-  }
   return {
-    steps: steps.filter(({ length }) => length > 0),
+    // Node.js puts the command of cmd.exe in quotes.
+    steps: stepsOf(args[flag] === '/c' ? script.replace(/^"(.*)"$/s, '$1') : script),
     folder,
     scriptAt: flag + 1,
     script: args[flag]?.startsWith('-') ? script : undefined,
   };
 }
 
-function withoutPrefix(words: readonly string[]): readonly string[] {
+function stepsOf(script: string): string[][] {
+  let step: string[] = [];
+  const steps = [step];
+  /** For each open bracket or backtick, the step that goes on behind it. A subshell has none. */
+  const open: { readonly end: string; readonly outer: string[] | null }[] = [];
+  for (const { 0: token, index } of script.matchAll(TOKEN)) {
+    if (!/^(\$\(|[;&|()`\n])$/.test(token)) {
+      if (step.length > 0 || !PREFIX.test(token))
+        step.push(token.replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/gs, '$1$2'));
+      continue;
+    }
+    const closed = token === open.at(-1)?.end ? open.pop() : undefined;
+    if (closed === undefined && /[(`]/.test(token)) {
+      const isArgument = step.length > 0 && (token !== '(' || /[$<>]/.test(script[index - 1] ?? ''));
+      // It stands for the unknown value, so that the next word is not taken for that.
+      if (isArgument && token !== '(') step.push('$?');
+      open.push({ end: token === '`' ? token : ')', outer: isArgument ? step : null });
+    }
+    step = closed?.outer ?? [];
+    if (step.length === 0) steps.push(step);
+  }
+  return steps.filter(({ length }) => length > 0);
+}
+
+export function withoutPrefix(words: readonly string[]): readonly string[] {
   return words.slice(
     Math.max(
       0,

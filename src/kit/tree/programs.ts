@@ -4,7 +4,14 @@ import { delimiter, join, resolve } from 'node:path';
 import { keyOf } from '../guard/address-book.js';
 import { type SpawnOptions, variablesOf } from '../guard/children.js';
 import { isWrapped } from '../guard/cli-wrappers.js';
-import { type Command, commandOf, nameOfProgram, runsOnlyNode, scriptRunBy } from '../guard/commands.js';
+import {
+  type Command,
+  commandOf,
+  nameOfProgram,
+  runsOnlyNode,
+  scriptRunBy,
+  withoutPrefix,
+} from '../guard/commands.js';
 import { hasPermissionModel } from '../guard/preload.js';
 import { startsNode } from '../guard/scripts.js';
 import type { Journal } from './journal.js';
@@ -13,10 +20,12 @@ import { scriptAt, serversOfScripts } from './script-servers.js';
 
 /** Programs and words of shells that never connect to Redis. */
 const HARMLESS =
-  /^(\[|:|awk|cat|cd|chmod|cp|cut|date|do|done|echo|else|esbuild|exit|export|false|fi|find|getconf|git|grep|head|kill|ldd|ln|ls|mkdir|mv|npm|npx|pgrep|pnpm|printf|ps|pwd|rm|sed|set|sleep|sort|tail|tar|taskkill|tee|test|then|touch|tr|true|uname|uniq|unset|wait|watchman|wc|which|yarn|(redis|valkey)-(server|sentinel).*)$/;
+  /^(\[|:|awk|basename|cat|cd|chmod|cp|cut|date|dirname|do|done|echo|else|esbuild|exit|export|false|fi|find|fuser|getconf|git|grep|head|kill|killall|ldd|ln|ls|lsof|mkdir|mktemp|mv|netstat|npm|npx|pgrep|pidof|pkill|pnpm|printf|ps|pwd|rm|sed|seq|set|sleep|sort|ss|stat|tail|tar|taskkill|tee|test|then|touch|tr|true|uname|uniq|unset|wait|watchman|wc|which|yarn|yes|(redis|valkey)-(server|sentinel).*)$/;
 /** Further commands that are built into shells, and start no program. */
 const BUILT_IN =
-  /^(\[\[|break|continue|declare|disown|esac|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|type|ulimit|umask)$/;
+  /^(\[\[|\}|break|case|continue|declare|disown|esac|for|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|type|ulimit|umask)$/;
+/** A command follows these words of a shell. */
+const KEYWORD = /^(!|\{|elif|until|while)$/;
 /** In a script, these start programs that run at the same time. */
 const CONCURRENT = /(?<![&>])&(?![&>])|(?<!\|)\|(?!\|)/;
 /** In a script, these can leave a program running when the script has ended. */
@@ -90,7 +99,7 @@ export function programOf(options: SpawnOptions): Program {
     waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
     uncovered: others
       .flatMap((words) => (words[0] === 'trap' ? stepsOfTrap(words, command).filter(isOther) : [words]))
-      .map((words) => (words[0] === '!' ? words.slice(1) : words))
+      .flatMap((words) => (KEYWORD.test(words[0] ?? '') ? [withoutKeywords(words)].filter(isOther) : [words]))
       .filter(([word = '']) => !REDIRECTION.test(word) && !BUILT_IN.test(word) && !IN_BIN_FOLDER.test(word))
       .map(nameOf)
       .filter((name) => !HARMLESS.test(name) && !ARITHMETIC.test(name) && !isWrapped(name) && !isTool(name)),
@@ -102,6 +111,10 @@ export function programOf(options: SpawnOptions): Program {
         DETACHING.test(text),
       ),
   };
+}
+
+function withoutKeywords(words: readonly string[]): readonly string[] {
+  return KEYWORD.test(words[0] ?? '') ? withoutKeywords(words.slice(1)) : withoutPrefix(words);
 }
 
 /** What `trap ACTION SIGNAL` runs. */
