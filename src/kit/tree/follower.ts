@@ -100,9 +100,11 @@ export class Follower implements Waiter {
     // A stand-in may have taken the address of one of its connections.
     this.#parts.journal.catchUp();
     const turn = this.#answers;
+    const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => nextTurn(run));
+    // A signal that arrives together with the question reaches its listeners only in the following turn.
     const answerSoon = (): void =>
-      this.#activity.unnoticed(() =>
-        nextTurn(() => {
+      afterTurn(() =>
+        afterTurn(() => {
           if (turn === this.#answers) this.#answer();
         }),
       );
