@@ -57,6 +57,7 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
     expect(JSON.parse(stdout || JSON.stringify(stderr))).toEqual({
       clock: [1, 0, 0, expect.stringContaining('NOAUTH'), 'Connection is closed.'],
       loopback: 'down',
+      protection: ['-DENIED', 'PONG\n'],
       persistence: ['yes\n', true],
       files: ['OK\nmaxmemory\n1048576\n', 0, expect.stringContaining("because it runs 'ls'"), true, true],
       strictness: [

@@ -266,7 +266,11 @@ describe('a server in the background (daemonize yes)', () => {
     const pidFile = join(directory, 'server.pid');
     const pid = Number(readFileSync(pidFile, 'latin1'));
     try {
-      expect(started).toEqual({ code: 0, stdout: '', stderr: '' });
+      expect(started).toEqual({
+        code: 0,
+        stdout: expect.stringMatching(/^.* Reading config from stdin\n$/),
+        stderr: '',
+      });
       const client = await RealConnection.open(port);
       expect(await client.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '104857600']);
       client.close();

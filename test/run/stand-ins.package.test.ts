@@ -90,6 +90,17 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     },
   );
 
+  it('has the umask of its process, follows CONFIG SET port, and leaves its socket after SIGKILL', async () => {
+    expect((await project.run('spawned.cjs', 'files', { env })).result).toEqual({
+      output: expect.stringMatching(/^\d+:C .* \* Reading config from stdin\n$/),
+      modes: [0o700, 0o600, 0o600, 0o600],
+    });
+  });
+
+  it('ends a jump of the clock when it exits without output', async () => {
+    expect((await project.run('spawned.cjs', 'silentEnd', { env })).result).toEqual({ code: 0 });
+  });
+
   it('is no engine, and is missing with --no-stand-ins', async () => {
     const outcomes = await Promise.all(
       [[], ['--no-stand-ins']].map((flags) => project.run('spawned.cjs', 'engine', { env, flags })),
@@ -126,6 +137,15 @@ describe('a Compose file', LONG, () => {
     });
     expect(stderr).toContain('took sessions: Redis 7.0 with a password, at localhost:16380, sessions:6379.');
     expect(stderr).toContain('stand-ins were used for the services sessions, primary, replica, watcher');
+  });
+
+  it('lets REPLICAOF and MIGRATE name a service', async () => {
+    const compose = `services:
+      primary: { image: 'redis:7' }
+      replica: { image: 'redis:7', command: --replicaof primary 6379 }
+      other: { image: 'redis:7' }`;
+    const settings = { files: { 'compose.yml': compose }, flags: ['--compose', 'compose.yml'] };
+    expect((await project.run('composed.cjs', 'links', settings)).result).toEqual(['full', 'full', 'full']);
   });
 
   it('is named when a connection to one of its ports is refused', async () => {

@@ -21,6 +21,7 @@ import type { NodeStorage } from '../node/ports.js';
 import { type ByteString, fromByteString, toByteString } from '../resp/byte-string.js';
 import { FileLock } from './file-lock.js';
 import { systemWords } from './system-words.js';
+import { withUmask } from './umask.js';
 
 export class DirectoryStorage implements NodeStorage {
   #directory: string;
@@ -28,9 +29,11 @@ export class DirectoryStorage implements NodeStorage {
   readonly #open = new Map<string, number>();
   readonly #locks = new Map<string, FileLock>();
   readonly #later: (run: () => void) => void;
+  readonly #umask: number | undefined;
 
   /** @param directory an absolute path. @param later runs completion callbacks in order with the node's other inputs. */
-  constructor(directory: string, later: (run: () => void) => void) {
+  constructor(directory: string, later: (run: () => void) => void, umask?: number) {
+    this.#umask = umask;
     this.#directory = directory;
     this.#later = later;
   }
@@ -60,7 +63,7 @@ export class DirectoryStorage implements NodeStorage {
     const temporary = `${path}.tmp-${process.pid}`;
     inSystemWords(() => {
       this.#close(path);
-      const descriptor = openSync(temporary, 'w', 0o644);
+      const descriptor = withUmask(this.#umask, () => openSync(temporary, 'w', 0o644));
       try {
         writeAll(descriptor, content);
         if (fsync) fsyncSync(descriptor);
@@ -80,7 +83,9 @@ export class DirectoryStorage implements NodeStorage {
     const path = this.#absolute(file);
     inSystemWords(() => {
       const sizeBefore = this.size(file);
-      const descriptor = openSync(path, constants.O_WRONLY | constants.O_CREAT, 0o644);
+      const descriptor = withUmask(this.#umask, () =>
+        openSync(path, constants.O_WRONLY | constants.O_CREAT, 0o644),
+      );
       try {
         const excess = Math.max(0, (sizeBefore ?? 0) - text.length);
         writeAll(descriptor, excess === 0 ? text : Buffer.concat([text, Buffer.alloc(excess, '\n')]));
@@ -110,7 +115,7 @@ export class DirectoryStorage implements NodeStorage {
     let descriptor: number;
     try {
       // A separate descriptor, because the appending one may be closed meanwhile.
-      descriptor = openSync(path, 'a');
+      descriptor = withUmask(this.#umask, () => openSync(path, 'a'));
     } catch (error) {
       done(systemWords(error));
       return;
@@ -142,7 +147,8 @@ export class DirectoryStorage implements NodeStorage {
   }
 
   makeDirectory(directory: string): void {
-    if (!this.isDirectory(directory)) inSystemWords(() => mkdirSync(this.#absolute(directory), 0o755));
+    if (!this.isDirectory(directory))
+      inSystemWords(() => withUmask(this.#umask, () => mkdirSync(this.#absolute(directory), 0o755)));
   }
 
   isDirectory(directory: string): boolean {
@@ -174,7 +180,7 @@ export class DirectoryStorage implements NodeStorage {
     const path = this.#absolute(file);
     let descriptor = this.#open.get(path);
     if (descriptor === undefined) {
-      descriptor = openSync(path, 'a', 0o644);
+      descriptor = withUmask(this.#umask, () => openSync(path, 'a', 0o644));
       this.#open.set(path, descriptor);
     }
     return descriptor;

@@ -1,5 +1,5 @@
 /** The ports of a server: TCP on every address of `bind`, a unix socket, and the cluster bus (initListeners of server.c). */
-import { chmodSync, unlinkSync } from 'node:fs';
+import { chmodSync, linkSync, renameSync, unlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ConfigValues } from '../config/config.js';
@@ -8,6 +8,7 @@ import type { TcpConnector } from '../io/outside-connector.js';
 import type { RealTimePump } from '../io/real-time-pump.js';
 import { systemWords } from '../io/system-words.js';
 import type { TlsSettings } from '../io/tls-settings.js';
+import { withUmask } from '../io/umask.js';
 import { perRelease, until } from '../releases/since.js';
 import { type ByteString, fromByteString } from '../resp/byte-string.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
@@ -158,7 +159,7 @@ export class ServerListeners {
     removeSocket(path);
     const listener = this.#newListener();
     try {
-      await listener.listenOn({ path });
+      await withUmask(this.#log.terminal.umask, () => listener.listenOn({ path }));
     } catch (error) {
       this.#log.write('warning', `Failed opening Unix socket: bind: ${systemWords(error)}`);
       throw new ListenError('Failed listening on port 0 (unix), aborting.', { cause: error });
@@ -193,14 +194,38 @@ export class ServerListeners {
 
   /** protected-mode: while the default user needs no password, only clients of this machine are served. */
   #refusalOf(socket: Socket): string | null {
-    if (!this.#process.isRunning) return null;
-    const { acl, config, stats, version } = this.#process.node;
-    if (!config.values['protected-mode'] || !acl.defaultUser.noPassword) return null;
     const { remoteAddress = '' } = socket;
-    if (remoteAddress === '' || /^(::ffff:)?127\.|^::1$/.test(remoteAddress)) return null;
-    stats.rejectedConnections++;
-    return denied(version);
+    const isLocal = remoteAddress === '' || /^(::ffff:)?127\.|^::1$/.test(remoteAddress);
+    return isLocal ? null : refusalOfRemoteClient(this.#process);
   }
+}
+
+/** @returns the error of protected mode, or null if the client is served. */
+export function refusalOfRemoteClient(process: NodeProcess): string | null {
+  if (!process.isRunning) return null;
+  const { acl, config, stats, version } = process.node;
+  if (!config.values['protected-mode'] || !acl.defaultUser.noPassword) return null;
+  stats.rejectedConnections++;
+  return denied(version);
+}
+
+/** A killed process leaves the file of its Unix socket behind, whereas Node.js removes it when the listener closes. */
+export function keepingSocket(path: string, close: () => void): void {
+  const spare = `${path}.tmp-${process.pid}`;
+  try {
+    linkSync(path, spare);
+  } catch {
+    // There is none.
+    close();
+    return;
+  }
+  close();
+  try {
+    renameSync(spare, path);
+  } catch {
+    // Its folder has been removed meanwhile.
+  }
+  removeSocket(spare);
 }
 
 export function busPortOf(values: ConfigValues): number {

@@ -7,7 +7,7 @@ import { parseCommandLine } from '../config/config-file.js';
 import { warmUpFully } from '../io/warm-up.js';
 import { type ModuleName, modulesOf } from '../modules/index.js';
 import { type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
-import { reportBadConfig, Server } from './server.js';
+import { announceStdin, reportBadConfig, Server } from './server.js';
 import { ServerConfig } from './server-config.js';
 import { ServerLog } from './server-log.js';
 import { runSpecialOption } from './special-options.js';
@@ -36,7 +36,9 @@ export async function runServer(
   const log = new ServerLog();
   let server: Server;
   try {
-    const config = new ServerConfig(parseCommandLine(argv), process.cwd(), version);
+    const commandLine = parseCommandLine(argv);
+    if (commandLine.readsStdin) announceStdin(version, log);
+    const config = new ServerConfig(commandLine, process.cwd(), version);
     const sentinel = argv.includes('--sentinel')
       ? (await import('../sentinel/index.js')).sentinelMode
       : undefined;

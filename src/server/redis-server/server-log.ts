@@ -4,6 +4,7 @@ import { appendFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { redactText } from '../../base/secrets.js';
 import { systemWords } from '../io/system-words.js';
+import { withUmask } from '../io/umask.js';
 import type { LogLevel } from '../node/ports.js';
 import { type ByteString, fromByteString } from '../resp/byte-string.js';
 import { type LogFormat, logLine } from './log-line.js';
@@ -36,7 +37,7 @@ export class ServerLog {
   /** Why nothing can be written to the file; null = it can. */
   get problem(): string | null {
     try {
-      if (this.file !== '') appendFileSync(this.#path, '');
+      if (this.file !== '') this.#append('');
       return null;
     } catch (error) {
       return systemWords(error);
@@ -45,6 +46,10 @@ export class ServerLog {
 
   get #path(): string {
     return resolve(fromByteString(this.directory), fromByteString(this.file));
+  }
+
+  #append(text: string): void {
+    withUmask(this.terminal.umask, () => appendFileSync(this.#path, text, 'latin1'));
   }
 
   write(level: LogLevel, text: string): void {
@@ -66,7 +71,7 @@ export class ServerLog {
   writeRaw(text: string): void {
     try {
       if (this.file === '') this.terminal.print(text);
-      else appendFileSync(this.#path, text, 'latin1');
+      else this.#append(text);
     } catch {
       // Like Redis, continue without a log if it cannot be written.
     }

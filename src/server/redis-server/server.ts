@@ -10,6 +10,7 @@ import { hintAtModule } from '../io/module-hint.js';
 import { realNowMs } from '../io/natives.js';
 import { TcpConnector } from '../io/outside-connector.js';
 import { RealTimePump } from '../io/real-time-pump.js';
+import { withUmask } from '../io/umask.js';
 import { type ModuleName, modulesOf } from '../modules/index.js';
 import type { SentinelMode } from '../node/node.js';
 import { StartError } from '../persistence/start-error.js';
@@ -21,7 +22,7 @@ import { VirtualClock } from '../time/virtual-clock.js';
 import { Network } from '../virtual-network/network.js';
 import { NodeProcess } from '../virtual-network/node-process.js';
 import { spawnChild } from './child-process.js';
-import { busPortOf, ListenError, type Listeners, ServerListeners } from './listeners.js';
+import { busPortOf, keepingSocket, ListenError, type Listeners, ServerListeners } from './listeners.js';
 import { logoOf } from './logo.js';
 import { portRefusal } from './port-refusal.js';
 import { type ServerConfig, UnreadableConfig } from './server-config.js';
@@ -41,6 +42,10 @@ export interface SharedProcess {
   readonly ip: string;
   /** Called before the server reads what a client has sent. */
   beforeRequest?(): void;
+  /** Called before the server opens its ports, and before CONFIG SET changes them. */
+  onConfigured?(values: ConfigValues): void;
+  /** Called at the instant at which the server ends. Its ports close a little later. */
+  onExit?(): void;
   /** In place of the ports of this machine. */
   listenersOf?(process: NodeProcess, tls: ServerTls): Listeners;
 }
@@ -103,7 +108,7 @@ export class Server {
       throw new UnreadableConfig('Failed to configure TLS. Check logs for more info.');
     this.#tls = tls;
     this.#connector = new TcpConnector(this.#pump, version, shared === undefined, tls);
-    this.#storage = new DirectoryStorage(fromByteString(dir), (run) => this.#input(run));
+    this.#storage = new DirectoryStorage(fromByteString(dir), (run) => this.#input(run), log.terminal.umask);
     const ofMachine = pidfile === '' && daemonize ? DEFAULT_PID_FILE : pidfile;
     this.#pidFile = ofMachine === '' ? null : resolve(fromByteString(dir), fromByteString(ofMachine));
     this.#process = this.#newProcess(port);
@@ -119,7 +124,10 @@ export class Server {
   /** Starts serving. @param onUp connections are accepted. @returns the exit code, when the server ends. */
   async run(onUp: () => void): Promise<number> {
     const ended = new Promise<number>((end) => {
-      this.#exit = end;
+      this.#exit = (code) => {
+        this.#shared?.onExit?.();
+        end(code);
+      };
     });
     this.#log.write('notice', 'monotonic clock: POSIX clock_gettime');
     if (!this.#lockNodesConf()) return this.#close(1);
@@ -159,7 +167,8 @@ export class Server {
 
   /** As SIGKILL, for a server in a shared process. */
   kill(): void {
-    this.#pump.input(() => this.#process.kill());
+    const socket = this.#process.isRunning ? fromByteString(this.#values.unixsocket) : '';
+    keepingSocket(socket, () => this.#pump.input(() => this.#process.kill()));
     this.#exit(KILLED);
   }
 
@@ -249,6 +258,7 @@ export class Server {
         this.#log.write('warning', refused.log);
         return refused;
       }
+      this.#shared?.onConfigured?.(values);
       this.#process.node.freeze(0);
       this.#process.pause();
       void this.#listeners
@@ -262,6 +272,7 @@ export class Server {
             config.assign('port', working.port);
             config.assign('tls-port', working.tlsPort);
             config.assign('bind', working.bind);
+            this.#shared?.onConfigured?.(config.values);
             void this.#listeners.change(config.values);
           },
         )
@@ -337,9 +348,11 @@ export class Server {
   }
 
   #writePidFile(): void {
-    if (this.#pidFile === null) return;
+    const file = this.#pidFile;
+    const { pid, umask } = this.#log.terminal;
+    if (file === null) return;
     try {
-      writeFileSync(this.#pidFile, `${this.#log.terminal.pid}\n`);
+      withUmask(umask, () => writeFileSync(file, `${pid}\n`));
     } catch {
       // As Redis, the server goes on without it.
     }
@@ -372,6 +385,11 @@ function ownPump(): RealTimePump {
   pump.skipsLostTime = true;
   pump.clock.cronsSleep = false;
   return pump;
+}
+
+/** It comes before the configuration applies, so it goes to standard output whatever `logfile` says. */
+export function announceStdin(version: RedisVersion, log: ServerLog): void {
+  log.write(lifecycleLogLevel(version), 'Reading config from stdin');
 }
 
 /** Reports a configuration error as Redis does. @returns false for any other error. */

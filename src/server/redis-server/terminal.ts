@@ -6,6 +6,8 @@ export interface Terminal {
   readonly pid: number;
   readonly hasArguments: boolean;
   readonly isTty: boolean;
+  /** Undefined if it is that of this process. */
+  readonly umask?: number | undefined;
   nowMs(): number;
   print(text: ByteString): void;
   printError(text: ByteString): void;

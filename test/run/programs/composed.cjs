@@ -1,7 +1,7 @@
 // @ts-nocheck: it runs in a project that has the installed package.
 // Scenarios for the services of a Compose file.
 const { Redis } = require('ioredis');
-const { connect, main } = require('./support.cjs');
+const { connect, main, sleep } = require('./support.cjs');
 
 const attempt = (url) =>
   connect(url)
@@ -23,6 +23,18 @@ main({
       replica: (await connect('redis://localhost:16382').role())[0],
       skipped: await attempt('redis://built:6379'),
     };
+  },
+
+  async links() {
+    const [primary, replica, other] = ['primary', 'replica', 'other'].map((name) =>
+      connect(`redis://${name}:6379`),
+    );
+    await replica.replicaof('NO', 'ONE');
+    await primary.set('cart', 'full');
+    await replica.replicaof('primary', 6379);
+    await sleep(30_000);
+    await primary.migrate('other', 6379, 'cart', 0, 5000, 'COPY');
+    return await Promise.all([primary, replica, other].map((one) => one.get('cart')));
   },
 
   /** The test has a server at that port, and the guard refuses it. */

@@ -41,6 +41,13 @@ const steps = {
     return status;
   },
 
+  async protection() {
+    const container = await generic().start();
+    await clientOf(container).config('SET', 'protected-mode', 'yes');
+    const reply = await require('node:net').connect(container.getMappedPort(6379), '127.0.0.1').toArray();
+    return [reply.join('').split(' ')[0], (await container.exec('redis-cli ping')).output];
+  },
+
   async persistence() {
     mkdirSync('data');
     const container = await new RedisContainer('redis/redis-stack-server:7.4.0-v4')

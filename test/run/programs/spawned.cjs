@@ -2,7 +2,7 @@
 // Scenarios for redis-server and redis-cli on a machine that has neither.
 const { execSync, spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
-const { existsSync, readFileSync, writeFileSync } = require('node:fs');
+const { existsSync, readFileSync, statSync, writeFileSync } = require('node:fs');
 const { createServer } = require('node:net');
 const { connect, HOUR_MS, main, sleep } = require('./support.cjs');
 
@@ -146,6 +146,27 @@ main({
       afterKill,
       closed: shell(`redis-cli -p ${closed} ping`).stderr.replace(closed, 'PORT'),
     };
+  },
+
+  async files() {
+    const [port, next] = [await freePort(), await freePort()];
+    process.umask(0o077);
+    const server = start('redis-server', '-');
+    await once(server.stdin.end(`port ${port}\nunixsocket socket\nlogfile log\npidfile pid\n`), 'finish');
+    await at(port).config('SET', 'port', next);
+    await at(next).save();
+    server.kill('SIGKILL');
+    const { output } = await server.ended;
+    await sleep(1000);
+    const modes = ['socket', 'log', 'pid', 'dump.rdb'].map((file) => statSync(file).mode & 0o777);
+    return { output, modes };
+  },
+
+  async silentEnd() {
+    const server = start('redis-server', '--port', await freePort(), '--logfile', 'log', '--hz', 1);
+    await sleep(1100);
+    server.kill();
+    return { code: await Promise.race([server.ended.then(({ code }) => code), sleep(60_000)]) };
   },
 
   async engine() {

@@ -11,14 +11,17 @@ export class ContainedListeners implements Listeners {
   readonly #pump: RealTimePump;
   readonly #process: NodeProcess;
   readonly #tls: TlsSettings;
+  readonly #refusal: () => string | null;
   readonly #open = new Map<number, ClientListener>();
   /** Also those whose port has been given up, which may still have clients. */
   readonly #all: ClientListener[] = [];
 
-  constructor(pump: RealTimePump, process: NodeProcess, tls: TlsSettings) {
+  /** @param refusal the error for a new client; null to serve it. */
+  constructor(pump: RealTimePump, process: NodeProcess, tls: TlsSettings, refusal: () => string | null) {
     this.#pump = pump;
     this.#process = process;
     this.#tls = tls;
+    this.#refusal = refusal;
   }
 
   get isOpen(): boolean {
@@ -40,7 +43,7 @@ export class ContainedListeners implements Listeners {
     const ports = [values.port, values['tls-port']];
     for (const port of this.#open.keys()) if (!ports.includes(port)) this.#open.delete(port);
     for (const port of ports.filter((one) => one !== 0 && !this.#open.has(one))) {
-      const listener = new ClientListener(this.#pump);
+      const listener = new ClientListener(this.#pump, this.#refusal);
       listener.openWithoutPort(port === values.port ? null : this.#tls);
       this.#open.set(port, listener);
       this.#all.push(listener);

@@ -8,6 +8,7 @@ import type { ConfigLine } from '../../../server/config/config.js';
 import { onListening } from '../../../server/io/listening.js';
 import { startRealTimer } from '../../../server/io/natives.js';
 import { systemWords } from '../../../server/io/system-words.js';
+import { refusalOfRemoteClient } from '../../../server/redis-server/listeners.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { Image } from '../images/image.js';
 import { type ContainerStart, DATA_FOLDER, serverCommandOf } from '../images/server-command.js';
@@ -88,6 +89,7 @@ export class Container {
     const started = await host.start({
       image: way.hasModules ? image : { ...image, modules: [] },
       ...{ argv, ip, folder: disk.folderAt(folder), mayDetach: false },
+      announcesStdin: argv[0] === '-' || argv.at(-1) === '-',
       source: {
         stdin: way.stdin,
         pathOf: (path) => disk.realPathOf(posix.resolve(folder, path)),
@@ -102,7 +104,9 @@ export class Container {
         // Another container must not try this made-up address on the real network.
         host.network.reserve(ip, process.options.port, process.name);
         process.outside &&= containedConnector(process.outside);
-        this.#listeners = new ContainedListeners(host.pump, process, tls);
+        // Before Redis 7, any bind turned protected mode off, so those images are checked only at their start.
+        const refusal = () => (image.older === undefined ? refusalOfRemoteClient(process) : null);
+        this.#listeners = new ContainedListeners(host.pump, process, tls, refusal);
         return this.#listeners;
       },
     });

@@ -1,11 +1,16 @@
 /** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
 
-import { Config, type ConfigValues } from '../../../server/config/config.js';
+import { Config } from '../../../server/config/config.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { modulesOf } from '../../../server/modules/index.js';
-import { reportBadConfig, Server, type SharedProcess } from '../../../server/redis-server/server.js';
+import {
+  announceStdin,
+  reportBadConfig,
+  Server,
+  type SharedProcess,
+} from '../../../server/redis-server/server.js';
 import { type ConfigSource, ServerConfig } from '../../../server/redis-server/server-config.js';
 import { ServerLog } from '../../../server/redis-server/server-log.js';
 import type { Terminal } from '../../../server/redis-server/terminal.js';
@@ -15,7 +20,8 @@ import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
 
-export interface ServerStart extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest'> {
+export interface ServerStart
+  extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
   readonly image: Image;
   readonly argv: readonly string[];
   /** Its working directory on this machine. */
@@ -24,8 +30,8 @@ export interface ServerStart extends Pick<SharedProcess, 'ip' | 'listenersOf' | 
   readonly terminal: Omit<Terminal, 'nowMs'>;
   /** With `daemonize yes`, nothing is started. */
   readonly mayDetach: boolean;
-  /** Called before the server opens its ports. */
-  onConfigured?(values: ConfigValues): void;
+  /** The log says that the configuration is read from standard input. */
+  readonly announcesStdin: boolean;
 }
 
 export interface Hosted {
@@ -38,6 +44,7 @@ export class Host {
   readonly pump: RealTimePump;
   readonly network: Network;
   readonly #servers = new Map<Server, Promise<number>>();
+  readonly #ending = new Set<Server>();
 
   /** @param skippedMs how far the common clock is ahead of real time. */
   constructor(skippedMs: number) {
@@ -51,6 +58,11 @@ export class Host {
   get nowMs(): number {
     this.pump.sync();
     return this.pump.clock.nowMs();
+  }
+
+  /** Whether a server has ended, and its process or container does not know yet. */
+  get isEnding(): boolean {
+    return this.#ending.size > 0;
   }
 
   /** Whether a client waits for something that a server will do by itself, such as the timeout of BLPOP. */
@@ -78,7 +90,13 @@ export class Host {
         return module === undefined ? line : moduleDirectivesOf(line);
       });
     let server: Server;
+    const onExit = (): void => {
+      // This ends a jump of the clock, even if the server has no client and prints nothing.
+      pump.traffic++;
+      if (this.#servers.has(server)) this.#ending.add(server);
+    };
     pump.sync();
+    if (start.announcesStdin) announceStdin(version, log);
     try {
       const config = new ServerConfig(parseCommandLine(argv), start.folder, version, { ...source, adapt });
       if (sentinel !== undefined) config.requireWritableFile();
@@ -86,7 +104,7 @@ export class Host {
       const { values } = new Config(lines, version, log.isSentinel, modulesOf(version, [...loaded]));
       if (values.daemonize && start.mayDetach) return 'daemonize';
       start.onConfigured?.(values);
-      server = new Server(config, version, log, sentinel, [...loaded], { ...start, pump, network });
+      server = new Server(config, version, log, sentinel, [...loaded], { ...start, pump, network, onExit });
     } catch (error) {
       if (reportBadConfig(error, version, log)) return 1;
       throw error;
@@ -94,7 +112,10 @@ export class Host {
     return await new Promise((resolve, reject) => {
       const ended: Promise<number> = server.run(() => resolve({ server, ended }));
       this.#servers.set(server, ended);
-      ended.then(resolve, reject).finally(() => this.#servers.delete(server));
+      ended.then(resolve, reject).finally(() => {
+        this.#servers.delete(server);
+        this.#ending.delete(server);
+      });
     });
   }
 

@@ -78,8 +78,14 @@ async function serve(identity: ProgramIdentity, given: readonly string[]): Promi
   const { folder, program, image, lacksModules = false } = identity;
   const [isDescriptor, descriptor = 0] = OWN_DESCRIPTOR.exec(given[0] ?? '') ?? [];
   const argv = isDescriptor ? ['-', ...given.slice(1)] : given;
-  const stdin = argv[0] === '-' || argv.at(-1) === '-' ? readFileSync(Number(descriptor), 'latin1') : '';
+  const readsStdin = argv[0] === '-' || argv.at(-1) === '-';
+  const stdin = readsStdin ? readFileSync(Number(descriptor), 'latin1') : '';
+  // Reading it without setting it is deprecated.
+  const umask = process.umask(0);
+  process.umask(umask);
   const request = {
+    umask,
+    announcesStdin: readsStdin && !isDescriptor,
     ...{ image, lacksModules, stdin, folder: process.cwd(), pid: process.pid, isTty: isatty(1) },
     argv: program.endsWith('-sentinel') ? [...argv, '--sentinel'] : argv,
     isDaemon: AS_DAEMON in process.env,

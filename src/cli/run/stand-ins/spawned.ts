@@ -31,43 +31,45 @@ const LOOK_MS = 25;
 /** @returns the exit code. */
 export async function serveFor(
   caller: Caller,
-  { argv, folder, stdin, pid, isTty, isDaemon }: ServerRequest,
+  { argv, folder, stdin, announcesStdin, pid, umask, isTty, isDaemon }: ServerRequest,
   image: Image,
   host: Host,
   { nodes, notice }: { readonly nodes: TreeNodes; notice(text: string): void },
 ): Promise<number | 'daemonize'> {
   let follow = (): void => undefined;
   let addresses: string[] = [];
-  const setOpen = (isOpen: boolean): void => {
-    for (const address of addresses) nodes.own(address, isOpen);
+  const giveUpAddresses = (): void => {
+    for (const address of addresses) nodes.own(address, false);
   };
   const started = await host.start({
-    ...{ image, argv, folder, ip: '127.0.0.1', mayDetach: !isDaemon },
+    ...{ image, argv, folder, announcesStdin, ip: '127.0.0.1', mayDetach: !isDaemon },
     source: {
       stdin,
       pathOf: (path) => resolve(folder, path),
       adapt: (lines) => lines.map((line) => fromFolder(line, folder)),
     },
     terminal: {
-      ...{ pid, isTty, hasArguments: argv.length > 0 },
+      ...{ pid, umask, isTty, hasArguments: argv.length > 0 },
       print: (stdout) => caller.send({ stdout }),
       printError: (stderr) => caller.send({ stderr }),
     },
     beforeRequest: () => follow(),
     // A client that polls connects as soon as the port is open, and the guard must know it by then.
     onConfigured(values) {
-      addresses = freeAddressesIn(values, folder);
+      const former = addresses;
+      addresses = freeAddressesIn(values, folder, former);
+      for (const address of former) if (!addresses.includes(address)) nodes.own(address, false);
       const { places, own } = nodes.boundary.book.data;
       const wasRedirected = (one: string): boolean => (places[one]?.[0] ?? REAL) !== REAL && !(one in own);
       for (const address of addresses.filter(wasRedirected))
         notice(
           `A server has started at ${address}, which led to the launcher's nodes until then. What clients have written earlier stays on those nodes. To avoid this, list the address in the option passThrough.`,
         );
-      setOpen(true);
+      for (const address of addresses) if (!former.includes(address)) nodes.own(address, true);
     },
   });
   if (typeof started !== 'object') {
-    setOpen(false);
+    giveUpAddresses();
     return started;
   }
   const { server, ended } = started;
@@ -94,7 +96,7 @@ export async function serveFor(
   } finally {
     clearInterval(timer);
     watch.close();
-    setOpen(false);
+    giveUpAddresses();
   }
 }
 
@@ -110,12 +112,13 @@ function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
 }
 
 /** A port that another server has is left out: the start will fail, and clients must not reach that one. */
-function freeAddressesIn(values: ConfigValues, folder: string): string[] {
+function freeAddressesIn(values: ConfigValues, folder: string, held: readonly string[]): string[] {
   const { port, 'tls-port': tlsPort, unixsocket, bind } = values;
   const ports = [port, tlsPort].filter((one) => one !== 0);
   const bound = bind.map((word) => wildcard(word.replace(/^-/, '')));
   const isFree = (ip: string, one: number): boolean =>
-    canonicalHost(ip) === 'localhost' ? !isLocalPortInUse(one) : !isPortInUse(ip, one);
+    hostsOf(ip).some((host) => held.includes(keyOf({ host, port: one }))) ||
+    (canonicalHost(ip) === 'localhost' ? !isLocalPortInUse(one) : !isPortInUse(ip, one));
   const path = fromByteString(unixsocket);
   const paths = path === '' ? [] : [path, relative(folder, path), `./${relative(folder, path)}`];
   return [

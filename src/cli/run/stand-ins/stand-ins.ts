@@ -95,7 +95,7 @@ export class StandIns implements Guests {
   }
 
   get isCalled(): boolean {
-    return this.#working.size > 0;
+    return this.#working.size > 0 || this.#answers?.host.isEnding === true;
   }
 
   get isAwaited(): boolean {

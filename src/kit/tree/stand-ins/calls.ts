@@ -53,7 +53,10 @@ export interface ServerRequest {
   readonly argv: readonly string[];
   readonly folder: string;
   readonly stdin: string;
+  /** False if `stdin` is unused, or has the text of a file that only this process can open. */
+  readonly announcesStdin: boolean;
   readonly pid: number;
+  readonly umask: number;
   readonly isTty: boolean;
   /** This process is the one that `daemonize yes` has asked for. */
   readonly isDaemon: boolean;
