@@ -1,11 +1,13 @@
 /** Two commits side by side: what is slower beyond noise. Both are built as they would be published, and measured in turn. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { builtPackage } from './built-package.js';
 import { lifeOf, type Steps } from './life.js';
 import { median } from './measure.js';
+import { unusedEntryCosts } from './parts/unused-entry.js';
+import type { Settings } from './settings.js';
 
 /** Bundled, this file is part of .build/scripts/bench/main.js. */
 const ROOT = join(import.meta.dirname, '../../..');
@@ -16,7 +18,7 @@ const MASTERS = 25;
 const LEAST_CHANGE = 0.05;
 
 /** @returns the exit code: 1 when something is slower than at that revision. */
-export async function compareWith(revision: string, quick: boolean): Promise<number> {
+export async function compareWith(revision: string, { quick, parts }: Settings): Promise<number> {
   const now = builtPackage();
   if (now === null) {
     console.log('Run `npm run build` first: the built package is compared.');
@@ -24,8 +26,13 @@ export async function compareWith(revision: string, quick: boolean): Promise<num
   }
   const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-against-'));
   try {
-    const then = build(revision, folder);
+    const built = resolve(revision, 'dist/src/index.js');
+    const then = existsSync(built) ? built : build(revision, folder);
     const rounds = quick ? QUICK_ROUNDS : ROUNDS;
+    if (parts.join() === 'setup') {
+      const [after = [], before = []] = unusedEntryCosts([ROOT, join(then, '../../..')], rounds / 2);
+      return report(revision, after, before);
+    }
     const samples = { now: [] as Steps[], before: [] as Steps[] };
     for (let round = 0; round < rounds; round++) {
       // Whoever comes second may find a busier machine: they take turns.

@@ -21,8 +21,8 @@ export async function importLibrary(entry: string): Promise<Library> {
   return (await import(pathToFileURL(entry).href)) as Library;
 }
 
-/** Makes a project with the built package and these packages of the repository. */
-export function installInto(folder: string, packages: readonly string[]): void {
+/** Makes a project with the built package and these packages of the repository. @param builtIn the folder that has its dist/. */
+export function installInto(folder: string, packages: readonly string[], builtIn = ROOT): void {
   writeFileSync(
     join(folder, 'package.json'),
     JSON.stringify({ name: 'suite', private: true, type: 'module' }),
@@ -32,7 +32,7 @@ export function installInto(folder: string, packages: readonly string[]): void {
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
   // A copy, as installed: vitest would transform a linked package like the user's own source.
   for (const name of ['package.json', 'dist'])
-    cpSync(join(ROOT, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
+    cpSync(join(builtIn, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
 }
 
 function filesIn(folder: string): string[] {

@@ -84,7 +84,7 @@ export async function runBenchmarks(args: readonly string[]): Promise<number> {
   if (missing.length > 0)
     console.log(`No comparison with real Redis: ${missing.join(', ')} not found on the PATH.`);
 
-  if (settings.against !== null) return await compareWith(settings.against, settings.quick);
+  if (settings.against !== null) return await compareWith(settings.against, settings);
 
   const rows: Row[] = [];
   for (const part of settings.parts) {

@@ -2,9 +2,9 @@
 import { resolve } from 'node:path';
 
 /**
- * @param {Record<'imported' | 'started' | 'clusterStarted' | 'clusterNode' | 'connected' | 'served' | 'setUp' | 'hooked' | 'inVirtualTime', readonly string[]>} roots the
+ * @param {Record<'imported' | 'started' | 'clusterStarted' | 'clusterNode' | 'connected' | 'served' | 'setUp' | 'configured' | 'hooked' | 'inVirtualTime', readonly string[]>} roots the
  *   modules that these load: an import of the package, any start, the start of a cluster, a node in cluster mode, a client's first
- *   commands, the `server` command, the setup entry in a file that does not use Redis, the hooks, and virtual time
+ *   commands, the `server` command, the setup entry in a file that does not use Redis, its options, the hooks, and virtual time
  */
 export function startChunks(roots) {
   /** @type {Record<string, Set<string>>} */
@@ -22,7 +22,8 @@ export function startChunks(roots) {
   /** A module goes to the first file that has a list of uses which all reach it. */
   const files = {
     basics: [['setUp', 'imported', 'served']],
-    schemas: [['setUp', 'imported']],
+    calls: [['setUp', 'imported']],
+    schemas: [['configured', 'imported']],
     clocks: [['setUp', 'started']],
     runners: [['setUp', 'hooked']],
     'virtual-time': [['inVirtualTime']],

@@ -59,6 +59,7 @@ export async function buildCode(plugins) {
     clusterNode: sourcesOf(LAZY_PARTS['cluster-node']),
     connected: sourcesOf(FIRST_COMMANDS),
     setUp: ['src/setup/set-up.ts', 'src/kit/virtual-time/file-scope.ts'],
+    configured: sourcesOf(LAZY_PARTS['option-checks']),
     hooked: [FOR_BOTH.hooks],
     inVirtualTime: ['src/kit/virtual-time/scope.ts'],
     served: ['src/cli/main.ts', 'src/server/redis-server/run-server.ts'],

@@ -25,7 +25,10 @@ export const LAZY_PARTS = {
   'set-up': ['setup/set-up'],
   // A file that does not use Redis needs none of these.
   'first-use': ['kit/start/start-reserved', 'setup/logins'],
+  'option-checks': ['setup/option-checks', 'api/file-time-options'],
+  variables: within('kit/guard', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
+  'database-protocols': within('kit/virtual-time/databases', 'conversation statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'slot-keys': ['../fixtures/slot-keys'],

@@ -2,7 +2,7 @@
  * Loads the package's own files with V8's code cache, kept in node_modules/.cache. Node.js's compile cache is no substitute:
  * it applies to the whole process and needs Node.js 22.
  */
-import fs, {
+import {
   accessSync,
   constants,
   existsSync,
@@ -26,6 +26,9 @@ import { unstubbedReads } from '../runtime/unstubbed-reads.js';
 const HEADER_BYTES = 12;
 const USES_AT = 8;
 
+const WRAPPER_START = Buffer.from('(function (exports, require, module, __filename, __dirname) {');
+const WRAPPER_END = Buffer.from('\n})');
+
 /** Kinds of work that run different functions. The first process that does one adds its functions to the entries. */
 const USES = ['server', 'cluster', 'clients', 'failover', 'advance', 'sentinel', 'run', 'entry'] as const;
 export type CodeUse = (typeof USES)[number];
@@ -48,7 +51,7 @@ export class CodeCache {
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #files = new Map<string, CompiledFile>();
-  readonly #unstubbed = unstubbedReads(fs);
+  readonly #unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
   #uses = 0;
 
   /** @param sources a folder of CommonJS files. @param folder where their compiled code is kept. */
@@ -96,7 +99,9 @@ export class CodeCache {
     const source = readFileSync(filename);
     const sourceSum = crc32(source);
     const entry = this.#read(name, sourceSum);
-    const code = `(function (exports, require, module, __filename, __dirname) {${source.toString().replace(/^#!/, '//')}\n})`;
+    if (source.toString('latin1', 0, 2) === '#!') source.write('//');
+    // Joining strings instead would put each file on the heap twice.
+    const code = Buffer.concat([WRAPPER_START, source, WRAPPER_END]).toString();
     const script = new Script(code, { filename, cachedData: entry?.subarray(HEADER_BYTES) });
     const savedUses = entry === undefined || script.cachedDataRejected ? null : entry.readUInt32LE(USES_AT);
     this.#files.set(name, { script, sourceSum, savedUses });

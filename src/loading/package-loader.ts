@@ -3,8 +3,8 @@
  * went through the caller's require(), jest.resetModules() would give a running server a second copy of its own classes.
  * This is built into loader.cjs, which the entry points require first.
  */
-import fs, { existsSync } from 'node:fs';
-import Module, { createRequire } from 'node:module';
+import { existsSync } from 'node:fs';
+import { createRequire, Module } from 'node:module';
 import { dirname, join, sep } from 'node:path';
 import { unstubbedReads } from '../runtime/unstubbed-reads.js';
 import { type CodeCache, codeCacheOf, openCodeCache } from './code-cache.js';
@@ -75,7 +75,7 @@ class PlainLoader implements Loader {
   readonly #sources: string;
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, Module>();
-  readonly #unstubbed = unstubbedReads(fs);
+  readonly #unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
 
   constructor(sources: string) {
     this.#sources = sources;

@@ -57,13 +57,28 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   },
   {
     object: 'A timer',
-    properties: '_idleTimeout _onTimeout',
+    properties: '_idleStart _idleTimeout _onTimeout',
     purpose: 'It fires by the virtual clock.',
   },
   {
     object: 'A histogram of `monitorEventLoopDelay()`',
     properties: 'enable disable reset count min max mean stddev percentile percentiles',
     purpose: 'Skipped time counts as idle samples, also in the BigInt forms of these figures.',
+  },
+  {
+    object: 'A histogram of `createHistogram()`',
+    properties: 'recordDelta reset',
+    purpose: 'Its durations are those of the virtual clock.',
+  },
+  {
+    object: 'The module `node:fs`, while a file of this package loads',
+    properties: 'readFileSync',
+    purpose: "A test's stub is set aside, and then put back.",
+  },
+  {
+    object: '`process.moduleLoadList`',
+    properties: '__proto__',
+    purpose: 'The functions of `node:tls`, `node:crypto` and `node:http` are replaced when those load.',
   },
   {
     object: 'A performance entry',

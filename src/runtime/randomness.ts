@@ -2,6 +2,7 @@
 import { builtin, type Target } from './catalogue.js';
 import type { Clock } from './clocks/clock.js';
 import { type Patches, type Source, type Substitute, substituting } from './patches.js';
+import { originalOf } from './thread.js';
 
 export interface Seeded {
   readonly clock: Clock;
@@ -17,10 +18,9 @@ export interface Seeded {
 export function patchRandomness(patches: Patches, source: Source<Seeded>): void {
   const wrap = (target: Target, substitute: Substitute<Seeded>): void =>
     patches.interceptUnlessSpied(target, substituting(source, substitute));
-  const { randomFillSync } = builtin('node:crypto');
-  const fillRange: Substitute<Seeded> = ({ random }, args) => {
+  const fillRange: Substitute<Seeded> = ({ random }, args, real) => {
     const [target, offset = 0, size] = args as [NodeJS.ArrayBufferView, number?, number?];
-    randomFillSync(target, offset, size);
+    real(target, offset, size);
     const unit = 'BYTES_PER_ELEMENT' in target ? target.BYTES_PER_ELEMENT : 1;
     random.fill(
       bytesOf(target).subarray(offset * unit, size === undefined ? undefined : (offset + size) * unit),
@@ -36,7 +36,12 @@ export function patchRandomness(patches: Patches, source: Source<Seeded>): void 
   wrap('Math.random', ({ random }) => random.fraction());
   wrap('crypto.randomBytes', withCallback(fillAll));
   wrap('crypto.randomFillSync', fillRange);
-  wrap('crypto.randomFill', withCallback(fillRange));
+  wrap(
+    'crypto.randomFill',
+    withCallback((seeded, args) =>
+      fillRange(seeded, args, originalOf(builtin('node:crypto').randomFillSync) as () => unknown),
+    ),
+  );
   wrap('crypto.webcrypto.getRandomValues', fillAll);
   wrap('crypto.randomUUID', ({ random }) => random.uuid());
   wrap('crypto.webcrypto.randomUUID', ({ random }) => random.uuid());

@@ -4,6 +4,8 @@
  */
 import { originalOf, originals, perThread } from './thread.js';
 
+export { awaitBuiltin } from './internals/builtin-loads.js';
+
 type Callable = (...args: unknown[]) => unknown;
 
 /** @param next the handler that was added before this one, or the original function. */
@@ -120,8 +122,9 @@ function wrappingOf(owner: object, name: string, present: Callable): Wrapping {
   const original = real === present ? own : { ...own, value: real };
   const wrapping: Wrapping = { real, wrapped, original, uses: [], first: undefined, next: real };
   // Outside strict mode, these two describe a running call, and cannot be redefined.
-  const { arguments: _arguments, caller: _caller, ...properties } = Object.getOwnPropertyDescriptors(real);
-  Object.defineProperties(wrapped, properties);
+  for (const key of Reflect.ownKeys(real))
+    if (key !== 'arguments' && key !== 'caller')
+      Object.defineProperty(wrapped, key, Object.getOwnPropertyDescriptor(real, key) as PropertyDescriptor);
   originals.set(wrapped, real);
   return wrapping;
 }

@@ -1,7 +1,5 @@
 /** What the setup entry and `useServer({ virtualTime: true })` share: a file's hooks and tests on the nodes' clock. */
-import * as v from 'valibot';
-import { checkValue } from '../api/check-value.js';
-import { duration, flag, oneOf, optional } from '../api/schema.js';
+import { checkFileTime } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
@@ -29,15 +27,6 @@ export interface FileTimeOptions {
 }
 
 /** @internal */
-export const fileTimeOptions = () => ({
-  timeouts: optional(oneOf('real', 'both')),
-  roundTrip: optional(duration()),
-  timeout: optional(duration()),
-  maxHold: optional(duration()),
-  outsidePeers: optional(oneOf('databases', 'real-time', 'always-real-time', 'replies-only')),
-});
-
-/** @internal */
 export class FileTime {
   readonly #options: FileTimeOptions;
   #scope: FileScope | null = null;
@@ -45,7 +34,7 @@ export class FileTime {
 
   /** @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError INVALID_ARGUMENT */
   static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
-    checkValue(call, v.union([flag(), v.strictObject(fileTimeOptions())]), given, 'virtualTime');
+    if (typeof given !== 'boolean') checkFileTime(call, given);
     return given === false ? null : new FileTime(given === true ? {} : given);
   }
 

@@ -38,24 +38,25 @@ export class TimeoutNotes {
       this.#running.delete(test);
       // The error of a test that has timed out has the list already.
       if (test.outcome === 'timed out') this.#waits.shift();
-      this.#reportOverrun(subject());
+      this.#reportOverrun(subject);
       if (this.#running.size === 0) this.#reportWaits();
     });
   }
 
   /** Reports on the hooks that have run outside the tests. */
   reportHooks(): void {
-    this.#reportOverrun('A hook');
+    this.#reportOverrun(() => 'A hook');
     this.#reportWaits();
   }
 
-  /** @param subject null if it has failed anyway. */
-  #reportOverrun(subject: string | null): void {
+  /** @param subject returns null if it has failed anyway. */
+  #reportOverrun(subject: () => string | null): void {
     const overruns = this.#scope.takeOverruns();
+    if (overruns.length === 0) return;
     for (const one of overruns) if (one.subject !== undefined) this.#warnOf(one, one.subject());
     this.#warnOf(
       overruns.findLast((one) => one.subject === undefined),
-      subject,
+      subject(),
     );
   }
 

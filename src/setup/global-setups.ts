@@ -104,12 +104,14 @@ function settingsOf(
 
 /** A configuration that computes the path stands for the file itself. */
 function globalSetupsIn(config: string): string[] {
-  return valuesOf('global(?:Setup|Teardown)', config).flatMap((value) => {
-    const texts = textsIn(value);
-    const paths = texts.map((text) => pathOf(text, config)).filter((path) => fileAt(path) !== undefined);
-    const isOurs = texts.some((text) => text.startsWith('redis-test-cluster/'));
-    return paths.length > 0 || isOurs || /^(undefined|null|\[\s*\])/.test(value) ? paths : config;
-  });
+  return ['globalSetup', 'globalTeardown']
+    .flatMap((name) => valuesOf(name, config))
+    .flatMap((value) => {
+      const texts = textsIn(value);
+      const paths = texts.map((text) => pathOf(text, config)).filter((path) => fileAt(path) !== undefined);
+      const isOurs = texts.some((text) => text.startsWith('redis-test-cluster/'));
+      return paths.length > 0 || isOurs || /^(undefined|null|\[\s*\])/.test(value) ? paths : config;
+    });
 }
 
 /** @param words the command line, whose flags override the configuration. */
@@ -122,7 +124,8 @@ function setupTextsOf(config: string, words: readonly string[]): string[] {
 }
 
 function filesBeforeEntry(texts: readonly string[], config: string): string[] {
-  const files = texts.map((text) => fileAt(pathOf(text, config)));
+  const named = texts.findIndex((text) => text.startsWith(ENTRY));
+  const files = (named < 0 ? texts : texts.slice(0, named)).map((text) => fileAt(pathOf(text, config)));
   const entry = texts.findIndex(
     (text, index) =>
       text.startsWith(ENTRY) || /\bsetUpTests\b|-cluster\/setup\b/.test(codeOf(files[index] ?? '')),

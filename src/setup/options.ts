@@ -2,9 +2,6 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import * as v from 'valibot';
-import { checkFields } from '../api/check-value.js';
-import { flag, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
 import { invalid, show } from '../base/arguments.js';
 import { variable } from '../base/environment.js';
 import { closest } from '../base/spelling.js';
@@ -15,15 +12,13 @@ import type {
   SentinelOptions,
   ServerOptions,
 } from '../index.js';
-import { SOCKET_PATH } from '../kit/guard/address-book.js';
 import { warnOnce } from '../kit/guard/warnings.js';
-import { type FileTimeOptions, fileTimeOptions } from '../session/file-time.js';
+import type { FileTimeOptions } from '../session/file-time.js';
+import { mergeOptions } from './option-checks.js';
 
 export const ENTRY = 'redis-test-cluster/setup';
 const VARIABLE = 'REDIS_TEST_CLUSTER_SETUP';
 const FIELD = 'redisTestCluster';
-const MAX_SERVERS = 100;
-const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;
 
 /** The addresses at which the application expects one deployment. Each is `host:port`, or `*:port` for any host. */
 export interface SetupAddresses {
@@ -76,44 +71,6 @@ export interface SetupOptions extends FileTimeOptions {
   };
 }
 
-function setupOptions() {
-  const isAddress = (given: string): boolean => {
-    const port = Number(/^(?:\*|[\w.-]+|\[[\da-f:.]+\]):(\d{1,5})$/i.exec(given)?.[1]);
-    return (port >= 1 && port <= 65_535) || SOCKET_PATH.test(given);
-  };
-  const expects =
-    "an address such as 'cache.internal:6380' or '*:7000' (a host and a port, not a URL), or the path of a Unix socket";
-  // A URL that is given by mistake may have a password.
-  const addresses = optional(list(noted(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })));
-  // The start functions check the rest.
-  const started = noted(
-    v.pipe(
-      v.custom((given) => !Array.isArray(given)),
-      v.looseObject({}),
-    ),
-    {
-      expects: 'an object with start options, such as {}',
-    },
-  );
-  return {
-    own: { addresses, replicaAddresses: addresses },
-    all: {
-      server: optional(started),
-      servers: optional(v.union([integer(1, MAX_SERVERS), nonEmpty(started)])),
-      cluster: optional(started),
-      sentinel: optional(started),
-      addresses,
-      unreachable: addresses,
-      passThrough: addresses,
-      betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
-      virtualTime: optional(flag()),
-      // `run --explore` checks the rest.
-      explore: optional(v.looseObject({})),
-      ...fileTimeOptions(),
-    },
-  };
-}
-
 /**
  * Each source overrides the fields of the one before: package.json, the variable, the code. One that names a deployment replaces
  * all deployments.
@@ -127,19 +84,11 @@ export function readOptions(given: unknown, folders: readonly string[]): SetupOp
     [VARIABLE, parse(VARIABLE, variable(VARIABLE) ?? '{}')],
     ['setUpTests()', given],
   ];
-  const { all, own } = setupOptions();
-  const options: Record<string, unknown> = {};
-  for (const [source, value = {}] of sources) {
-    checkFields(source, all, value);
-    const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
-    const deployments = fields.filter(([name]) => DEPLOYMENTS.some((one) => one === name));
-    for (const [name, started] of deployments)
-      for (const { addresses, replicaAddresses } of [started].flat() as SetupAddresses[])
-        checkFields(`${source} ${name}`, own, { addresses, replicaAddresses });
-    if (deployments.length > 0) for (const name of DEPLOYMENTS) delete options[name];
-    Object.assign(options, Object.fromEntries(fields));
-  }
-  return options;
+  return sources.every(([, value = {}]) => isEmpty(value)) ? {} : mergeOptions(sources);
+}
+
+function isEmpty(value: unknown): boolean {
+  return value?.constructor === Object && Object.keys(value).length === 0;
 }
 
 /** From the nearest package.json that has the field, so that a workspace can set it for its packages. */

@@ -11,9 +11,9 @@ const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', 
 const MAX_FILES = 50;
 
 export function valuesOf(setting: string, config: string): string[] {
-  return [...codeOf(config).matchAll(new RegExp(`\\b${setting}${VALUE}`, 'g'))].map(
-    ([, value = '']) => value,
-  );
+  const code = codeOf(config);
+  if (!code.includes(setting)) return [];
+  return [...code.matchAll(new RegExp(`\\b${setting}${VALUE}`, 'g'))].map(([, value = '']) => value);
 }
 
 export function textsIn(value: string): string[] {

@@ -34,24 +34,47 @@ const RUNNERS = {
 };
 
 export function benchUnusedEntry(rounds: number): Row[] {
-  const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-unused-'));
+  const [samples = []] = unusedEntryCosts([ROOT], rounds);
+  return Object.keys(RUNNERS).map((name) => {
+    const value = median(samples.map((costs) => costs[name] as number));
+    return {
+      what: `CPU time that the setup entry adds to a file without Redis, in ${name}`,
+      ours: ms(value),
+      value,
+    };
+  });
+}
+
+/** @param builds folders with a dist/, which take turns. @returns for each of them and each round, the added milliseconds by runner. */
+export function unusedEntryCosts(builds: readonly string[], rounds: number): Record<string, number>[][] {
+  const parent = mkdtempSync(join(tmpdir(), 'redis-test-cluster-unused-'));
   try {
-    installInto(folder, ['vitest']);
-    writeFileSync(join(folder, 'probe.cjs'), PROBE);
-    for (let index = 0; index < FILES; index++)
-      writeFileSync(join(folder, `${index}.test.cjs`), "test('passes', () => {});");
-    return Object.entries(RUNNERS).map(([name, run]) => {
-      const pairs = Array.from({ length: rounds }, () => [run(folder, true), run(folder, false)] as const);
-      const value = median(pairs.flatMap(([own]) => own)) - median(pairs.flatMap(([, bare]) => bare));
-      return {
-        what: `CPU time that the setup entry adds to a file without Redis, in ${name}`,
-        ours: ms(value),
-        value,
-      };
-    });
+    const projects = builds.map((build) => ({
+      folder: projectIn(parent, build),
+      samples: [] as Record<string, number>[],
+    }));
+    for (let round = 0; round < rounds; round++)
+      for (const [name, run] of Object.entries(RUNNERS)) {
+        let bareMs: number | undefined;
+        for (const { folder, samples } of round % 2 === 0 ? projects : projects.toReversed()) {
+          const ownMs = median(run(folder, true));
+          bareMs ??= median(run(folder, false));
+          samples[round] = { ...samples[round], [name]: ownMs - bareMs };
+        }
+      }
+    return projects.map(({ samples }) => samples);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(parent, { recursive: true, force: true });
   }
+}
+
+function projectIn(parent: string, build: string): string {
+  const folder = mkdtempSync(join(parent, 'project-'));
+  installInto(folder, ['vitest'], build);
+  writeFileSync(join(folder, 'probe.cjs'), PROBE);
+  for (let index = 0; index < FILES; index++)
+    writeFileSync(join(folder, `${index}.test.cjs`), "test('passes', () => {});");
+  return folder;
 }
 
 function probesOf(folder: string, program: string, ...flags: string[]): number[] {

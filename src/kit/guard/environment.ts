@@ -37,15 +37,19 @@ const HTTP_URL = /\b(?:http|ws)s?:\/\/(?:[^\s/]*@)?(\[[\da-f:.]+\]|[\w.-]+):(\d+
 const MAX_COMBINATIONS = 10_000;
 
 export function addressesIn(variables: Variables): NamedAddress[] {
-  const urls = textsOf(variables).flatMap(([variable, value]) =>
-    addressesOfUrls(withoutJsonEscapes(value)).map((address) => ({
-      ...address,
-      isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
-      variable,
-      isCertain: address.isOfSentinel !== true,
-    })),
-  );
-  const named = variablesOfRedis(variables);
+  // Each read of process.env calls into the system.
+  const texts = textsOf(variables);
+  const urls = texts
+    .filter(([, value]) => value.includes(':') || value.includes('\\u'))
+    .flatMap(([variable, value]) =>
+      addressesOfUrls(withoutJsonEscapes(value)).map((address) => ({
+        ...address,
+        isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
+        variable,
+        isCertain: address.isOfSentinel !== true,
+      })),
+    );
+  const named = variablesOfRedis(variables, texts);
   if (named.length === 0) return urls;
   const alone = named.flatMap((one) =>
     addressesOfValue(one).map((address) => ({
@@ -56,7 +60,7 @@ export function addressesIn(variables: Variables): NamedAddress[] {
     })),
   );
   // REDIS_PROXY_PORT=8079 beside a URL http://localhost:8079 is no address of Redis.
-  const http = textsOf(variables).flatMap(([, value]) =>
+  const http = texts.flatMap(([, value]) =>
     value.includes('://')
       ? [...value.matchAll(HTTP_URL)].map(([, host = '', port]) => ({ host, port: Number(port) }))
       : [],
@@ -133,13 +137,16 @@ function withoutJsonEscapes(value: string): string {
 }
 
 function textsOf(variables: Variables): [name: string, value: string][] {
-  return Object.entries(variables).flatMap(([name, value]) =>
-    value === undefined || isOwnVariable(name) ? [] : [[name, String(value)]],
-  );
+  const texts: [string, string][] = [];
+  for (const name of Object.keys(variables)) {
+    const value = variables[name];
+    if (value !== undefined && !isOwnVariable(name)) texts.push([name, String(value)]);
+  }
+  return texts;
 }
 
-function variablesOfRedis(variables: Variables): Variable[] {
-  return textsOf(variables).flatMap(([name, value]) => {
+function variablesOfRedis(variables: Variables, texts = textsOf(variables)): Variable[] {
+  return texts.flatMap(([name, value]) => {
     const meaning = value.trim() === '' ? undefined : meaningOf(name);
     return meaning === undefined ? [] : [{ ...meaning, name, value }];
   });
