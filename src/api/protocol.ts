@@ -101,6 +101,8 @@ export interface Welcome {
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
   /** Earlier releases omit it, which means true. */
   readonly hasVirtualTime?: boolean;
+  /** Present if the nodes share the clock of the caller's process, as under `run`. */
+  readonly hasCommonClock?: true;
   /** Earlier releases omit it. Theirs is a standalone server if the state has `server`, and otherwise a cluster. */
   readonly topology?: TopologyKind;
 }

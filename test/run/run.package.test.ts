@@ -61,6 +61,14 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual({ early: true, session: null, lagHours: 0, pause: 'UNSUPPORTED' });
   });
 
+  it('count the time that a condition takes, and check it while they are dead', async () => {
+    expect((await project.run('nodes.cjs', 'conditions')).result).toEqual(['TIMEOUT', true]);
+  });
+
+  it('skip the time for which a command of the handle blocks', async () => {
+    expect((await project.run('nodes.cjs', 'blockingCommand')).result).toEqual([null, 'jobs,one', 120]);
+  });
+
   it('advance for the whole duration when they have been idle', async () => {
     const { result } = await project.run('nodes.cjs', 'firstAdvance');
     expect(result).toEqual([true]);

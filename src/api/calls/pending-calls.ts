@@ -34,6 +34,11 @@ export class PendingCalls {
     return [...this.#pending.keys()].filter((call) => !call.isStep).length;
   }
 
+  /** The names of the calls in `count`. */
+  get names(): string[] {
+    return [...this.#pending.keys()].filter((call) => !call.isStep).map(({ name }) => name);
+  }
+
   /** Refuses what the code of a cancelled call or of a failed test still asks for. @throws RedisTestClusterError CANCELLED */
   admit(): void {
     const caller = currentCaller();

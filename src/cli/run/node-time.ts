@@ -48,6 +48,7 @@ export class NodeTime {
       clockOwners.set(pump, {
         sleep: (durationMs, skipsIdle) => begin(() => waits.sleep(durationMs, skipsIdle)),
         nextInstant: (limitMs) => begin(() => waits.nextInstant(limitMs)),
+        isCommon: true,
         assertCanPause: refusePause,
       });
       log.onEvent(() => {
@@ -83,11 +84,13 @@ export class NodeTime {
     );
   }
 
-  /** Whether a call of a handle is doing anything but sleep, or a fault is waiting for real time. */
+  /** Whether a call of a handle is doing anything but sleep or block, or a fault is waiting for real time. */
   get isCalled(): boolean {
     if (this.#guests.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
       return true;
-    return this.#kits.some(({ calls }, index) => calls.count > (this.#clocks.waits[index] as Waits).count);
+    return this.#kits.some(
+      (kit, index) => kit.calls.count - blockedCommandsOf(kit) > (this.#clocks.waits[index] as Waits).count,
+    );
   }
 
   /** Runs what is due by now. */
@@ -149,6 +152,12 @@ export class NodeTime {
       this.#endWaits();
     });
   }
+}
+
+/** A node.command() that blocks waits for the clock, like the command of any client. */
+function blockedCommandsOf({ calls, clients }: Kit): number {
+  const commands = calls.names.filter((name) => /\bcommand(Buffer)?\b/.test(name)).length;
+  return commands === 0 ? 0 : Math.min(commands, clients.blockedClients.length);
 }
 
 function refusePause(): never {

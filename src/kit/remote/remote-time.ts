@@ -76,6 +76,7 @@ export class RemoteTime {
 
   async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     await this.refresh();
+    if (this.#owner.welcome.hasCommonClock) return await this.#sleepUntil(condition, limitMs);
     let tookMs = 0;
     for (;;) {
       const held = condition();
@@ -84,6 +85,18 @@ export class RemoteTime {
       // An asynchronous condition may query more than the mirrored state, so it is checked at every instant.
       const until = typeof held === 'boolean' ? 'news' : 'instant';
       tookMs += await this.#owner.call<number>('step', { until, limit: limitMs - tookMs });
+    }
+  }
+
+  /** On a common clock, time also passes between the steps, and this process changes without any news from the nodes. */
+  async #sleepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
+    const startMs = await this.#owner.call<number>('now');
+    for (;;) {
+      const isMet = await unlessCancelled(Promise.resolve(condition()));
+      const tookMs = (await this.#owner.call<number>('now')) - startMs;
+      if (isMet) return tookMs;
+      if (tookMs >= limitMs) return null;
+      await this.#owner.call('step', { until: 'instant', limit: limitMs - tookMs });
     }
   }
 

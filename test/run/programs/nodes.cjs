@@ -118,6 +118,24 @@ const scenarios = {
     return [await Promise.race([hasFired, false])];
   },
 
+  async conditions() {
+    const shared = await require('redis-test-cluster').connectServer();
+    let checks = 0;
+    const slow = await codeOf(shared.waitFor(() => sleep(HOUR_MS, ++checks > 3), { timeout: '90m' }));
+    await shared.nodes[0].kill();
+    const endMs = Date.now() + 2000;
+    return [slow, (await shared.waitFor(() => Date.now() >= endMs)) < 60_000];
+  },
+
+  async blockingCommand() {
+    const [node] = (await require('redis-test-cluster').connectServer()).nodes;
+    const startMs = Date.now();
+    const empty = await Promise.race([node.command('BLPOP', 'jobs', 3600), sleep(5 * HOUR_MS, 'late')]);
+    void sleep(HOUR_MS).then(() => connect().rpush('jobs', 'one'));
+    const job = await node.commandBuffer('BLPOP', 'jobs', 0);
+    return [empty, String(job), Math.round((Date.now() - startMs) / 60_000)];
+  },
+
   async hazard() {
     return [await connect().mget('one', 'other')];
   },

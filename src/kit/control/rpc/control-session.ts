@@ -190,7 +190,8 @@ export class ControlSession {
     this.#welcomed = true;
     this.#lines.longestLine = LONGEST_LINE;
     const { seed, tls, hasVirtualTime, parts } = this.#owner.cluster;
-    return { version: PROTOCOL_VERSION, seed, tls, hasVirtualTime, topology: parts.topology.kind };
+    const welcome = { version: PROTOCOL_VERSION, seed, tls, hasVirtualTime, topology: parts.topology.kind };
+    return parts.time.hasCommonClock ? { ...welcome, hasCommonClock: true } : welcome;
   }
 
   async #acquire({ kind = 'exclusive', handover }: Readonly<Record<string, unknown>>): Promise<void> {

@@ -31,6 +31,8 @@ const RESOLVED = Promise.resolve();
 
 /** Something else that moves the clock, and wakes a wait once the clients have reacted: see inVirtualTime(). */
 export interface ClockOwner {
+  /** Whether other processes are on this clock too. */
+  readonly isCommon?: boolean;
   sleep(durationMs: number, skipsIdle: boolean): Promise<void>;
   /** Resolves after the next timer of the nodes or the clients, or after `limitMs`. */
   nextInstant(limitMs: number): Promise<void>;

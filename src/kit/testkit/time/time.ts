@@ -60,6 +60,10 @@ export class Time {
     };
   }
 
+  get hasCommonClock(): boolean {
+    return clockOwners.get(this.#kit.pump)?.isCommon === true;
+  }
+
   now(): number {
     this.#kit.pump.sync();
     return this.#control.nowMs;
