@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { withAssignmentsReplaced } from '../../src/kit/guard/assignments.js';
 import { commandOf, runsOnlyNode } from '../../src/kit/guard/commands.js';
 import { serversStartedBy } from '../../src/kit/guard/own-servers.js';
 import { fileThatRemovesGuard, missesCliWrapper } from '../../src/kit/guard/scripts.js';
@@ -34,6 +35,10 @@ writeFileSync(
   'NODE_OPTIONS:=$(NODE_OPTIONS) -a\nNODE_OPTIONS += -b\nseed:\n\tnode seed.js\n',
 );
 
+writeFileSync(join(folder, 'moves.conf'), 'dir nested\ninclude out*.conf\n');
+writeFileSync(join(folder, 'empties'), 'env -i PATH="$PATH" node tool\n');
+writeFileSync(join(folder, 'unsets'), 'exec env -u NODE_OPTIONS node tool\n');
+
 const inShell = (script: string) => commandOf('/bin/sh', ['/bin/sh', '-c', script], folder);
 
 describe('the command of a child', () => {
@@ -55,6 +60,8 @@ describe('the command of a child', () => {
   it.each([
     ['env $(cat replaces.env | xargs) node app.js', 'replaces.env'],
     ['set -a; . ./replaces.env; npm start', './replaces.env'],
+    ['sh empties', 'empties'],
+    ['sh unsets', 'unsets'],
     ['./clears', './clears'],
     ['. ./keeps.env; node app.js', undefined],
     ['cat replaces.env nested', undefined],
@@ -77,6 +84,11 @@ describe('the command of a child', () => {
     ['cd nested && redis-server outer.conf', 14],
     ['npm run -s redis', 14],
     ['npm run redis -- --port 34', 34],
+    ['redis-server --include redis.conf', 14],
+    ['redis-server moves.conf', 14],
+    ['cd nested; redis-server $(pwd)/outer.conf', 14],
+    ['stdbuf -oL redis-server --port 16', 16],
+    ['for i in 1 2; do redis-server --port $((25 + i)) & done', 26, 27],
     ['yarn start', 14],
     ['node --run redis', 14],
     ['$(which redis-server) --port 16', 16],
@@ -105,6 +117,36 @@ describe('the command of a child', () => {
     expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`), {})).toEqual([socketAt(path, folder)]);
   });
 
+  it.each(['redis-server --port "$2"', 'exec redis-server "$@"'])('has the parameters of %s', (script) => {
+    const command = commandOf('sh', ['sh', '-c', script, 'sh', '--port', '16'], folder);
+    expect(serversStartedBy(command, {})).toEqual([{ host: 'localhost', port: 16 }]);
+  });
+
+  it('starts a server at the addresses of bind that this machine has', () => {
+    const command = inShell('redis-server --port 16 --bind 127.0.0.1 127.0.0.2 -203.0.113.9');
+    expect(serversStartedBy(command, {}).map(({ host }) => host)).toEqual(['localhost', '127.0.0.2']);
+  });
+
+  it.each([
+    ['REDIS_HOST=cache REDIS_PORT="6379"@ ./script'],
+    ['cd . && env A="b c" REDIS_HOST=cache@ ./script'],
+    ['export REDIS_HOST=cache@; ./script'],
+    ['./script; REDIS_HOST=cache node tool'],
+    ['REDIS_HOST=cache REDIS_PORT=$PORT ./script'],
+    ['REDIS_HOST=cache REDIS_PORT=16 ./script'],
+    ['REDIS_HOST=cache; ./script'],
+    ['echo "; REDIS_HOST=cache a" REDIS_HOST=cache b'],
+    ['cat <<END\nexport REDIS_HOST=cache\nEND'],
+  ])('gets the address of the nodes only at an @ in %j', (script) => {
+    const result = withAssignmentsReplaced(
+      script.replace('@', ''),
+      folder,
+      { PATH: dirname(process.execPath) },
+      ({ port }) => (port === 6379 ? { host: '127.0.0.1', port: 14, isSecure: false } : undefined),
+    );
+    expect(result).toBe(script.replace('@', " REDIS_HOST='127.0.0.1' REDIS_PORT='14'"));
+  });
+
   it('starts no server at a port that another server has', async () => {
     let connections = 0;
     const port = await listening(createServer(() => connections++));
@@ -119,9 +161,12 @@ it.each([
   [true, 'bash -lc "valkey-cli ping"'],
   [true, '/usr/bin/redis-benchmark -q'],
   [true, 'make clean'],
+  [true, '$CLI ping'],
   [false, 'redis-cli ping'],
   [false, 'sh seed'],
   [false, 'PATH=/usr/bin ls'],
 ])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {
-  expect(missesCliWrapper(inShell(script), ['/bin/sh', '-c', script])).toBe(expected);
+  expect(missesCliWrapper(inShell(script), ['/bin/sh', '-c', script], { CLI: '/usr/bin/redis-cli' })).toBe(
+    expected,
+  );
 });

@@ -91,10 +91,13 @@ export const cliProjects: readonly Runner[] = [
       assert.match(String(stderr), /Start it with spawn/);
       assert.match(String(children.execSync('redis-cli --version')), /-cli \\d/);
     });
+    it('does not report a real server where nothing listens', async () => {
+      assert.match(await shell('redis-cli -s missing.sock PING 2>&1 || true'), /A Redis client could not connect/);
+    });
     it('leaves the PATH of Node.js below a shell as it was', async () => {
       assert.equal(await shell('true; "' + process.execPath + '" -p process.env.PATH'), process.env.PATH);
     });`,
-    /# pass 5\n# fail 0/,
+    /# pass 6\n# fail 0/,
     {
       'seed.sh': `redis-cli SET text 'a "b" $c'; redis-cli -p $1 INCR owner; redis-cli -n 0 -h 127.0.0.1 -p $1 INCR owner
         redis-cli -u redis://localhost:$1 INCR owner; echo INCR owner | redis-cli --tls -h cache.test`,

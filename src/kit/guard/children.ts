@@ -5,6 +5,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { keyOf } from './address-book.js';
+import { withAssignmentsReplaced } from './assignments.js';
 import type { Boundary } from './boundary.js';
 import { addCliWrappers } from './cli-wrappers.js';
 import { commandOf, nameOfProgram, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
@@ -129,11 +130,18 @@ function guarded(
   let args = options.args.map((arg) =>
     isKept || typeof arg !== 'string' ? arg : withUrlsReplaced(arg, replace),
   );
+  if (!isKept && command.script !== undefined)
+    args[command.scriptAt] = withAssignmentsReplaced(
+      args[command.scriptAt] as string,
+      command.folder,
+      given,
+      replace,
+    );
   // Another program may start Node.js in turn.
   if (isGuarded) {
     variables[INHERITED] = text;
     variables['NODE_OPTIONS'] = withPreload(nodeOptions);
-    if (!isKept && addCliWrappers(variables, options.file) && missesCliWrapper(command, options.args))
+    if (!isKept && addCliWrappers(variables, options.file) && missesCliWrapper(command, options.args, given))
       warnOnce(
         `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or give it -u "$REDIS_URL".`,
       );

@@ -11,12 +11,15 @@ export interface Command {
   readonly scriptAt: number;
   /** The text of that argument, for a shell other than cmd.exe. */
   readonly script?: string | undefined;
+  /** The arguments behind it, which the shell has as `$0`, `$1` and so on. */
+  readonly parameters?: readonly string[];
 }
 
 const SHELL = /^(sh|bash|dash|zsh|ash|ksh|cmd)$/;
 const TOKEN = /\d?>&\d|\$\(|[;&|()`\n]|(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s;&|()`"'\\])+/gs;
 /** They run the words that follow, after their own flags and numbers. */
-const PREFIX = /^(\w+=.*|exec|env|nohup|nice|setsid|time|timeout|if|then|else|do|fi|done|-.*|[\d.]+[smh]?)$/s;
+const PREFIX =
+  /^(\w+=.*|exec|env|nohup|nice|ionice|stdbuf|taskset|setsid|time|timeout|if|then|else|do|fi|done|-.*|[\d.]+[smh]?)$/s;
 /** A first line that replaces or removes NODE_OPTIONS, so that Node.js starts without the guard. */
 export const REPLACING_SHEBANG =
   /^#!(?!.*\$\{NODE_OPTIONS).*(NODE_OPTIONS\b|\benv +-S *(-i?|--ignore-environment) )/;
@@ -32,6 +35,7 @@ export function commandOf(file: string, args: readonly string[], folder: string)
     folder,
     scriptAt: flag + 1,
     script: args[flag]?.startsWith('-') ? script : undefined,
+    parameters: args.slice(flag + 2),
   };
 }
 

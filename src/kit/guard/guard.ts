@@ -7,7 +7,7 @@ import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { addressIn } from '../routing/connect.js';
-import type { Address } from '../routing/hosts.js';
+import { type Address, UNIX } from '../routing/hosts.js';
 import { joinRouter } from '../routing/router.js';
 import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
@@ -24,10 +24,10 @@ import {
   replacementOf,
 } from './inheritance.js';
 import { patchModuleHooks } from './module-hooks.js';
-import { noteListeners } from './own-servers.js';
+import { isFree, noteListeners } from './own-servers.js';
 import { PRELOAD, withoutPreload, withPreload } from './preload.js';
 import { warnOfOpenSockets } from './too-late.js';
-import { type RefusalSource, refuseOrWarn, UnlistedConnections } from './unlisted.js';
+import { type RefusalSource, refuseOrWarn, UnlistedConnections, warnOfFailure } from './unlisted.js';
 import { patchWorkers } from './workers.js';
 
 interface Guard {
@@ -111,7 +111,12 @@ export async function nodesStarted(): Promise<void> {
 /** For a program that is going to send commands to an address that is not redirected. @returns the error if it must not. */
 export function checkUnlisted(address: Address): Error | undefined {
   if (presentBoundary()?.book.isMeantAsReal(address) !== false) return undefined;
-  return refuseOrWarn(address, state.membership?.refusalOf(address));
+  const refusal = state.membership?.refusalOf(address);
+  const isSocket = address.host.startsWith(UNIX);
+  const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isFree(address);
+  if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
+  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED');
+  return undefined;
 }
 
 function presentBoundary(): Boundary | undefined {

@@ -1,7 +1,8 @@
 /** Notes the servers that the suite starts, in this thread or as a child process. Their addresses are not redirected. */
 import { subscribe } from 'node:diagnostics_channel';
-import { existsSync, readFileSync } from 'node:fs';
-import type { Server, Socket } from 'node:net';
+import { existsSync } from 'node:fs';
+import { isIP, type Server, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { resolve } from 'node:path';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -9,11 +10,12 @@ import { type Address, canonicalHost, isSame, socketAt, UNIX } from '../routing/
 import { type AddressBook, keyOf } from './address-book.js';
 import { type Command, commandOf, nameOfProgram, scriptRunBy } from './commands.js';
 import type { Variables } from './environment.js';
+import { settingsOf } from './server-settings.js';
 import { spelledOut } from './spelled-out.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
-/** The depth of nested configuration files and package scripts that is followed. */
+/** The depth of nested package scripts that is followed. */
 const MAX_DEPTH = 3;
 const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
@@ -49,14 +51,16 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
 /** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
 export function serversStartedBy(command: Command, variables: Variables, depth = 0): Address[] {
   const { steps, folder, scriptAt } = command.script
-    ? commandOf('sh', ['sh', '-c', spelledOut(command.script)], command.folder)
+    ? commandOf('sh', ['sh', '-c', spelledOut(command.script, command.parameters)], command.folder)
     : command;
+  let present = folder;
+  const variableOf = (name: string): string | undefined =>
+    name === 'PWD' ? resolve(present) : variables[name];
   const expanded = (word: string): string =>
     word.replace(
       /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
-      (_, plain, braced, fallback) => variables[plain ?? braced] || (fallback ?? ''),
+      (_, plain, braced, fallback) => variableOf(plain ?? braced) || (fallback ?? ''),
     );
-  let present = folder;
   return steps
     .flatMap((given) => {
       const words = scriptAt < 0 ? given.map(String) : given.map(expanded);
@@ -68,7 +72,8 @@ export function serversStartedBy(command: Command, variables: Variables, depth =
 }
 
 export function isFree({ host, port }: Address): boolean {
-  return port === 0 ? !existsSync(host.slice(UNIX.length)) : !isLocalPortInUse(port);
+  if (port === 0) return !existsSync(host.slice(UNIX.length));
+  return isIP(host) === 0 ? !isLocalPortInUse(port) : !isPortInUse(host, port);
 }
 
 export function isLocalPortInUse(port: number): boolean {
@@ -95,35 +100,18 @@ function listenersOf(words: readonly string[], folder: string): Address[] {
   if (subcommand !== 'server' && !SERVER.test(name)) return [];
   const given = subcommand === 'server' ? rest : args;
   if (given.some((word) => /^(-|-v|-h|--version|--help|--test-memory)$/.test(word))) return [];
-  const { port, 'tls-port': securePort, unixsocket, dir } = settingsOf(given, folder);
+  const { port, 'tls-port': securePort, unixsocket, dir, bind } = settingsOf(given, folder);
   const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
   // A flag whose value only the shell knows does not mean the usual port.
   const plainPort = port.at(-1) ?? (given.includes('--port') ? 0 : usual);
+  const ports = [plainPort, ...securePort.slice(-1)].map(Number).filter((one) => one > 0);
   return [
-    ...[plainPort, ...securePort.slice(-1)].map(local).filter((address) => address.port > 0),
+    ...['localhost', ...otherHostsIn(bind.at(-1))].flatMap((host) =>
+      ports.map((one) => ({ host, port: one })),
+    ),
     // Each `dir` changes the working directory of the server before it listens.
     ...unixsocket.slice(-1).map((path) => socketAt(path, resolve(folder, ...dir))),
   ];
-}
-
-/** The values in a server's configuration file, and then those in its flags. */
-function settingsOf(
-  args: readonly string[],
-  folder: string,
-): Record<'port' | 'tls-port' | 'unixsocket' | 'dir', string[]> {
-  const [file = '-'] = args;
-  const flags = args.map((arg) => (/^[^-].* /.test(arg) ? `"${arg}"` : arg)).join(' ');
-  const text = `${file.startsWith('-') ? '' : configurationIn(file, folder)}\n${flags.replace(/(^| )--/g, '\n')}`;
-  const values = (name: string): string[] =>
-    [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t=]+(?:(["'])(.+?)\\1|([^\\s"']+))`, 'gim'))].map(
-      ([, , quoted, plain]) => (quoted ?? plain) as string,
-    );
-  return {
-    port: values('port'),
-    'tls-port': values('tls-port'),
-    unixsocket: values('unixsocket'),
-    dir: values('dir'),
-  };
 }
 
 /** For `docker run -p 6380:6379 redis`. */
@@ -139,14 +127,13 @@ function local(port: string | number): Address {
   return { host: 'localhost', port: Number(port) || -1 };
 }
 
-/** With the files that it includes. */
-function configurationIn(file: string, folder: string, depth = 0): string {
-  try {
-    return readFileSync(resolve(folder, file), 'utf8').replace(
-      /^[ \t]*include[ \t]+["']?([^\r\n"']+).*/gim,
-      (_, other) => (depth < MAX_DEPTH ? configurationIn(other.trim(), folder, depth + 1) : ''),
-    );
-  } catch {
-    return '';
-  }
+/** The addresses of `bind` other than localhost. That of another machine stays redirected, since the server cannot listen there. */
+function otherHostsIn(bind = ''): string[] {
+  const isOfMachine = (host: string): boolean =>
+    host.startsWith('127.') ||
+    Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === host));
+  return bind
+    .split(/[\s"']+/)
+    .map((word) => canonicalHost(word.replace(/^-/, '')))
+    .filter((host) => isIP(host) !== 0 && isOfMachine(host));
 }

@@ -1,6 +1,7 @@
 /** Keeps the guard in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do. */
 import { join, resolve } from 'node:path';
 import { type Command, nameOfProgram, REPLACING_SHEBANG, startOf } from './commands.js';
+import type { Variables } from './environment.js';
 import { INHERITED } from './inheritance.js';
 import { PRELOAD, withPreload } from './preload.js';
 
@@ -11,6 +12,9 @@ const ASSIGNMENT = /(?<=^|[\s;&|("'])(?<!\b(?:echo|printf|grep|sed)\b[^;&|\n]{0,
 const UNSET = /\bunset NODE_OPTIONS(?=\s*($|[;&|\n)"']))/g;
 /** An assignment in a file that does not keep the present value. */
 const REPLACING = /^[^#\n]{0,200}?\b(NODE_OPTIONS=(?!.*\$[{(]?NODE_OPTIONS)|unset NODE_OPTIONS)/m;
+/** A line that starts a program without the variable. */
+const CLEARING =
+  /^[^#\n]{0,200}?(?<![\w.-])env +(?:-u *\w+ +)*(?:-i?|--ignore-environment|(?:-u *|--unset[= ])NODE_OPTIONS) (?!.*\$[{(]?NODE_OPTIONS)/m;
 /** make also passes on a variable that is not exported, if the environment had it. */
 const REPLACING_IN_MAKE =
   /^(?:[\w.-]+: *)?(?:(?:export|override) +)*NODE_OPTIONS *:*=(?!.*\$[{(]?NODE_OPTIONS)|^unexport .*\bNODE_OPTIONS/m;
@@ -18,6 +22,7 @@ const NO_SCRIPT = /\.([cm]?[jt]sx?|json)$/;
 const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
 /** A URL in its arguments or variables has been rewritten. */
 const CLI = /\b(redis|valkey)-(cli|benchmark)\b(?!.* -u )/;
+const CLI_PATH = /^[^:]*\/(redis|valkey)-(cli|benchmark)( |$)/;
 /** A full path, a PATH that begins with a folder of the system, a login shell, and programs that reset the environment. */
 const PAST_WRAPPER =
   /\/(redis|valkey)-(cli|benchmark)(?![\w./-])|\bPATH\s*:?=\s*["']?\/(usr|s?bin|opt|snap|home\/linuxbrew)\b|\b(ba|z|da)?sh +(-[a-z]*l|--login)|\bsudo\s|\bcommand +-p\s|\benv +(-i?|--ignore-environment)\s/;
@@ -62,17 +67,28 @@ export function fileThatRemovesGuard({ steps, folder }: Command): string | undef
     if (NO_SCRIPT.test(word))
       return programs.has(word) && REPLACING_SHEBANG.test(startOf(resolve(folder, word), MAX_FILE_BYTES));
     const text = startOf(resolve(folder, word), MAX_FILE_BYTES);
-    const replaces = [REPLACING, REPLACING_SHEBANG, REPLACING_IN_MAKE].some((form) => form.test(text));
+    const replaces = [REPLACING, CLEARING, REPLACING_SHEBANG, REPLACING_IN_MAKE].some((form) =>
+      form.test(text),
+    );
     return replaces && startsNode(`${words.join(' ')} ${text}`);
   });
 }
 
 /** Whether the command, or a script or Makefile that it names, calls redis-cli or redis-benchmark in a way that passes its wrapper on the PATH. */
-export function missesCliWrapper({ steps, folder }: Command, args: readonly string[]): boolean {
+export function missesCliWrapper(
+  { steps, folder }: Command,
+  args: readonly string[],
+  variables: Variables,
+): boolean {
   const texts = filesNamedBy(steps.flat().map(String)).flatMap((word) =>
     NO_SCRIPT.test(word) ? [] : startOf(resolve(folder, word), MAX_FILE_BYTES),
   );
-  const text = [args.join(' '), ...texts].join('\n').replace(/^\s*#(?!!).*/gm, '');
+  const text = [args.join(' '), ...texts]
+    .join('\n')
+    .replace(/^\s*#(?!!).*/gm, '')
+    .replace(/\$[{(]?(\w+)/g, (all, name) =>
+      CLI_PATH.test(variables[name] ?? '') ? `${variables[name]}` : all,
+    );
   return CLI.test(text) && PAST_WRAPPER.test(text);
 }
 

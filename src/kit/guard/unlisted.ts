@@ -42,11 +42,7 @@ export class UnlistedConnections {
     this.#silent.set(socket, address);
     this.#beginnings.delete(socket);
     if (!isCalledByRedisClient() || (address.port > 0 && isMalformed(address.host))) return;
-    const onError = ({ code }: NodeJS.ErrnoException): void =>
-      warnOnce(
-        `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address)} If the test expects this failure, list the address in the option unreachable. ${OTHER_TOPOLOGIES}`,
-        'refused',
-      );
+    const onError = ({ code }: NodeJS.ErrnoException): void => warnOfFailure(address, code);
     (socket as EventEmitter)
       .once(errorMonitor, onError)
       .once('connect', () => socket.off(errorMonitor, onError));
@@ -68,6 +64,13 @@ export class UnlistedConnections {
     if (!beginsCommand(first) || nodeSockets.has(socket)) return undefined;
     return refuseOrWarn(address, this.#refusalOf(address));
   }
+}
+
+export function warnOfFailure(address: Address, code: string | undefined): void {
+  warnOnce(
+    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address)} If the test expects this failure, list the address in the option unreachable. ${OTHER_TOPOLOGIES}`,
+    'refused',
+  );
 }
 
 export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource>): Error | undefined {

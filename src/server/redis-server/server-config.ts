@@ -1,15 +1,15 @@
 /** What a server is started with: a file, standard input, options of the command line, put together as redis-server does (loadServerConfig of config.c, main of server.c). */
-import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
-import { isAbsolute, join, resolve } from 'node:path';
+import { accessSync, constants, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { ConfigFile } from '../commands/context.js';
 import type { ConfigLine } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { type CommandLine, parseConfigFile } from '../config/config-file.js';
 import { DirectoryStorage } from '../io/directory-storage.js';
+import { filesLike } from '../io/files-like.js';
 import { systemWords } from '../io/system-words.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { type ByteString, fromByteString, toByteString } from '../resp/byte-string.js';
-import { globMatches } from '../structures/glob.js';
 
 /** A file that is to be read is not there. The message is a line for the log. */
 export class UnreadableConfig extends Error {}
@@ -133,28 +133,5 @@ function readText(path: string, shown: string): ByteString {
     throw new UnreadableConfig(`Fatal error, can't open config file '${shown}': ${systemWords(error)}`, {
       cause: error,
     });
-  }
-}
-
-/** The files that fit a pattern, in the order of glob(3). */
-function filesLike(pattern: string): string[] {
-  let found = [isAbsolute(pattern) ? '/' : '.'];
-  for (const part of pattern.split('/').filter((name) => name !== '')) {
-    found = found.flatMap((directory) => {
-      if (!/[*?[]/.test(part)) return [join(directory, part)];
-      return namesIn(directory)
-        .filter((name) => globMatches(part, name) && (part.startsWith('.') || !name.startsWith('.')))
-        .sort()
-        .map((name) => join(directory, name));
-    });
-  }
-  return found;
-}
-
-function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
   }
 }

@@ -1,0 +1,27 @@
+/** Expands the pattern of an `include` directive. */
+import { readdirSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { globMatches } from '../structures/glob.js';
+
+/** The files that fit a pattern, in the order of glob(3). */
+export function filesLike(pattern: string): string[] {
+  let found = [isAbsolute(pattern) ? '/' : '.'];
+  for (const part of pattern.split('/').filter((name) => name !== '')) {
+    found = found.flatMap((directory) => {
+      if (!/[*?[]/.test(part)) return [join(directory, part)];
+      return namesIn(directory)
+        .filter((name) => globMatches(part, name) && (part.startsWith('.') || !name.startsWith('.')))
+        .sort()
+        .map((name) => join(directory, name));
+    });
+  }
+  return found;
+}
+
+function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
