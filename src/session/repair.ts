@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Deployment } from '../index.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { clockOwners } from '../kit/testkit/time/time-control.js';
+import { realNowMs } from '../server/io/natives.js';
 import { watchMigrations } from './unfinished-migrations.js';
 
 /** Longer than a failover with the default timeouts, which a restart may have to wait for. */
@@ -19,18 +21,24 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
   const moves = (): number => parts.builtIn.reduce((count, { machine }) => count + machine, 0);
   const movesBefore = moves();
   const repairProcesses = watchProcesses(parts);
+  const endLoading = watchRealLoading(parts);
+  const resumeClock = watchClock(parts);
   const endStalls = watchStalls(parts);
   const endPauses = watchPauses(parts);
   const completeMoves = parts.hostnames.watchMoves();
   const endMigrations = watchMigrations(parts);
   const recover = async (): Promise<void> => {
+    const leadMs = leadOf(parts);
     // A test may have changed roles or slots for good, so this is no error.
     if (wasHealthy) await handle.runUntil('ok', { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' });
+    // The application's Date has not taken part in that fast-forward.
+    if (leadMs !== null) parts.pump.shift(Math.min(0, leadMs - (leadOf(parts) ?? leadMs)));
     // A name that follows the primary may have begun to move meanwhile.
     completeMoves();
   };
   return async () => {
     if (parts.isStopped) return;
+    resumeClock();
     if (!handle.hasVirtualTime)
       await Promise.all(parts.members.map(({ instance }) => instance.noticeExit?.()));
     // Connections to the old address of a rescheduled node would stay silent in the next test.
@@ -48,11 +56,12 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
     for (const node of nodes) node.resumeNow();
     const hasRepaired = repairProcesses();
     for (const node of nodes) if (!node.isRunning) await restartWithData(node);
+    const hasLoaded = !handle.hasVirtualTime && (await endLoading());
     const hasReleased = [endPauses(), endStalls()].includes(true);
     // The commands that were held back belong to this test, so they run before the next one begins.
     if (hasReleased) await parts.time.settle();
     const isUnsettled = parts.log.total !== events && parts.topology.problem('ok') !== null;
-    if (added.length + nodes.length > 0 || hasRepaired || isUnsettled) await recover();
+    if (added.length + nodes.length > 0 || hasRepaired || hasLoaded || isUnsettled) await recover();
     if (await endMigrations()) await recover();
     if (await attachStrays(parts, members)) await recover();
   };
@@ -101,6 +110,36 @@ function watchProcesses(kit: Kit): () => boolean {
       for (const process of late) process.deliver(() => process.node.finishLoading());
     });
     return true;
+  };
+}
+
+/** @returns what ends the slow loads of real servers that begin from now on, and tells whether there were any. */
+function watchRealLoading(kit: Kit): () => Promise<boolean> {
+  const loads = () =>
+    kit.members.flatMap(({ state, instance }) => (state === 'running' ? (instance.finishLoading ?? []) : []));
+  const earlier = new Set(loads());
+  return async () => {
+    // A restart may still be under way. Its caller gets the error if it fails.
+    await Promise.allSettled(kit.members.map(({ instance }) => instance.settled?.()));
+    const late = loads().filter((finish) => !earlier.has(finish));
+    await Promise.all(late.map((finish) => finish()));
+    return late.length > 0;
+  };
+}
+
+/** How far the clock of built-in nodes is ahead of the wall clock; null unless it flows with it. */
+function leadOf({ isStopped, builtIn, pump, time }: Kit): number | null {
+  if (isStopped || builtIn.length === 0 || pump.mode !== 'flowing' || time.hasCommonClock) return null;
+  return Math.round(time.now() - realNowMs());
+}
+
+/** @returns what restarts a flowing clock that is paused from now on, and makes up the time that it has lost. */
+function watchClock(kit: Kit): () => void {
+  const leadMs = leadOf(kit);
+  return () => {
+    if (leadMs === null || kit.pump.mode !== 'manual' || clockOwners.has(kit.pump)) return;
+    kit.time.resume();
+    kit.pump.shift(Math.max(0, leadMs - (leadOf(kit) ?? leadMs)));
   };
 }
 

@@ -23,3 +23,12 @@ it('restarts a real server that was killed while it was paused', needs(redis), a
   await repair();
   expect(await server.primary.command('PING')).toBe('PONG');
 });
+
+it('ends the slow load of a real server', needs(redis), async () => {
+  await using server = await startServer({ engine: redis.path });
+  const repair = repairerOf(server);
+  await server.primary.command('SET', 'cart', 'book');
+  await server.primary.restart({ data: 'kept', loadingFor: '2m' });
+  await repair();
+  expect(await server.primary.command('GET', 'cart')).toBe('book');
+});

@@ -163,6 +163,8 @@ export interface Instance extends ClientHost {
   settled?(): Promise<void>;
   /** A real server closes its sockets before its exit is reported, as after SHUTDOWN. From then on, this marks it as stopped. */
   noticeExit?(): Promise<void>;
+  /** Set while a real server loads slowly because of `loadingMs`. It loads the rest at full speed. */
+  readonly finishLoading?: (() => Promise<void>) | undefined;
   kill(): void;
   /** Asks a server that this process did not start to exit. @returns null when kill() is enough. */
   shutDown(): Promise<void> | null;

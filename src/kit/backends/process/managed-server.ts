@@ -40,6 +40,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   readonly disk: ServerDisk;
   readonly bus: Place;
   readonly addressForNodes: NodeAddress;
+  finishLoading: Instance['finishLoading'];
   protected readonly patienceMs: number;
   readonly #runner: ServerRunner;
   readonly #configuration: () => string;
@@ -157,10 +158,23 @@ export class ManagedServer extends ServerProcess implements Instance {
     }
     runner.onServing?.();
     if (loadingMs === 0) restoreRdb?.();
-    else
-      endSlowLoading(control)
-        .then(restoreRdb)
-        .catch(() => undefined);
+    else this.#watchLoading(control, restoreRdb);
+  }
+
+  #watchLoading(control: ServerCommands, restoreRdb: (() => void) | null): void {
+    const finish = async (): Promise<void> => {
+      await control.run('CONFIG', 'SET', 'key-load-delay', '0').then(
+        (reply) => (reply instanceof Error ? undefined : loaded),
+        () => undefined,
+      );
+    };
+    const loaded: Promise<void> = endSlowLoading(control)
+      .then(restoreRdb)
+      .catch(() => undefined)
+      .then(() => {
+        if (this.finishLoading === finish) this.finishLoading = undefined;
+      });
+    this.finishLoading = finish;
   }
 
   #loadLastData(): void {
