@@ -11,6 +11,8 @@ import { stopwatches } from './stopwatches.js';
 type Done = (error?: unknown) => void;
 
 interface Runnable {
+  readonly type?: string;
+  readonly title?: string;
   readonly parent: MochaSuite;
   readonly timedOut?: boolean;
   fullTitle(): string;
@@ -70,7 +72,12 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
     return run.call(runnable, (error: unknown) => {
       const [timeoutMs, tookMs] = [runnable.timeout(), stopwatch.nowMs - startMs];
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
-      done(isLate && stopwatch.onOverrun(timeoutMs, tookMs) ? runnable._timeoutError(timeoutMs) : error);
+      const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
+      done(
+        isLate && stopwatch.onOverrun(timeoutMs, tookMs, hookTitle)
+          ? runnable._timeoutError(timeoutMs)
+          : error,
+      );
     });
   };
   new Patches().intercept('Runnable.run', timing, prototype);

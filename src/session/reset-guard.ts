@@ -1,5 +1,6 @@
 /** Tracks the tests that are using a deployment, so that a hook never resets it under one of them. */
 import type { RunningTest } from '../runners/running-test.js';
+import { warn } from '../runtime/warning.js';
 
 /** By deployment: suites of one process share the handle of a shared cluster. */
 const trackers = new WeakMap<object, ResetGuard>();
@@ -46,9 +47,8 @@ export class ResetGuard {
   warnOfConcurrency(call: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    process.emitWarning(
+    warn(
       `${call}: concurrent tests share these nodes and their data, so nothing is reset while another test is running. To give each test its own nodes, use a fixture of redis-test-cluster/vitest, or start them inside the test. To share them on purpose, pass betweenTests: 'nothing'.`,
-      'RedisTestClusterWarning',
     );
   }
 }

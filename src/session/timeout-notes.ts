@@ -4,6 +4,7 @@ import type { FileScope } from '../kit/virtual-time/file-scope.js';
 import type { Overrun } from '../kit/virtual-time/runner-timeouts.js';
 import { awaitedConcurrentJestTest } from '../runners/jest.js';
 import type { RunningTest } from '../runners/running-test.js';
+import { warn } from '../runtime/warning.js';
 
 export class TimeoutNotes {
   readonly #scope: FileScope;
@@ -45,7 +46,7 @@ export class TimeoutNotes {
 
   /** Reports on the hooks that have run outside the tests. */
   reportHooks(): void {
-    this.#reportOverrun(() => 'A hook');
+    this.#reportOverrun(() => 'A hook or a suite');
     this.#reportWaits();
   }
 
@@ -74,8 +75,4 @@ export class TimeoutNotes {
 
 function quoted(name: string): string {
   return `"${escaped(name.replace(/^ > /, ''))}"`;
-}
-
-function warn(message: string): void {
-  process.emitWarning(message, 'RedisTestClusterWarning');
 }

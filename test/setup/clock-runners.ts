@@ -31,6 +31,14 @@ const slowConcurrentTest = project(
   1,
 );
 
+const silencedHook = project(
+  'a slow hook beside a stub of console.error',
+  `beforeAll(() => { console.error = () => assert.fail('the stub was called'); });
+  afterEach(() => sleep(90_000));
+  it('passes', () => {});`,
+  1,
+);
+
 const hangingHook = project(
   'a hook that times out',
   `const redis = new (require('ioredis').Redis)();
@@ -124,10 +132,11 @@ export const clockOfEntry: readonly Runner[] = [
     nodeTest(
       project('a test with a timeout of its own', SLEEPS.replaceAll("', ()", "', within(30_000), ()"), 2),
     ),
-    `(?![^]*A hook passed)${OVERRUN}`,
+    `(?![^]*a suite passed)${OVERRUN}`,
   ),
   jest(fakesOfJest),
   jest({ ...legacyFakes, jestConfig: { fakeTimers: { legacyFakeTimers: true, enableGlobally: true } } }),
+  printing(mocha(silencedHook), '[^]*The "after each" hook.* passed after 90000 ms'),
   printing(mocha(viaFile(slowImport)), '(?![^]*passed after)'),
   failing(
     mocha(viaFile(project('a timeout that is set midway', MIDWAY, 1, BOTH))),
@@ -143,7 +152,7 @@ export const clockOfEntryInOtherModes: readonly Runner[] = [
   nodeTest(idleWorker),
   printing(nodeTest(usedUpTimeout), '[^]*real speed because of a test that has used up'),
   failing(nodeTest(lateStart), /The nodes started at their first use in this test/),
-  printing(jest(slowConcurrentTest), `(?![^]*A hook passed)${OVERRUN}`),
+  printing(jest(slowConcurrentTest), `(?![^]*a suite passed)${OVERRUN}`),
   printing(
     mocha(viaFile(project('an accepted timeout that is set midway', MIDWAY, 2))),
     '(?![^]*longer timeout" passed)[^]*restarts its timeout" passed after 40000 ms',

@@ -1,4 +1,5 @@
-import { perThread, threadGlobals } from '../../runtime/thread.js';
+import { perThread } from '../../runtime/thread.js';
+import { warn } from '../../runtime/warning.js';
 
 /** What a user can do about code that the setup entry comes too late for. */
 export const USE_RUN =
@@ -16,5 +17,5 @@ export function warnOnce(message: string, topic = message): void {
   if (given.has(topic)) return;
   given.add(topic);
   for (const listener of warningListeners) listener(message, topic);
-  threadGlobals.process.emitWarning(message, 'RedisTestClusterWarning');
+  warn(message);
 }

@@ -106,6 +106,8 @@ export class RealSockets {
     const result: SocketWork = { work: [], peers: [] };
     const { clockInUse } = this.#databases;
     if (this.rule === 'databases' && clockInUse !== null) result.peers.push(clockInUse);
+    const abandoned = this.#databases.abandonedStatement();
+    if (this.rule === 'databases' && abandoned !== null) result.peers.push(abandoned);
     if (this.remoteClients.areConnected) result.peers.push(REMOTE_CLIENT);
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {

@@ -58,9 +58,10 @@ export class RunnerTimeouts implements Stopwatch {
     stopwatches.delete(this);
   }
 
-  onOverrun(timeoutMs: number, tookMs: number): boolean {
+  onOverrun(timeoutMs: number, tookMs: number, hookTitle?: string): boolean {
     this.#sweep();
-    if (!this.#areFired) this.#overruns.push({ timeoutMs, tookMs });
+    const subject = hookTitle === undefined ? undefined : () => `The ${hookTitle}`;
+    if (!this.#areFired) this.#overruns.push({ timeoutMs, tookMs, subject });
     return this.#areFired;
   }
 

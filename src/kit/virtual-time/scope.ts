@@ -4,6 +4,7 @@ import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
+import { warn } from '../../runtime/warning.js';
 import { areTimersFaked, holdProcessFor } from '../../server/io/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import type { Rule } from '../routing/rule.js';
@@ -364,9 +365,8 @@ export class Scope implements DriverHost {
     const cause = kindOfReason(reason);
     if (warnedOf.has(cause)) return;
     warnedOf.add(cause);
-    process.emitWarning(
+    warn(
       `${this.#background === undefined ? CALL : 'virtual time'}: ${describeRealSpeed(reason, this.options.outsidePeers)}`,
-      'RedisTestClusterWarning',
     );
   }
 

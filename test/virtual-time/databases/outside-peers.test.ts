@@ -64,6 +64,14 @@ describe("outsidePeers: 'databases'", () => {
       await expectRealSpeed();
     }));
 
+  it('runs at real speed after a client has given up a write', () =>
+    inside(async (port) => {
+      const socket = await session(port);
+      socket.write(postgres('Q', 'INSERT INTO orders VALUES (1)'));
+      socket.destroy();
+      await expectRealSpeed();
+    }));
+
   it('runs at real speed beside another protocol', () =>
     inside(async (port) => {
       const socket = connect(port, '127.0.0.1');

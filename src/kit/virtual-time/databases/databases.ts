@@ -2,13 +2,20 @@
 import type { Socket } from 'node:net';
 import { escaped } from '../../../base/arguments.js';
 import { tapSocket } from '../../../runtime/net/socket-tap.js';
+import { warn } from '../../../runtime/warning.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import type { ApplicationClock } from '../application-clock.js';
 import { Conversation } from './conversation.js';
+import { OWES_REPLY } from './protocol.js';
 import { type Invitation, invitationIn, useOfClock } from './statements.js';
 
 /** A smaller difference between the clocks is not reported. */
 const MIN_GAP_MS = 1000;
+/** Nothing shows when a statement ends whose client has gone, so it gets this much real time. */
+const ABANDONED_MS = 5000;
+const WRITES = /\b(?:insert|update|delete|merge|replace|call|findAndModify)\b/i;
+/** The length of PostgreSQL's Terminate and of MySQL's QUIT. */
+const GOODBYE_BYTES = 5;
 const WAY_OUT = "set outsidePeers: 'always-real-time'";
 
 export interface DatabaseUser {
@@ -26,6 +33,8 @@ interface Connection {
   /** Such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
   name: string | null;
   invitation: Invitation | null;
+  /** It stays set, because a prepared statement runs again without its text. */
+  hasWritten?: boolean;
 }
 
 export class Databases {
@@ -37,6 +46,9 @@ export class Databases {
   readonly #invitations = new Map<string | null, Invitation & { readonly upTo: number }>();
   /** The number of open connections, by product. */
   readonly #open = new Map<string, number>();
+  /** The connections that may be writing, and have had no reply since their last request. */
+  readonly #unanswered = new Map<Socket, Connection>();
+  #abandoned: { readonly name: string | null; readonly untilMs: number } | null = null;
   #opened = 0;
   #lastUsed: string | null = null;
 
@@ -60,9 +72,23 @@ export class Databases {
       if (connection.name === null) this.#onRecognised(socket, conversation.product);
       connection.name ??= `${conversation.product} at ${addressOf(socket)}`;
       this.#lastUsed = connection.name;
+      if (direction === 'replies') this.#unanswered.delete(socket);
+      else if (connection.hasWritten && bytes.length > GOODBYE_BYTES && conversation.whyActive === OWES_REPLY)
+        this.#unanswered.set(socket, connection);
       // The driver may need more turns of the event loop to hand the reply on.
       this.#application.activity++;
     });
+  }
+
+  /** A database goes on with a statement after its client has given up, as at a query timeout. @returns null if there is none. */
+  abandonedStatement(): string | null {
+    for (const [socket, { name }] of this.#unanswered) {
+      if (!socket.destroyed) continue;
+      this.#unanswered.delete(socket);
+      if (!socket.readableEnded) this.#abandoned = { name, untilMs: realNowMs() + ABANDONED_MS };
+    }
+    if (this.#abandoned === null || realNowMs() >= this.#abandoned.untilMs) return null;
+    return `${this.#abandoned.name}, which may still run a statement whose client has disconnected`;
   }
 
   /** @returns why the database at this socket may send something; null if it will not; undefined for any other peer. */
@@ -97,6 +123,7 @@ export class Databases {
 
   #onStatement(connection: Connection, statement: string): void {
     const { product } = connection.conversation;
+    connection.hasWritten ||= WRITES.test(statement);
     const invitation = invitationIn(statement, product === 'MySQL');
     if (invitation?.reach === 'own') connection.invitation = invitation;
     else if (
@@ -113,10 +140,7 @@ export class Databases {
     this.clockInUse = `a statement that ${what}`;
     const gap = this.#gap();
     if (gap !== null)
-      process.emitWarning(
-        `A statement ${what}, which is ${gap} virtual time. Pass the time as a parameter, or ${WAY_OUT}.`,
-        'RedisTestClusterWarning',
-      );
+      warn(`A statement ${what}, which is ${gap} virtual time. Pass the time as a parameter, or ${WAY_OUT}.`);
   }
 
   /** Such as "40 s behind". */

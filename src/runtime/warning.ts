@@ -1,0 +1,30 @@
+import { threadGlobals } from './thread.js';
+
+const NAME = 'RedisTestClusterWarning';
+const OWN_HANDLING = /--(?:redirect-warnings|disable-warning[= ]RedisTestClusterWarning)/;
+
+/** Emits a process warning. Node.js prints those with console.error(), where a test's stub would hide ours and count it as a call. */
+export function warn(message: string): void {
+  const { process, console } = threadGlobals;
+  if (
+    !isStub(console.error) ||
+    OWN_HANDLING.test([...process.execArgv, process.env.NODE_OPTIONS].join(' '))
+  ) {
+    process.emitWarning(message, NAME);
+    return;
+  }
+  const warning = Object.assign(new threadGlobals.Error(message), { name: NAME });
+  process.nextTick(() => {
+    for (const [index, listener] of process.rawListeners('warning').entries()) {
+      // The listener that prints is the first, and is absent under --no-warnings.
+      if (index === 0 && listener.name === 'onWarning')
+        process.stderr.write(`(node:${process.pid}) ${warning}\n`);
+      else listener.call(process, warning);
+    }
+  });
+}
+
+/** A mock of node:test is a proxy, which looks like native code. */
+function isStub(method: unknown): boolean {
+  return Object(method).mock !== undefined || !String(method).includes('[native code]');
+}
