@@ -60,6 +60,9 @@ export class RunnerTimeouts implements Stopwatch {
 
   onOverrun(timeoutMs: number, tookMs: number, hookTitle?: string): boolean {
     this.#sweep();
+    // The hook's own timer has shown the same overrun, without a name.
+    const last = this.#overruns.at(-1);
+    if (hookTitle !== undefined && last?.timeoutMs === timeoutMs && !last.subject) this.#overruns.pop();
     const subject = hookTitle === undefined ? undefined : () => `The ${hookTitle}`;
     if (!this.#areFired) this.#overruns.push({ timeoutMs, tookMs, subject });
     return this.#areFired;
