@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
+import { stripVTControlCharacters } from 'node:util';
 import { type Entries, list, nonEmpty, notesOf, oneOf, optional, text } from '../api/schema.js';
 import { sentinelOptions, startOptions } from '../api/start-options.js';
 import { isLocal } from '../api/structure.js';
@@ -163,5 +164,6 @@ async function runProgram(
   if (code === 0) return;
   const lines = output.split('\n').filter((line) => line.trim() !== '' && !/^\s+at /.test(line));
   const ending = code === null ? `was killed by ${signal}` : `exited with code ${code}`;
-  throw new Error([`the program ${ending}`, ...lines.slice(-SHOWN_LINES)].join('\n'));
+  const error = new Error([`the program ${ending}`, ...lines.slice(-SHOWN_LINES)].join('\n'));
+  throw Object.defineProperty(error, 'programOutput', { value: stripVTControlCharacters(output) });
 }

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../src/index.js';
 import { failureIdOf } from '../../src/kit/explore/failure-id.js';
 import { SLOW } from '../support/slow.js';
+import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { captureSummaries, failureOf, scenarioOf, virtual } from './support.js';
 
@@ -22,6 +23,22 @@ describe('a new entry', () => {
     await explore({ ...options, accept }, counts('clicks'));
     await failureOf(explore({ ...options, accept }, counts('money')));
     await explore({ ...options, accept: accept.map(({ keys: _, ...stored }) => stored) }, counts('money'));
+  });
+
+  it('does not cover the unhandled rejection of another command', SLOW, async () => {
+    const forgets = (key: string) =>
+      scenarioOf(
+        async (redis) => {
+          void redis.set(key, 1);
+          await sleep(100);
+        },
+        undefined,
+        { maxRetriesPerRequest: 0 },
+      );
+    const options = virtual('lost-request');
+    const accept = (await failureOf(explore(options, forgets('log')))).findings.flatMap((one) => one.accept);
+    await explore({ ...options, accept }, forgets('log'));
+    await failureOf(explore({ ...options, accept }, forgets('paid')));
   });
 
   it('does not cover a fault that its finding did not show', SLOW, async () => {
@@ -73,6 +90,12 @@ describe('the id of a failure', () => {
       expect(idOf({ message: `sent twice${diff}` })).toBe(idOf({ message: 'sent twice' }));
     },
   );
+
+  it('tells the assertions of a program apart by its stack trace', () => {
+    const at = (line: number) => idOf({ programOutput: `2 !== 1\n    at ${import.meta.url}:${line}:1 {\n}` });
+    expect(at(1)).toBe(at(1));
+    expect(at(1)).not.toBe(at(2));
+  });
 
   it('tells which part of a value differs', () => {
     const deep = (actual: number[]) => idOf({ generatedMessage: true, actual, expected: [1, 1] });

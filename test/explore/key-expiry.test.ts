@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Redis } from 'ioredis';
+import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
@@ -28,6 +28,32 @@ async function repliesOf(script: string, replay?: string) {
 describe('which keys expire', () => {
   it('expires each key that a script uses without declaring it, together with those of an earlier deadline', async () => {
     expect(await repliesOf(`return redis.call('MGET', 'b', 'a', 'c')`)).toEqual([',,1', '1,,1', '1,1,1']);
+  });
+
+  it.each([
+    ['key-expiry', 'get'],
+    ['key-expiry', 'keys'],
+    ['stall', 'get'],
+  ] as const)('lets %s hit %s on a replica', SLOW, async (fault, read) => {
+    const { findings } = await failureOf(
+      explore({ ...virtual(fault), replicas: 1 }, async ({ server, withFaults, defer }) => {
+        const redis = new Redis(server.replicas[0]!.port);
+        defer(() => redis.disconnect());
+        await server.primary.command('SET', 'a', 'a', 'EX', 60);
+        await redis.ping();
+        assert.equal(String(await withFaults<unknown>(() => redis[read]('a'))), 'a');
+      }),
+    );
+    expect(findings).toMatchObject([{ cause: 'stalled', proof: expect.any(String) }]);
+  });
+
+  it('stalls until a hash field has expired', SLOW, async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.call('HSETEX', 'h', 'EX', 300, 'FIELDS', 1, 'f', 1).then(() => redis.hget('h', 'f')),
+      (_, value) => assert.equal(value, '1'),
+    );
+    const { findings } = await failureOf(explore({ ...virtual('stall'), version: '8.6' }, scenario));
+    expect(findings).toMatchObject([{ error: { actual: null } }]);
   });
 
   it('lets no key expire between two calls of a script', SLOW, async () => {

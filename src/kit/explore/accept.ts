@@ -125,8 +125,7 @@ export function patternOf(run: Run, { cause, subject }: Difference, secrets: Sec
   const error = messageOf(run.failure?.error)
     .replace(/[\d\n].*/s, '')
     .slice(0, LONGEST_ERROR);
-  if (cause === 'unhandled-error' && isPrintable(error) && !isWordedByNode(run.failure?.error))
-    return { cause, error, failure };
+  const namesError = cause === 'unhandled-error' && isPrintable(error) && !isWordedByNode(run.failure?.error);
   const globs = keyGlobsOf(run, subject).map((glob) =>
     glob.length <= LONGEST_KEY && isPrintable(glob) ? glob : '*',
   );
@@ -137,6 +136,7 @@ export function patternOf(run: Run, { cause, subject }: Difference, secrets: Sec
     ...(subject.script !== '' && { script: subject.script.slice(0, SCRIPT_DIGITS) }),
     ...(key !== '*' && { key }),
     ...keysField(subject, globs),
+    ...(namesError && { error }),
     failure,
   };
 }

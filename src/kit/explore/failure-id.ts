@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual, types } from 'node:util';
 import { messageOf } from './report/error-text.js';
 import { hashOf } from './run/command-facts.js';
-import { callersIn, type Frame } from './stack-frames.js';
+import { callersIn, type Frame, framesOf } from './stack-frames.js';
 import type { Run, RunFailure } from './trace.js';
 
 /** An assertion in a helper is told apart by the line that calls the helper. */
@@ -15,6 +15,7 @@ const MAX_MESSAGE_LENGTH = 4096;
 const ADDED_DIFF = /\n(?:\n|\+? ?actual[ -]*expected\n).*/s;
 /** Newer releases add this to the errors of JSON.parse(). */
 const ADDED_POSITION = / \(line \d+ column \d+\)$/;
+const STACK_TRACE = /(?:^[ \t]+at .*\r?\n?)+/gm;
 const MAX_VALUE_DEPTH = 4;
 const MAX_ITEMS = 32;
 
@@ -27,7 +28,12 @@ export function isAssertion(error: unknown): boolean {
 
 /** Users store it in `accept`, so it must not depend on line numbers, paths, ports, random ids, the terminal or Node.js. */
 export function failureIdOf(failure: RunFailure): string {
-  const id = ids.get(failure) ?? hashOf(partsOf(failure, stableMessageOf(failure.error)));
+  const id =
+    ids.get(failure) ??
+    hashOf([
+      ...partsOf(failure, stableMessageOf(failure.error)),
+      ...programSitesOf(failure.error).map(codeAt),
+    ]);
   ids.set(failure, id);
   return id;
 }
@@ -89,6 +95,15 @@ function partsOf({ source, error }: RunFailure, text: string): string[] {
     .replace(/(?<![\w:/])(?:file:\/\/|[A-Z]:)?(?:[\\/][\w.@-]+){2,}/g, '/')
     .replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word));
   return [source.startsWith('un') ? 'unhandled' : '', String(name), kind, ...sites.map(codeAt)];
+}
+
+/** The error of `--exec` has the output of the program. Its last stack trace with code of the user locates the assertion. */
+function programSitesOf(error: unknown): Frame[] {
+  const { programOutput = '' } = Object(error) as { readonly programOutput?: string };
+  const stacks = (programOutput.match(STACK_TRACE) ?? []).map((stack) =>
+    framesOf(stack.replace(/ \{$|\r/gm, '')).filter(({ library }) => library === null),
+  );
+  return stacks.findLast((frames) => frames.length > 0)?.slice(0, ASSERTION_FRAMES) ?? [];
 }
 
 /** The text of the line, and how many equal lines come before it. */

@@ -127,7 +127,7 @@ function timeoutOf({ failure, hit }: Evidence): Difference {
   const outcome = failure.source === 'action' ? 'the error reached the caller' : 'the scenario failed';
   let what = `The ${hit.role === 'push' ? '' : 'reply to '}${hit.text} was late`;
   if (hit.role === 'timer') what = `A timeout ended while ${hit.text} was late`;
-  else if (hit.lost === 'request') what = `${hit.text} timed out`;
+  else if (hit.lost === 'request' || (hit.lost === 'reply' && !hit.isLate)) what = `${hit.text} timed out`;
   return difference('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '');
 }
 

@@ -1,5 +1,6 @@
 /** Differences in what happened to the data: a write or a message was lost, a key was gone, a command never ran. */
 import { counted } from '../../../base/words.js';
+import { isAssertion } from '../failure-id.js';
 import { type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
 import { sharesUnnamedKey } from '../unnamed-keys.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
@@ -331,6 +332,16 @@ export function missingScripts({ run, history }: Evidence): Difference[] {
   ];
 }
 
+/** Other connections went on, and an assertion failed so soon that nothing shows whether this command would be sent again. */
+function isCutShort(evidence: Evidence, one: Exchange): boolean {
+  const { run, history, failure, asReleased } = evidence;
+  if (asReleased || !isAssertion(failure.error) || run.hadTimeToReconnect) return false;
+  const goesOn = (other: Exchange): boolean =>
+    other.connection !== one.connection && history.positionOf(other) > history.positionOf(one);
+  const hasReconnected = run.connections.some(({ openedAt }) => openedAt > history.positionOf(one));
+  return !hasReconnected && history.effective.some(goesOn);
+}
+
 function unanswered(evidence: Evidence): Difference[] {
   const { failure, last } = evidence;
   if (last.fault.kind === 'app-crash') return [];
@@ -346,6 +357,14 @@ function unanswered(evidence: Evidence): Difference[] {
           one,
           `The scenario hung after a connection closed at ${one.text}`,
           REMEDIES.commandTimeout,
+          'unanswered',
+        );
+      if (isCutShort(evidence, one))
+        return difference(
+          'connection-error',
+          one,
+          `The scenario failed before the client of ${one.text} had reconnected`,
+          `${REMEDIES.awaitAllTasks} ${REMEDIES.retryUnanswered}`,
           'unanswered',
         );
       const title =

@@ -33,7 +33,7 @@ export function missingKeys(evidence: Evidence): Difference[] {
     .slice(0, MAX_MISSING)
     .flatMap((one) =>
       one.missing.flatMap(({ key, text, reason, isUnnamed }) => {
-        if (isUnnamed && evidence.asReleased) return [];
+        if ((isUnnamed || one.isOnReplica) && evidence.asReleased) return [];
         const group = keyGroupOf(one, key);
         const counterpart = history.counterpartOf(one);
         if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];

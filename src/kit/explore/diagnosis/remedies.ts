@@ -89,6 +89,8 @@ export const REMEDIES = {
     'The connection leads to a former primary. Give the client the Sentinels instead of the address of a node, and retry.',
   formerMaster: (code: string) =>
     `The connection leads to a former master. Reconnect and retry on ${code} (with ioredis: reconnectOnError).`,
+  awaitAllTasks:
+    'This may be a race with a task that went on meanwhile. To find out, let all tasks end before you assert. If the finding stays:',
   retryUnanswered:
     'After a connection error a command may or may not have run. Check every result, also inside a pipeline, make the operation idempotent, and retry it with the same id.',
   keepUntilAnswered:

@@ -38,6 +38,8 @@ type LifeMsOf = (exchange: Exchange, key: ByteString) => number | undefined;
 /** The latest command of a client. */
 interface Running {
   readonly exchange: Exchange;
+  /** For a command on a replica: its master, if that is running. */
+  readonly master: TestNode | null;
   /** The keys that it has used, by placeOf(). */
   readonly seen: Set<string>;
   /** The earliest deadline among the keys that its calls have used. */
@@ -90,6 +92,7 @@ export class KeyWatch {
     if (!node.isRunning || exchange.isOnSentinel) return;
     this.#running.set(address, {
       exchange,
+      master: exchange.isOnReplica && node.master?.isRunning ? node.master : null,
       seen: new Set(),
       earliestMs: Number.POSITIVE_INFINITY,
       expiring: 0,
@@ -127,10 +130,8 @@ export class KeyWatch {
       name === 'EXEC'
         ? exchange.keys
         : command.keyPositions(argv).map((position) => argv[position] as ByteString);
-    if (!exchange.isOnReplica) {
-      for (const key of keys) this.#offerExpiry(running, database, key);
-      for (const key of keys) this.#noteIfMissing(client, exchange, database, key);
-    }
+    for (const key of keys) this.#offerExpiry(running, database, key);
+    for (const key of keys) this.#noteIfMissing(client, exchange, database, key);
     const watched = this.#watched.get(client) ?? [];
     if (name === 'EXEC') {
       noteUse(
@@ -147,8 +148,11 @@ export class KeyWatch {
     noteUse(exchange, { name, argv, isWrite: command.isWrite }, keys);
     for (const { glob, writes, isForChannels } of exchange.patterns.slice(knownPatterns)) {
       if (writes || isForChannels) continue;
-      const isRead = (one: KeyIn): boolean => one.database === database && globMatches(glob, one.key);
-      this.#useUnnamed(client, running, [...this.#expiring.values()].filter(isRead));
+      const original = running.master?.process.node.keyspace.database(database.index) ?? database;
+      const read = [...this.#expiring.values()]
+        .filter((one) => one.database === original && globMatches(glob, one.key))
+        .map(({ key }) => ({ database, key }));
+      this.#useUnnamed(client, running, read);
     }
     const noteDeadlines = (): void => {
       for (const key of keys)
@@ -169,7 +173,7 @@ export class KeyWatch {
     if (seen.size >= MAX_CALLS || seen.has(place)) return;
     seen.add(place);
     const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
-    if (atMs === null) return;
+    if (atMs === null || (exchange.isOnReplica && running.master === null)) return;
     const nthKey = ++running.expiring;
     const countUntil = (): number => this.#stage.expiries().filter((one) => one.atMs <= atMs).length;
     // Time stands still in a script. If it has already used a key that would have to go too, both must go before it begins.
@@ -180,7 +184,7 @@ export class KeyWatch {
 
   /** As #offerExpiry() and #noteIfMissing(), for keys behind a pattern or a WATCH. They can expire before the command begins. */
   #useUnnamed(client: Session, { exchange, seen }: Running, keys: readonly KeyIn[]): void {
-    if (exchange.isOnReplica || exchange.phase !== 'during') return;
+    if (exchange.phase !== 'during') return;
     let deadlines: number[] | undefined;
     for (const { database, key } of keys.slice(0, MAX_CALLS)) {
       const place = placeOf(database, key);
@@ -194,7 +198,7 @@ export class KeyWatch {
       } else if (
         this.#isDue(place) &&
         !this.#revive(client, exchange, database, key) &&
-        this.#expiring.delete(place)
+        (exchange.isOnReplica || this.#expiring.delete(place))
       )
         exchange.missing.push({
           key,
@@ -212,13 +216,15 @@ export class KeyWatch {
   #noteIfMissing(client: Session, exchange: Exchange, database: Database, key: ByteString): void {
     if (exchange.missing.length >= MAX_CALLS || (database.isStored(key) && !database.isExpired(key))) return;
     const place = placeOf(database, key);
-    const isLost = this.#lost.delete(place);
+    const isLost = !exchange.isOnReplica && this.#lost.delete(place);
     if (!(isLost || this.#isDue(place)) || this.#revive(client, exchange, database, key)) return;
     exchange.missing.push({
       key,
       text: wordText(key, this.#secrets),
       reason: isLost ? 'restart' : 'expired',
     });
+    // The next command on the master has yet to find the key gone.
+    if (exchange.isOnReplica) return;
     this.#deadlines.delete(place);
     if (!isLost) this.#expired.add(place);
   }
@@ -257,6 +263,7 @@ export class KeyWatch {
     const due = this.#stage.expiries().filter(({ atMs }) => atMs <= deadlineMs);
     for (const { database, key } of due) this.#deadlines.set(placeOf(database, key), 0);
     this.#stage.expireUntil(deadlineMs, busy);
+    if (this.plannedExpiry?.exchange.isOnReplica) hideUntil(busy, deadlineMs);
     this.plannedExpiry?.onExpired(due.length);
     this.plannedExpiry = null;
   }
@@ -272,6 +279,12 @@ export class KeyWatch {
     if (atMs === null && this.#expired.has(place) && database.isStored(key)) this.keysWithoutTtl.add(key);
     else this.keysWithoutTtl.delete(key);
   }
+}
+
+/** A replica hides an expired key, but only its master deletes it. */
+function hideUntil(database: Database, deadlineMs: number): void {
+  for (const key of [...database.keys()])
+    if ((database.expiresAtMs(key) ?? Number.POSITIVE_INFINITY) <= deadlineMs) database.setExpiry(key, 1);
 }
 
 function placeOf({ index }: Database, key: ByteString): string {

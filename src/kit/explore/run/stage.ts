@@ -207,8 +207,8 @@ export class Stage {
     const nowMs = this.handle.now();
     const ms =
       stallForMs ??
-      this.expiries()
-        .map(({ atMs }) => atMs - nowMs)
+      [...this.expiries().map(({ atMs }) => atMs), ...this.#databases.flatMap(fieldDeadlinesOf)]
+        .map((atMs) => atMs - nowMs)
         .filter((ttl) => ttl <= LONGEST_LEASE_MS)
         .reduce((longest, ttl) => Math.max(longest, 1000 * (Math.ceil(ttl / 1000) + 1)), SHORTEST_STALL_MS);
     await this.handle.advance(ms);
@@ -319,8 +319,7 @@ export class Stage {
 
   /** The keys of the masters that have a TTL. */
   expiries(): { readonly database: Database; readonly key: ByteString; readonly atMs: number }[] {
-    return this.handle.parts.nodes.masters
-      .flatMap(({ process }) => process.node.keyspace.databases)
+    return this.#databases
       .filter(({ expiringCount }) => expiringCount > 0)
       .flatMap((database) =>
         [...database.keys()].flatMap((key) => {
@@ -329,6 +328,23 @@ export class Stage {
         }),
       );
   }
+
+  /** Those of the masters. */
+  get #databases(): Database[] {
+    return this.handle.parts.nodes.masters.flatMap(({ process }) => process.node.keyspace.databases);
+  }
+}
+
+function fieldDeadlinesOf(database: Database): number[] {
+  if (database.expiringHashCount === 0) return [];
+  return [...database.entries()].flatMap(([, value]) =>
+    value instanceof HashValue
+      ? value
+          .fieldList()
+          .flatMap((field) => value.expiryOf(field) ?? [])
+          .map(Number)
+      : [],
+  );
 }
 
 function deleteUntil(database: Database, deadlineMs: number): void {
