@@ -158,7 +158,7 @@ for (const virtualTime of [true, false])
     });
 
     it('moves a redirected name with its node after the delay, and never localhost', async () => {
-      await install();
+      await install({ server: { replicas: 1 } });
       vi.stubEnv('CACHE', 'redis://cache.test:6380');
       const one = currentDeployment('server');
       const answers = (host: string) => {
@@ -182,6 +182,9 @@ for (const virtualTime of [true, false])
         true,
         false,
       ]);
+      await one.failover({ mode: 'force' });
+      expect((await dns.promises.lookup('cache.test')).address).toBe(address);
+      expect([await answers(address), await answers(old)]).toEqual([true, false]);
     });
 
     it("leads a redirected address to its node whatever a socket's lookup and family say", async () => {

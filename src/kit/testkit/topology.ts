@@ -30,6 +30,8 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   readonly kind: TopologyKind;
   /** The members that have keys, which Sentinels do not. The array is changed in place. */
   readonly dataNodes: readonly TestNode[];
+  /** A cluster has none. */
+  readonly primary?: TestNode;
   /** Where clients reach the primary; null in a cluster. */
   readonly endpoint: { readonly port: number; readonly primary: TestNode } | null;
   /** The addresses to give a client. */

@@ -51,7 +51,7 @@ export class Hostnames implements Resolver {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.addresses = new NodeAddresses(kit);
-    this.relocations = new Relocations(kit.pump.clock);
+    this.relocations = new Relocations(kit);
     this.certificates = new Certificates(kit, () => [
       ...this.addresses.own.values(),
       ...[...this.#entries.values()].flatMap(({ name, nodes }) => (nodes.length === 0 ? [] : name)),
