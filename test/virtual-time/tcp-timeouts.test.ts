@@ -69,6 +69,46 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
+  it('goes on counting the lost probes when the delay changes', async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 1000 });
+      server.primary.blackhole();
+      setTimeout(() => socket.setKeepAlive(true, 8000), 4900);
+      expect(await endOf(socket)).toBe('read ETIMEDOUT after 14 s');
+    });
+  });
+
+  it.each([true, false])('has addresses and keep-alive under TLS (own socket: %s)', async (isOwn) => {
+    await using server = await start({ tls: true });
+    await server.inVirtualTime(async () => {
+      const { address } = server.primary;
+      const socket = tls.connect({
+        ...address,
+        ca: server.tls?.ca,
+        ...(isOwn && { socket: net.connect(address) }),
+      });
+      void socket.localPort; // Node.js caches the first answer.
+      socket.write('PING\r\n');
+      await once(socket, 'data');
+      expect([socket.remotePort, socket.localPort]).toEqual([address.port, expect.any(Number)]);
+      server.primary.blackhole();
+      expect(await endOf(socket.setKeepAlive(true, 5000))).toBe('read ETIMEDOUT after 15 s');
+    });
+  });
+
+  it('counts the bytes that wait for it to open', async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      server.primary.blackhole();
+      const socket = net.connect(server.primary.address);
+      socket.write('PING\r\n');
+      await sleep(1000);
+      expect(socket.bytesWritten).toBe(6);
+      socket.destroy();
+    });
+  });
+
   it('counts the delay from the last probe that was answered', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

@@ -91,11 +91,11 @@ export function patchConnections(patches: Patches, participants: readonly Partic
       checkTlsOptions(options);
       return asIfSecure(socket as Socket, onSecure);
     }
-    const secure = (
+    const wrap = (): unknown =>
       shortcut === undefined
         ? real.apply(self, args)
-        : real.call(self, { ...options, ...trustIn(shortcut) }, onSecure)
-    ) as Socket;
+        : real.call(self, { ...options, ...trustIn(shortcut) }, onSecure);
+    const secure = (socket instanceof Socket ? withAddressesOf(socket, wrap) : wrap()) as Socket;
     beginHandshake(secure, socket as Socket);
     if (socket instanceof Socket) failTogether(secure, socket, 'read');
     for (const one of participants) one.onTlsAround?.(socket as Socket, secure);

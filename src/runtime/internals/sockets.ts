@@ -137,7 +137,9 @@ const drivers = new WeakMap<Socket, SocketDriver>();
 const DRIVEN_GETTERS: PropertyDescriptorMap = {
   pending: sharedGetter((socket) => socket.connecting),
   bytesRead: sharedGetter((socket) => drivers.get(socket)?.bytesRead),
-  bytesWritten: sharedGetter((socket) => drivers.get(socket)?.bytesWritten),
+  bytesWritten: sharedGetter((socket) =>
+    socket.connecting ? socket.writableLength : drivers.get(socket)?.bytesWritten,
+  ),
 };
 
 function sharedGetter(read: (socket: Socket) => unknown): PropertyDescriptor {
@@ -238,7 +240,10 @@ export function failTogether(secure: Socket, socket: Socket, syscall?: string): 
  */
 export function withAddressesOf<Result>(socket: Socket, create: () => Result): Result {
   const copy = (name: string) => (out: object) => {
-    Object.assign(out, Reflect.get(socket, name).call(socket));
+    const fill = (): void => void Object.assign(out, Reflect.get(socket, name).call(socket));
+    // The TLS socket keeps `out`, even if it has asked too early.
+    if (socket.connecting) socket.prependOnceListener('connect', fill);
+    fill();
     return 0;
   };
   const hook = createHook({

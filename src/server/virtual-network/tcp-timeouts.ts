@@ -35,6 +35,8 @@ export class TcpTimeouts {
   #heardAtMs: number;
   #keepAliveSetAtMs = Number.NEGATIVE_INFINITY;
   #unacknowledgedSinceMs: number | null = null;
+  /** The time spent on lost probes under former keep-alive settings. Linux goes on counting them. */
+  #probedMs = 0;
   #isLost = false;
   #isOrphan = false;
   #isForgotten = false;
@@ -51,6 +53,7 @@ export class TcpTimeouts {
   setKeepAlive(keepAlive: KeepAlive | null): void {
     if (keepAlive?.idleMs === this.#keepAlive?.idleMs) return;
     this.#countAnsweredProbes();
+    if (this.#isLost) this.#probedMs += Math.max(0, this.#path.clock.steadyMs() - this.#nextProbeMs());
     this.#keepAlive = keepAlive;
     this.#keepAliveSetAtMs = this.#path.clock.steadyMs();
     this.#restart();
@@ -109,6 +112,7 @@ export class TcpTimeouts {
     if (isLost === this.#isLost) return;
     this.#countAnsweredProbes();
     this.#isLost = isLost;
+    this.#probedMs = 0;
     if (this.#isAnswered) {
       const nowMs = this.#path.clock.steadyMs();
       // A retransmission or a probe is answered as soon as packets pass again.
@@ -123,7 +127,8 @@ export class TcpTimeouts {
   #deadlineMs(): number {
     if (this.#unwatch === null || this.#isAnswered) return Number.POSITIVE_INFINITY;
     if (!this.#isLost) return this.#unacknowledgedSinceMs ?? this.#nextProbeMs();
-    if (this.#unacknowledgedSinceMs === null) return this.#nextProbeMs() + (this.#keepAlive?.probingMs ?? 0);
+    if (this.#unacknowledgedSinceMs === null)
+      return this.#nextProbeMs() + Math.max(0, (this.#keepAlive?.probingMs ?? 0) - this.#probedMs);
     return this.#unacknowledgedSinceMs + (this.#isOrphan ? ORPHAN_LIMIT_MS : RETRANSMISSION_LIMIT_MS);
   }
 
