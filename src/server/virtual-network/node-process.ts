@@ -94,6 +94,8 @@ export class NodeProcess implements NodeHost {
   machine = 0;
   /** The made-up IP address that it connects from and, from its next start, listens at. Null: it has only its real address. */
   ownIp: string | null = null;
+  /** The RDB file that saveData() wrote for this start alone. It is no longer on the disk. */
+  keptRdb: Uint8Array | null = null;
   readonly #observer: ProcessObserver;
   #clock: ProcessClock;
   /** The clock skew of its machine. It survives restarts. */
@@ -240,7 +242,9 @@ export class NodeProcess implements NodeHost {
     const former = this.#formerRdb;
     this.#formerRdb = null;
     node.load(loadingMs);
+    this.keptRdb = null;
     if (former !== null && config.values.save.length === 0) {
+      this.keptRdb = this.storage.read(config.values.dbfilename);
       if (former.content === null) this.storage.remove(former.name);
       else this.storage.write(former.name, former.content, true);
     }

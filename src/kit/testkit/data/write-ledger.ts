@@ -183,7 +183,7 @@ export class WriteLedger {
     const { appendonly, dbfilename } = run.config.values;
     const hasLoaded = run.persistence.lastLoad.bytes > 0;
     const logged = appendonly && hasLoaded ? (from?.logged ?? NO_WRITES) : NO_WRITES;
-    const file = appendonly || !hasLoaded ? null : run.storage.read(dbfilename);
+    const file = appendonly || !hasLoaded ? null : (node.process.keptRdb ?? run.storage.read(dbfilename));
     const to = new Dataset(run, (file && this.#files.get(file)) ?? logged, logged);
     to.watchAof();
     this.#datasets.set(node, to);
