@@ -1,5 +1,6 @@
+import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { startCluster, startServer, type TestNode } from '../../src/index.js';
+import { startCluster, startSentinel, startServer, type TestNode } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 
 const OPTIONS = { clock: 'manual', seed: 1, ownAddresses: true } as const;
@@ -19,6 +20,16 @@ describe('a rescheduled node', () => {
     await server.advance('9s');
     expect(await replica.command('ROLE')).toContain('connected');
     expect(await replica.command('GET', 'cart')).toBeNull();
+  });
+
+  it('lists a lost write that an earlier restart had kept', async () => {
+    await using server = await startServer(OPTIONS);
+    const redis = new Redis(server.url);
+    await redis.set('cart', 'book').finally(() => redis.disconnect());
+    await server.reschedule(server.primary, { data: 'kept' });
+    expect(server.lostWrites()).toEqual([]);
+    await server.reschedule(server.primary, { data: 'lost' });
+    expect(server.lostWrites()).toMatchObject([{ args: ['cart', 'book'], reason: 'restarted-empty' }]);
   });
 
   it('does not answer on the connection that MIGRATE has kept', async () => {
@@ -50,6 +61,39 @@ describe('a rescheduled node', () => {
 });
 
 describe('a topology change', () => {
+  it.each(['7.2', 'valkey-9.0'] as const)(
+    'moves slots beside a replaced dead master on %s',
+    async (version) => {
+      await using cluster = await startCluster({ ...OPTIONS, version, nodeTimeout: 1000 });
+      const [dead, other] = cluster.masters as Pair;
+      const heir = dead.replicas[0] as TestNode;
+      await dead.command('SET', 'b', 'book');
+      await cluster.waitFor('in-sync');
+      dead.blackhole();
+      await cluster.waitFor('ok');
+      await cluster.migrateSlot({ key: 'b', to: other });
+      await cluster.reshard({ to: heir, slots: 2, from: cluster.nodeForKey('a') });
+      cluster.heal();
+      await cluster.waitFor('converged');
+      expect(await other.command('GET', 'b')).toBe('book');
+    },
+  );
+
+  it('replaces all nodes right after a replica has come back empty', async () => {
+    await using cluster = await startCluster({ ...OPTIONS, version: '7.2', nodeTimeout: 3000 });
+    await cluster.nodeForKey('b').command('SET', 'b', 'book');
+    await cluster.advance('2s');
+    await cluster.reschedule(cluster.replicas[0] as TestNode, { data: 'lost' });
+    expect(await cluster.rollingReplace()).toHaveLength(6);
+  });
+
+  it('fails over right after a Sentinel was rescheduled', async () => {
+    await using group = await startSentinel(OPTIONS);
+    const { primary } = group;
+    await group.reschedule(group.sentinels[0] as TestNode);
+    expect((await group.failover()).promoted).not.toBe(primary);
+  });
+
   it.each([
     ['graceful', 'restart', 3],
     ['graceful', 'reschedule', 1],

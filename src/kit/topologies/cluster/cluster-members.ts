@@ -15,7 +15,12 @@ import type {
   RollingReplaceOptions,
 } from '../../testkit/types.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/calm.js';
+import {
+  problemApartFromLag,
+  untilOkApartFromLag,
+  untilReplicasAreListed,
+  untilSettled,
+} from './moves/calm.js';
 import { failover } from './moves/failover.js';
 import { join, leave } from './moves/membership.js';
 import { checkMaster } from './moves/node-commands.js';
@@ -140,6 +145,7 @@ export async function rollingReplace(
 ): Promise<readonly Replacement[]> {
   const call = 'rollingReplace()';
   await untilSettled(kit);
+  await untilReplicasAreListed(kit);
   const { onStep } = options;
   const problem = problemApartFromLag(kit);
   if (problem !== null) invalid(call, `the cluster must be ok: ${problem}`);

@@ -151,8 +151,11 @@ async function request(
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || links.silences('replication', leader, node);
   const choosesWell = (): boolean => {
-    const port = topology.viewOf(leader)?.preferredPort?.();
-    return !topology.dataNodes.some((node) => node.port === port && isSilent(node));
+    const view = topology.viewOf(leader);
+    if (view?.preferredPort === undefined) return true;
+    const port = view.preferredPort();
+    // Right after its start it has not reached any replica.
+    return port !== undefined && !topology.dataNodes.some((node) => node.port === port && isSilent(node));
   };
   if (!choosesWell() && !candidates.every(isSilent))
     await time.runUntil(choosesWell, { timeout: SILENCE_MS });

@@ -94,6 +94,13 @@ export function problemApartFromLag(kit: Kit): string | null {
   );
 }
 
+/** A replica that has restarted empty is missing from CLUSTER SLOTS until the others have heard of its offset. */
+export async function untilReplicasAreListed(kit: Kit): Promise<void> {
+  const isOk = (): boolean => problemApartFromLag(kit) === null;
+  if (!isOk() && readinessProblem(kit, () => true) === null)
+    await kit.time.runUntil(isOk, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
+}
+
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
 export async function untilOkApartFromLag(kit: Kit): Promise<void> {
   const { members, links, time } = kit;

@@ -91,3 +91,8 @@ function lists(viewer: TestNode, replica: TestNode, master: TestNode): boolean {
   const seen = viewOf(viewer, replica);
   return seen?.replicaOf?.id === master.id && seen.replicationOffset > 0;
 }
+
+/** Whether a third master is told of a slot's new owner. One that is cut off may have been replaced, and would refuse. */
+export function hearsOfMove({ links }: Kit, node: TestNode, source: TestNode, target: TestNode): boolean {
+  return knows(node, target) && [source, target].some((end) => !links.separates('bus', node, end));
+}

@@ -6,7 +6,7 @@ import { nextLoopTurn, realNowMs } from '../../../../server/io/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
 import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { knows } from './membership.js';
+import { hearsOfMove } from './membership.js';
 import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
 export interface PlannedMove {
@@ -119,7 +119,7 @@ async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonl
   for (const node of [from, ...kit.members.filter((other) => other !== from && other !== to)]) {
     // A master that has just lost its last slot is a replica by now.
     if (node.state !== 'running' || node.role !== 'master') continue;
-    if (node !== from && !knows(node, to)) continue;
+    if (node !== from && !hearsOfMove(kit, node, from, to)) continue;
     const known = node.instance.node.cluster?.state.slots;
     const stale = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
     if (stale.length === 0) continue;

@@ -9,7 +9,7 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { isStarting } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import type { ClusterKit } from '../cluster-topology.js';
-import { knows } from './membership.js';
+import { hearsOfMove } from './membership.js';
 import { deleteKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
 /** The masters of the two shards. */
@@ -166,7 +166,11 @@ export class SlotMove implements AsyncDisposable {
         const { source, target } = this.#ends;
         for (const node of this.#kit.members) {
           if (node === source || node === target) continue;
-          if (node.state === 'running' && node.role === 'master' && knows(node, target))
+          if (
+            node.state === 'running' &&
+            node.role === 'master' &&
+            hearsOfMove(this.#kit, node, source, target)
+          )
             await this.#setSlot(node, 'NODE', target.id);
         }
         this.#state = 'done';
