@@ -373,18 +373,6 @@ export type Target = (typeof CATALOGUE)[number]['targets'][number];
 const MODULES =
   /^(async_hooks|buffer|child_process|crypto|dgram|dns|fs|http|module|net|os|perf_hooks|tls|vm|worker_threads)$/;
 
-const CRYPTO = ['crypto', 'internal/crypto/webcrypto'];
-/**
- * These take milliseconds to load, so their targets are replaced when other code loads them. By the first name of a target: its
- * module, and the others through which it can be reached.
- */
-export const COSTLY_MODULES: Readonly<Record<string, readonly string[]>> = {
-  crypto: CRYPTO,
-  SubtleCrypto: CRYPTO,
-  http: ['http', 'https', 'http2'],
-  tls: ['tls'],
-};
-
 const ROOTS: Readonly<Record<string, () => unknown>> = {
   // lib/dns.js calls `getaddrinfo(request, hostname, family, ...)` on it, 20 to 26.
   cares_wrap: () => binding('cares_wrap'),

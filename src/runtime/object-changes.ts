@@ -76,11 +76,6 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: "A test's stub is set aside, and then put back.",
   },
   {
-    object: '`process.moduleLoadList`',
-    properties: '__proto__',
-    purpose: 'The functions of `node:tls`, `node:crypto` and `node:http` are replaced when those load.',
-  },
-  {
     object: 'A performance entry',
     properties: 'startTime duration',
     purpose: 'Its times are those of the virtual clock.',

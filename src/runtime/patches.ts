@@ -1,7 +1,7 @@
 /** Changes to targets of the catalogue that end together. */
 import { syncBuiltinESMExports } from 'node:module';
-import { builtin, COSTLY_MODULES, isOfNode, locate, type Target } from './catalogue.js';
-import { addHandler, addReplacement, awaitBuiltin, type Handler, renewWrapper } from './registry.js';
+import { isOfNode, locate, type Target } from './catalogue.js';
+import { addHandler, addReplacement, type Handler, renewWrapper } from './registry.js';
 
 export class Patches {
   readonly #undo: (() => void)[] = [];
@@ -17,7 +17,6 @@ export class Patches {
 
   /** @param root stands for the first name of the target. */
   intercept(target: Target, handler: Handler, root?: object): void {
-    if (root === undefined && this.#postpones(target, handler)) return;
     const { owner, names } = locate(target, root);
     for (const name of names) {
       this.onUndo(addHandler(owner, name, handler));
@@ -33,23 +32,8 @@ export class Patches {
 
   /** Like intercept(), but a spy that the test has put there stays in place. */
   interceptUnlessSpied(target: Target, handler: Handler): void {
-    if (this.#postpones(target, handler)) return;
     const { owner, names } = locate(target);
     if (!names.some((name) => isSpy(Reflect.get(owner, name)))) this.intercept(target, handler);
-  }
-
-  /** @returns whether the target's module has yet to be loaded, and gets the handler then. */
-  #postpones(target: Target, handler: Handler): boolean {
-    const ids = COSTLY_MODULES[target.split('.', 1)[0] as string];
-    const cancel =
-      ids &&
-      awaitBuiltin(ids, () => {
-        this.intercept(target, handler);
-        // This updates the named exports of one module. Those of the others would get the stubs of a running test.
-        builtin(`node:${ids[0]}`);
-      });
-    if (cancel) this.onUndo(cancel);
-    return Boolean(cancel);
   }
 
   replace(target: Target, descriptor: PropertyDescriptor, root?: object): void {

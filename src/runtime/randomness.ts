@@ -2,7 +2,6 @@
 import { builtin, type Target } from './catalogue.js';
 import type { Clock } from './clocks/clock.js';
 import { type Patches, type Source, type Substitute, substituting } from './patches.js';
-import { originalOf } from './thread.js';
 
 export interface Seeded {
   readonly clock: Clock;
@@ -18,9 +17,10 @@ export interface Seeded {
 export function patchRandomness(patches: Patches, source: Source<Seeded>): void {
   const wrap = (target: Target, substitute: Substitute<Seeded>): void =>
     patches.interceptUnlessSpied(target, substituting(source, substitute));
-  const fillRange: Substitute<Seeded> = ({ random }, args, real) => {
+  const { randomFillSync } = builtin('node:crypto');
+  const fillRange: Substitute<Seeded> = ({ random }, args) => {
     const [target, offset = 0, size] = args as [NodeJS.ArrayBufferView, number?, number?];
-    real(target, offset, size);
+    randomFillSync(target, offset, size);
     const unit = 'BYTES_PER_ELEMENT' in target ? target.BYTES_PER_ELEMENT : 1;
     random.fill(
       bytesOf(target).subarray(offset * unit, size === undefined ? undefined : (offset + size) * unit),
@@ -36,12 +36,7 @@ export function patchRandomness(patches: Patches, source: Source<Seeded>): void 
   wrap('Math.random', ({ random }) => random.fraction());
   wrap('crypto.randomBytes', withCallback(fillAll));
   wrap('crypto.randomFillSync', fillRange);
-  wrap(
-    'crypto.randomFill',
-    withCallback((seeded, args) =>
-      fillRange(seeded, args, originalOf(builtin('node:crypto').randomFillSync) as () => unknown),
-    ),
-  );
+  wrap('crypto.randomFill', withCallback(fillRange));
   wrap('crypto.webcrypto.getRandomValues', fillAll);
   wrap('crypto.randomUUID', ({ random }) => random.uuid());
   wrap('crypto.webcrypto.randomUUID', ({ random }) => random.uuid());

@@ -25,34 +25,7 @@ function program(name: string, code: string, comparisons: number, flags: string[
 
 const ENTRY = ['--import', 'redis-test-cluster/setup'];
 
-/** In a process of its own, each expression is the first to load its module. */
-const LATE_TARGETS = [
-  "require('node:tls').connect",
-  "(await import('node:tls')).connect",
-  "(await import('node:crypto')).randomUUID",
-  "(require('node:https'), await import('node:crypto')).randomBytes",
-  "(require('node:https'), require('_http_server')).ServerResponse.prototype._storeHeader",
-  'crypto.getRandomValues',
-  'crypto.subtle.digest',
-];
-
 export const catalogueComparisons: readonly Runner[] = [
-  {
-    name: 'a comparison of the modules that are loaded after the setup entry',
-    needs: [],
-    files: Object.fromEntries(
-      LATE_TARGETS.map((target, index) => [
-        `${index}.test.cjs`,
-        `require('node:test')('is replaced', async () => {
-          const assert = require('node:assert');
-          assert.ok(!process.moduleLoadList.includes('NativeModule tls'));
-          assert.match(String(${target}), /^function wrapped/);
-        });`,
-      ]),
-    ),
-    command: [...ENTRY, '--test'],
-    success: new RegExp(`pass ${LATE_TARGETS.length}`),
-  },
   program(
     'around calls',
     `const { explore, startCluster, startSentinel, startServer } = await import('redis-test-cluster');
