@@ -13,7 +13,6 @@ import { environmentOf, writeCaFile } from '../exec.js';
 import { announceRunning } from '../running-clusters.js';
 import { warmUp } from '../start.js';
 import { type Announced, variablesOf } from '../variables.js';
-import { serviceConnector } from './compose/service-connector.js';
 import type { RunOptions } from './options.js';
 import { rehearseClients } from './warm-up.js';
 
@@ -56,14 +55,9 @@ export class TreeNodes {
   async start(maySkip: boolean, defer: (cleanup: () => void) => void): Promise<void> {
     const [deployments, journal, { handles }] = [this.#deployments, this.#journal, this];
     await deployments.start();
-    const seated = new Map<string, TestNode>();
     for (const { deployment, member, addresses } of this.#options.seats ?? []) {
       const { nodes, parts } = handles[deployment] as Deployment;
-      const node = [...new Set([...nodes, ...parts.members])][member] as TestNode;
-      deployments.assign(addresses, node);
-      for (const address of addresses) seated.set(address, node);
-      const { builtIn } = node.instance;
-      if (builtIn?.outside) builtIn.outside = serviceConnector(builtIn.outside, seated);
+      deployments.assign(addresses, [...new Set([...nodes, ...parts.members])][member] as TestNode);
     }
     for (const handle of handles) warmUp(handle);
     const builtIn = handles[0]?.nodes[0]?.instance.builtIn?.node;
