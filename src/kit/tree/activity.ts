@@ -21,6 +21,8 @@ const COMPUTING_SHARE = 0.2;
 export class Activity implements WorkHolder {
   /** The line to the launcher, which is no activity of the user's code. */
   line = { asyncId: -1, isConnecting: false };
+  /** The process has had a listener for a signal. */
+  hearsSignals = false;
   readonly #work = new RealWork(null);
   readonly #patches: Patches;
   readonly #files: WatchedFiles;
@@ -137,6 +139,7 @@ export class Activity implements WorkHolder {
   #onResource(id: number, type: string, resource: object): void {
     this.note();
     if (type === 'PIPEWRAP') this.#pipes.add(new WeakRef(resource));
+    else if (type === 'SIGNALWRAP') this.hearsSignals = true;
     else if (type === 'FSEVENTWRAP') this.#files.onWatch(resource);
     else if (type === 'UDPWRAP' && !this.#hasDatagrams) {
       // Loading node:dgram would slow down the start of every process.

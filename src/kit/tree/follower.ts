@@ -101,13 +101,11 @@ export class Follower implements Waiter {
     this.#parts.journal.catchUp();
     const turn = this.#answers;
     const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => nextTurn(run));
+    const answer = (): void => {
+      if (turn === this.#answers) this.#answer();
+    };
     // A signal that arrives together with the question reaches its listeners only in the following turn.
-    const answerSoon = (): void =>
-      afterTurn(() =>
-        afterTurn(() => {
-          if (turn === this.#answers) this.#answer();
-        }),
-      );
+    const answerSoon = (): void => afterTurn(this.#activity.hearsSignals ? () => afterTurn(answer) : answer);
     const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
     const isDue = nextMs < machineMs() + DUE_MS;
     // Without a timer nothing can be late, since Node.js schedules a new one by itself.
