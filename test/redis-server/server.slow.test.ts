@@ -282,10 +282,23 @@ describe('a server in the background (daemonize yes)', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('reports invalid directives before it daemonizes', () => {
-    const { code, stderr } = runToEnd(['--daemonize', 'yes', '--maxmemory', 'much']);
+  it.each([
+    ['maxmemory much', 'argument must be a memory value'],
+    ['logfile missing/log.txt', "***\nCan't open the log file: No such file or directory"],
+    ['rename-command nope other', 'No such command in rename-command'],
+    ['user a on bogus', "Error in user declaration 'a': Syntax error"],
+    ['sentinel monitor orders localhost 1 1', "Can't resolve instance hostname."],
+  ])("reports '%s' before it daemonizes or logs its start", (line, reason) => {
+    const directory = mkdtempSync(join(tmpdir(), 'server-daemon-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, 'server.conf');
+    writeFileSync(file, `${line}\n`);
+    const mode = line.startsWith('sentinel') ? ['--sentinel'] : [];
+    const { code, stdout, stderr } = runToEnd([file, ...mode, '--daemonize', 'yes']);
     expect(code).toBe(1);
     expect(stderr).toContain('*** FATAL CONFIG FILE ERROR (Redis 7.2.4) ***');
+    expect(stderr).toContain(reason);
+    expect(stdout).not.toContain('is starting');
   });
 });
 

@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { Config } from '../config/config.js';
 import { parseCommandLine } from '../config/config-file.js';
 import { warmUpFully } from '../io/warm-up.js';
-import { type ModuleName, modulesOf } from '../modules/index.js';
+import type { ModuleName } from '../modules/index.js';
 import { type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
+import { loadConfig } from './load-config.js';
 import { announceStdin, reportBadConfig, Server } from './server.js';
 import { ServerConfig } from './server-config.js';
 import { ServerLog } from './server-log.js';
@@ -44,8 +44,12 @@ export async function runServer(
       : undefined;
     log.isSentinel = sentinel !== undefined;
     if (sentinel !== undefined) config.requireWritableFile();
-    if (await daemonize(config, argv, version, modules)) return 0;
-    server = new Server(config, version, log, sentinel, modules);
+    const values = loadConfig(config.read(), { version, sentinel, modules }, log);
+    if (values.daemonize && process.env[IN_BACKGROUND] === undefined) {
+      await daemonize(config, argv);
+      return 0;
+    }
+    server = new Server(config, values, version, log, sentinel, modules);
   } catch (error) {
     if (reportBadConfig(error, version, log)) return 1;
     throw error;
@@ -82,23 +86,8 @@ function endBy(signal: NodeJS.Signals): void {
   process.kill(process.pid, signal);
 }
 
-/**
- * `daemonize yes`: starts a detached process, since Node.js cannot fork, and waits until it accepts connections or exits.
- * @returns true if this process should exit.
- * @throws ConfigError before detaching, so that the user sees it.
- */
-async function daemonize(
-  config: ServerConfig,
-  argv: readonly string[],
-  version: RedisVersion,
-  modules: readonly ModuleName[],
-): Promise<boolean> {
-  if (
-    process.env[IN_BACKGROUND] !== undefined ||
-    !new Config(config.read(), version, argv.includes('--sentinel'), modulesOf(version, modules)).values
-      .daemonize
-  )
-    return false;
+/** `daemonize yes`: starts a detached process, since Node.js cannot fork, and waits until it accepts connections or exits. */
+async function daemonize(config: ServerConfig, argv: readonly string[]): Promise<void> {
   const script = process.argv.slice(1, process.argv.length - argv.length);
   const child = spawn(process.execPath, [...process.execArgv, ...script, ...argv], {
     detached: true,
@@ -114,5 +103,4 @@ async function daemonize(
     child.once('error', () => done());
   });
   child.unref();
-  return true;
 }

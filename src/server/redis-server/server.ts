@@ -2,7 +2,7 @@
 
 import { unlinkSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Config, type ConfigValues } from '../config/config.js';
+import type { ConfigValues } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { DirectoryStorage } from '../io/directory-storage.js';
 import { scriptingHostOf } from '../io/lua-interpreter.js';
@@ -11,7 +11,7 @@ import { realNowMs } from '../io/natives.js';
 import { TcpConnector } from '../io/outside-connector.js';
 import { RealTimePump } from '../io/real-time-pump.js';
 import { withUmask } from '../io/umask.js';
-import { type ModuleName, modulesOf } from '../modules/index.js';
+import type { ModuleName } from '../modules/index.js';
 import type { SentinelMode } from '../node/node.js';
 import { StartError } from '../persistence/start-error.js';
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
@@ -68,9 +68,10 @@ export class Server {
   #exit: (code: number) => void = () => undefined;
   #interrupts = 0;
 
-  /** @throws ConfigError, UnreadableConfig. */
+  /** @param values from loadConfig(). @throws UnreadableConfig */
   constructor(
     config: ServerConfig,
+    values: ConfigValues,
     version: RedisVersion,
     log: ServerLog,
     sentinel?: SentinelMode,
@@ -83,18 +84,8 @@ export class Server {
     this.#modules = modules;
     this.#config = config;
     this.#log = log;
-    this.#values = new Config(
-      config.read(),
-      version,
-      sentinel !== undefined,
-      modulesOf(version, modules),
-    ).values;
-    const { dir, logfile, loglevel, pidfile, daemonize, port } = this.#values;
-    log.directory = dir;
-    log.file = logfile;
-    log.level = loglevel;
-    log.format = this.#values;
-    this.#checkLogFile();
+    this.#values = values;
+    const { dir, pidfile, daemonize, port } = values;
     if (this.#values['syslog-enabled'])
       log.system = new SystemLog(
         fromByteString(this.#values['syslog-ident']),
@@ -279,15 +270,6 @@ export class Server {
         .finally(() => this.#pump.input(() => this.#process.resume()));
       return undefined;
     });
-  }
-
-  /** Fails the start if the log file cannot be written (loadServerConfigFromString in config.c). @throws ConfigError */
-  #checkLogFile(): void {
-    const problem = this.#log.problem;
-    if (problem === null) return;
-    this.#log.file = '';
-    const line = this.#config.read().findLast(({ name }) => name.toLowerCase() === 'logfile');
-    throw new ConfigError(`Can't open the log file: ${problem}`, line?.number ?? null, line?.text ?? null);
   }
 
   async #reopen(): Promise<void> {

@@ -1,10 +1,9 @@
 /** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
 
-import { Config } from '../../../server/config/config.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
-import { modulesOf } from '../../../server/modules/index.js';
+import { loadConfig } from '../../../server/redis-server/load-config.js';
 import {
   announceStdin,
   reportBadConfig,
@@ -101,10 +100,15 @@ export class Host {
       const config = new ServerConfig(parseCommandLine(argv), start.folder, version, { ...source, adapt });
       if (sentinel !== undefined) config.requireWritableFile();
       const lines = config.read();
-      const { values } = new Config(lines, version, log.isSentinel, modulesOf(version, [...loaded]));
+      const values = loadConfig(lines, { version, sentinel, modules: [...loaded] }, log);
       if (values.daemonize && start.mayDetach) return 'daemonize';
       start.onConfigured?.(values);
-      server = new Server(config, version, log, sentinel, [...loaded], { ...start, pump, network, onExit });
+      server = new Server(config, values, version, log, sentinel, [...loaded], {
+        ...start,
+        pump,
+        network,
+        onExit,
+      });
     } catch (error) {
       if (reportBadConfig(error, version, log)) return 1;
       throw error;

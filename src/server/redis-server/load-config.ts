@@ -1,0 +1,78 @@
+/** What Redis does with its configuration before it daemonizes or logs its start, so that the caller sees these errors. */
+import { Config, type ConfigLine, type ConfigValues } from '../config/config.js';
+import { ConfigError } from '../config/config-error.js';
+import { type ModuleName, modulesOf } from '../modules/index.js';
+import type { SentinelMode } from '../node/node.js';
+import type { RedisVersion } from '../releases/releases.js';
+import { Random } from '../time/random.js';
+import { VirtualClock } from '../time/virtual-clock.js';
+import { MemoryStorage } from '../virtual-network/memory-storage.js';
+import { Network } from '../virtual-network/network.js';
+import { NodeProcess } from '../virtual-network/node-process.js';
+import type { ServerLog } from './server-log.js';
+
+/** The directives that only a node can check. */
+const OF_NODE = /^(sentinel|user|rename-command)$/i;
+
+interface Program {
+  readonly version: RedisVersion;
+  readonly sentinel: SentinelMode | undefined;
+  readonly modules: readonly ModuleName[];
+}
+
+/** Checks the lines, and applies those of the log. @throws ConfigError */
+export function loadConfig(lines: readonly ConfigLine[], program: Program, log: ServerLog): ConfigValues {
+  const { version, sentinel, modules } = program;
+  const { values } = new Config(lines, version, sentinel !== undefined, modulesOf(version, modules));
+  log.directory = values.dir;
+  log.file = values.logfile;
+  log.level = values.loglevel;
+  log.format = values;
+  checkLogFile(log);
+  checkOnNode(lines, program, log);
+  return values;
+}
+
+/** As loadServerConfigFromString in config.c. */
+function checkLogFile(log: ServerLog): void {
+  const { problem } = log;
+  if (problem === null) return;
+  log.file = '';
+  throw new ConfigError(`Can't open the log file: ${problem}`);
+}
+
+/** Starts a node that has no files, no ports and no peers, and whose clock never moves. */
+function checkOnNode(lines: readonly ConfigLine[], program: Program, log: ServerLog): void {
+  if (!lines.some(({ name }) => OF_NODE.test(name))) return;
+  // The default for channels decides which rules of a user are valid.
+  const tried = lines.filter(({ name }) => OF_NODE.test(name) || name.toLowerCase() === 'acl-pubsub-default');
+  const warnings: string[] = [];
+  const trial = new NodeProcess(
+    new Network(new VirtualClock(0)),
+    new Random(0),
+    {
+      ...program,
+      name: 'trial',
+      ip: '',
+      port: 1,
+      busPort: 2,
+      config: () => tried,
+      storage: new MemoryStorage(),
+    },
+    {
+      onEvent: () => undefined,
+      onLog(_process, level, text) {
+        if (level === 'warning') warnings.push(text);
+      },
+    },
+  );
+  try {
+    trial.start();
+    trial.kill();
+  } catch (error) {
+    // Redis finds an error that names no line, such as an unknown command in a user's rules, only after it has daemonized.
+    if (error instanceof ConfigError && error.line === null) return;
+    for (const text of warnings) log.write('warning', text);
+    throw error;
+  }
+}
