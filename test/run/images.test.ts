@@ -13,7 +13,13 @@ const DIGEST = `@sha256:${'ab'.repeat(32)}`;
 describe('the name of an image', () => {
   it.each([
     ['redis', '8.8', true, false],
-    ['redis:alpine3.21', '8.8', true, false],
+    ['redis:alpine', '8.8', true, false],
+    ['redis:alpine3.21', '8.6', true, true],
+    ['redis:alpine3.18', '7.2', false, false],
+    ['redis:buster', '7.0', false, true],
+    ['redis:7-bullseye', '7.0', false, false],
+    ['redis:7-alpine3.21', '7.4', false, false],
+    ['redis:7.0-alpine3.20', '7.0', false, false],
     ['redis:7-alpine', '7.4', false, false],
     [`docker.io/library/redis:7.2.5-bookworm${DIGEST}`, '7.2', false, false],
     ['localhost:5000/redis:5.0.3', '7.0', false, true],

@@ -42,6 +42,16 @@ const TAG_WORD =
   /^(v?\d+(\.\d+){0,3}|(rc|m|r|v|beta)\d*|latest|unstable|edge|alpine[\d.]*|wheezy|jessie|stretch|buster|bullseye|bookworm|trixie|forky|duke|32bit|arm64|amd64|x86_64|debian|ol|centos|rhel|photon|windowsservercore|nanoserver)$/;
 /** The last release of Redis Stack, and the first release that can have modules. */
 const [LAST_STACK, FIRST_WITH_MODULES] = ['7.4', '7.2'] as const;
+/** The official image of Redis has left these systems, so a tag with one of them stays at the release that was then the newest. */
+const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
+  [/^(stretch|alpine3\.(8|9|10))$/, '5.0'],
+  [/^alpine3\.1[12]$/, '6.0'],
+  [/^(buster|alpine3\.1[34])$/, '6.2'],
+  [/^(bullseye|alpine3\.1[5-7])$/, '7.0'],
+  [/^alpine3\.1[89]$/, '7.2'],
+  [/^alpine3\.20$/, '7.4'],
+  [/^alpine3\.21$/, '8.0'],
+];
 
 /** @param reference such as `redis:7-alpine` or `docker.io/valkey/valkey@sha256:…`. @returns null for any other image. */
 export function imageOf(reference: string): Image | null {
@@ -59,7 +69,8 @@ export function imageOf(reference: string): Image | null {
   const kind = KINDS.find(([pattern]) => pattern.test(name))?.[1];
   if (kind === undefined) return null;
   const family = /valkey[^/]*$/.test(name) ? 'valkey' : 'redis';
-  const [, major, minor] = /^v?(\d{1,2})(?:\.(\d{1,3}))?(?![\da-z])/.exec(tag ?? '') ?? [];
+  const release = kind === 'official' && family === 'redis' ? releaseIn(tag ?? '') : (tag ?? '');
+  const [, major, minor] = /^v?(\d{1,2})(?:\.(\d{1,3}))?(?![\da-z])/.exec(release) ?? [];
   const newest = kind === 'stack' ? LAST_STACK : (readVersion(family) as RedisVersion);
   const isNewest = digest === undefined && /^(latest|alpine|[a-z]+(?<!unstable|edge)$|$)/.test(tag ?? '');
   const named = major === undefined ? undefined : readVersion(`${family}:${major}.${minor ?? 'x'}`);
@@ -82,6 +93,13 @@ export function imageOf(reference: string): Image | null {
     ...(name.endsWith('redis-stack') && { hasInsight: true }),
     ...(mistake !== null && { mistake }),
   };
+}
+
+/** Such as 7.0 for `bullseye` and `7-bullseye`. A tag that its system does not hold back is returned as it is. */
+function releaseIn(tag: string): string {
+  const [, major, system = ''] = /^(?:(\d+)-)?(.*)$/.exec(tag) ?? [];
+  const last = LAST_ON_SYSTEM.find(([pattern]) => pattern.test(system))?.[1];
+  return last !== undefined && (major === undefined || last.startsWith(`${major}.`)) ? last : tag;
 }
 
 function mistakeIn(reference: string, name: string, tag: string | undefined): string | null {
