@@ -115,6 +115,18 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 });
 
+it.each(['dist/src/generic-container', 'dist/generic-container'])(
+  'says that an older Testcontainers, with its code in %s, gets no stand-ins',
+  LONG,
+  async (folder) => {
+    const script = `fs.mkdirSync('${folder}', { recursive: true });
+      fs.writeFileSync('${folder}/generic-container.js', 'exports.GenericContainer = class { start() {} }');
+      require('./${folder}/generic-container.js');`;
+    const { stderr } = await project.start([process.execPath, '-e', script]).outcome;
+    expect(stderr).toContain('Stand-ins need release 10, 11 or 12.');
+  },
+);
+
 describe('a Compose file', LONG, () => {
   it('gives its servers and Sentinels at their ports and names, with handles for faults', async () => {
     const compose = `services:

@@ -20,9 +20,9 @@ import { closeEarlyClients } from './early-clients.js';
 import { findProgram, programsIn, READY_FILE, writeProgram } from './program-files.js';
 import type { Builder, Library } from './testcontainers.js';
 
-/** Without the names of the packages, which an alias of npm changes. */
+/** Without the names of the packages, which an alias of npm changes. Before release 10, Testcontainers has its code in dist. */
 const LIBRARIES =
-  /[\\/]build[\\/]generic-container[\\/]generic-container\.js$|[\\/]lib[\\/]util[\\/]RedisBinary\.js$/;
+  /[\\/](build|dist|dist[\\/]src)[\\/](generic-container[\\/])?generic-container\.js$|[\\/]lib[\\/]util[\\/]RedisBinary\.js$/;
 const SERVER = /(redis|valkey)-(server|sentinel)/;
 /** Real time after which spawn() returns although the server is not ready. */
 const LONGEST_START_MS = 5000;
