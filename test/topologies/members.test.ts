@@ -154,6 +154,8 @@ it('explains invalid arguments', async () => {
   await expect(
     cluster.rebalance({ weights: new Map(cluster.masters.map((node) => [node, 0])) }),
   ).rejects.toMatchObject(refuses('weight above 0'));
+  master.pause();
+  await expect(cluster.removeNode(master)).rejects.toMatchObject(refuses('resume() it, or kill() it'));
   await master.kill();
   await expect(cluster.removeNode(master)).rejects.toMatchObject(refuses('failover() first'));
 });

@@ -78,8 +78,10 @@ export async function removeNode(kit: ClusterKit, node: TestNode): Promise<void>
   if (slots.length > 0) {
     if (others.length === 0)
       invalid(call, `${node.name} is the last running master. Add another master to take its slots.`);
-    if (node.state !== 'running')
-      invalid(call, `${node.name} is ${node.state} and has ${slots.length} slots; failover() first`);
+    if (node.state !== 'running') {
+      const remedy = node.state === 'paused' ? 'resume() it, or kill() it and failover()' : 'failover()';
+      invalid(call, `${node.name} is ${node.state} and has ${slots.length} slots; ${remedy} first`);
+    }
     const share = slots.length / others.length;
     await moveSlots(
       kit,
