@@ -258,6 +258,7 @@ export class ClientLink implements ClientConnection, NodeEnd {
   destroy(): void {
     const { isRunning, network } = this.#process;
     if (!isRunning) this.#dropUnsent();
+    else if (isDark(this.#process)) this.#outgoing?.dropExcess();
     // The kernel resets a connection whose process dies with unread data.
     const resets = !isRunning && !network.isStopping && this.#unreadBytes > 0;
     const flushes = !isRunning && this.#outgoing?.isEmpty === false;

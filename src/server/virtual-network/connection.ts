@@ -233,6 +233,7 @@ class End implements ConnectionEnd {
     this.closed = true;
     this.#early = null;
     this.#connection.opposite(this.#isClient)?.dropExcess?.();
+    this.#lane?.dropExcess();
     if (this.isOpen) this.push(CLOSE);
     this.#connection.onEndClosed();
   }

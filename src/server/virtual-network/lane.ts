@@ -1,5 +1,6 @@
 /** One direction of a connection on which rules hold or delay something: frames wait here in the order they were sent, as on TCP, where nothing overtakes. */
 import type { Clock, Timer } from '../time/clock.js';
+import { BUFFER_BYTES } from './client-tcp.js';
 import {
   type CombinedVerdict,
   type DelayingRule,
@@ -157,6 +158,16 @@ export class Lane {
     for (const entry of lost) this.#remove(entry);
     for (const { frame } of lost) this.#network.tell(frame, 'dropped');
     this.release();
+  }
+
+  /** The sender has closed the connection and freed its output buffer. Only what its kernel has taken is left. */
+  dropExcess(): void {
+    if (this.#heldBytes <= BUFFER_BYTES) return;
+    let room = BUFFER_BYTES;
+    this.dropData(({ bytes }) => {
+      room -= bytes;
+      return room < 0;
+    });
   }
 
   /** Lets a frame, and what was sent before it, arrive whatever the rules say. */
