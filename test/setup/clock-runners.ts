@@ -136,7 +136,7 @@ export const clockOfEntry: readonly Runner[] = [
   ),
   jest(fakesOfJest),
   jest({ ...legacyFakes, jestConfig: { fakeTimers: { legacyFakeTimers: true, enableGlobally: true } } }),
-  printing(mocha(silencedHook), '[^]*The "after each" hook.* passed after 90000 ms'),
+  printing(mocha(viaFile(silencedHook)), '[^]*The "after each" hook.* passed after 90000 ms'),
   printing(mocha(viaFile(slowImport)), '(?![^]*passed after)'),
   failing(
     mocha(viaFile(project('a timeout that is set midway', MIDWAY, 1, BOTH))),
