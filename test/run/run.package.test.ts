@@ -269,6 +269,15 @@ describe('PostgreSQL', { ...needs(postgres()), timeout: 600_000 }, () => {
     const { result } = await project.run('database-races.mjs', process.env['DATABASE_RACES'] ?? '1', { env });
     expect(result).toEqual({ races: expect.toSatisfy((count: number) => count >= 30), lost: [] });
   });
+
+  it('finishes a write whose client has given up, before the clock jumps', async () => {
+    const database = await startPostgres();
+    onTestFinished(() => database.stop());
+    const file = project.path('abandoned-write.mjs');
+    await bundle('test/run/abandoned-write.ts', { file, format: 'esm' }, PACKAGES, []);
+    const { result } = await project.run('abandoned-write.mjs', '', { env: { DATABASE_URL: database.url } });
+    expect(result).toEqual({ error: 'Error: Query read timeout', rowCount: 1 });
+  });
 });
 
 describe('a test runner', LONG, () => {

@@ -193,7 +193,7 @@ export class Follower implements Waiter {
     const { journal, offspring } = this.#parts;
     const { clockInUse = null, lastUsed = null } = this.#databases ?? {};
     if (lastUsed !== null) journal.appendOnce({ kind: 'database', name: lastUsed });
-    const database = clockInUse ?? this.sockets.activeDatabase;
+    const database = clockInUse ?? this.#databases?.abandonedStatement() ?? this.sockets.activeDatabase;
     const work =
       this.#activity.pendingWork ??
       (offspring.isImporting ? 'an import()' : null) ??
