@@ -137,14 +137,14 @@ function pathOf(program: string, folder: string, variables: Variables): string |
 }
 
 /** The first bytes of a file; '' for anything else, since reading a pipe would block. */
-export function startOf(path: string, length: number): string {
+export function startOf(path: string, length: number, encoding: BufferEncoding = 'latin1'): string {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return '';
     const start = Buffer.alloc(length);
     const file = openSync(path, 'r');
     try {
       // graceful-fs, which npm loads, reads nothing without all arguments.
-      return start.toString('latin1', 0, readSync(file, start, 0, start.length, 0));
+      return start.toString(encoding, 0, readSync(file, start, 0, start.length, 0));
     } finally {
       closeSync(file);
     }

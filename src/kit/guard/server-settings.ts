@@ -1,7 +1,7 @@
 /** Reads the directives that decide where a server is going to listen. */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { filesLike } from '../../server/io/files-like.js';
+import { startOf } from './commands.js';
 
 type Settings = Record<'port' | 'tls-port' | 'unixsocket' | 'dir' | 'bind', string[]>;
 
@@ -9,6 +9,8 @@ const DIRECTIVE =
   /^[ \t]*(port|tls-port|unixsocket|dir|bind|include)[ \t=]+((?:(["'])(.+?)\3|([^\s"']+)).*)/gim;
 /** The depth of nested configuration files that is followed. */
 const MAX_DEPTH = 3;
+/** The redis.conf that comes with Redis has about a tenth of this size. */
+const MAX_FILE_BYTES = 1024 * 1024;
 
 /** The values in a server's configuration file and in the files that it includes, and then those in its flags. */
 export function settingsOf(args: readonly string[], folder: string): Settings {
@@ -16,7 +18,8 @@ export function settingsOf(args: readonly string[], folder: string): Settings {
   const include = (file: string, depth: number): void => {
     // Each `dir` changes the working directory at once.
     const path = resolve(folder, ...settings.dir, file);
-    for (const one of /[*?[]/.test(file) ? filesLike(path) : [path]) read(textAt(one), depth);
+    for (const one of /[*?[]/.test(file) ? filesLike(path) : [path])
+      read(startOf(one, MAX_FILE_BYTES, 'utf8'), depth);
   };
   const read = (text: string, depth: number): void => {
     for (const [, given = '', all = '', , quoted, plain = ''] of text.matchAll(DIRECTIVE)) {
@@ -30,12 +33,4 @@ export function settingsOf(args: readonly string[], folder: string): Settings {
   const flags = args.map((arg) => (/^[^-].* /.test(arg) ? `"${arg}"` : arg)).join(' ');
   read(flags.replace(/(^| )--/g, '\n'), 0);
   return settings;
-}
-
-function textAt(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }
