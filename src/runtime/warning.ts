@@ -3,8 +3,15 @@ import { threadGlobals } from './thread.js';
 const NAME = 'RedisTestClusterWarning';
 const OWN_HANDLING = /--(?:redirect-warnings|disable-warning[= ]RedisTestClusterWarning)/;
 
-/** Emits a process warning. Node.js prints those with console.error(), where a test's stub would hide ours and count it as a call. */
-export function warn(message: string): void {
+/**
+ * Emits a process warning. Node.js prints those with console.error(), where a test's stub would hide ours and count it as a call.
+ * @param emitter is the object on which a test may have replaced emitWarning(). In Jest, the default is the sandbox's copy.
+ */
+export function warn(message: string, emitter = globalThis.process): void {
+  if (!String(emitter.emitWarning).startsWith('function emitWarning(')) {
+    emitter.emitWarning(message, NAME);
+    return;
+  }
   const { process, console } = threadGlobals;
   if (
     !isStub(console.error) ||

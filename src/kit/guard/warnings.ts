@@ -1,4 +1,4 @@
-import { perThread } from '../../runtime/thread.js';
+import { perThread, threadGlobals } from '../../runtime/thread.js';
 import { warn } from '../../runtime/warning.js';
 
 /** What a user can do about code that the setup entry comes too late for. */
@@ -17,5 +17,5 @@ export function warnOnce(message: string, topic = message): void {
   if (given.has(topic)) return;
   given.add(topic);
   for (const listener of warningListeners) listener(message, topic);
-  warn(message);
+  warn(message, threadGlobals.process);
 }
