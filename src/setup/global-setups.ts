@@ -6,6 +6,7 @@ import { REDIS_PORT } from '../kit/guard/urls.js';
 import { USE_RUN, warnOnce } from '../kit/guard/warnings.js';
 import type { Runner } from '../runners/adapter.js';
 import { threadGlobals } from '../runtime/thread.js';
+import { namesIn } from '../server/io/files-like.js';
 import type { Installation } from './installation.js';
 import { requiredByMocha } from './mocha-requires.js';
 import { ENTRY } from './options.js';
@@ -13,7 +14,6 @@ import {
   codeOf,
   fileAt,
   mentions,
-  namesIn,
   pathOf,
   textsIn,
   upToPackage,

@@ -1,6 +1,7 @@
 /** Reads Mocha's option `require` from all the places that Mocha takes it from. */
 import { dirname, join, resolve } from 'node:path';
-import { codeOf, namesIn, textsIn, valuesOf, valuesOfFlag } from './project-files.js';
+import { namesIn } from '../server/io/files-like.js';
+import { codeOf, textsIn, valuesOf, valuesOfFlag } from './project-files.js';
 
 /** Mocha reads only the first that exists. */
 const CONFIGS = ['cjs', 'js', 'mjs', 'yaml', 'yml', 'jsonc', 'json'].map((ending) => `.mocharc.${ending}`);

@@ -1,6 +1,7 @@
 /** Searches the text of a project's configuration and source files, without running them. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { namesIn } from '../server/io/files-like.js';
 
 const VALUE = String.raw`["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)`;
 const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
@@ -54,14 +55,6 @@ export function mentions(start: string, pattern: RegExp): boolean {
       }
   }
   return false;
-}
-
-export function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
 }
 
 /** Without the lines that are comments; '' if it cannot be read. */

@@ -31,7 +31,7 @@ export class PendingCalls {
 
   /** The calls that are running, without those that they have made in turn. */
   get count(): number {
-    return [...this.#pending.keys()].filter((call) => !call.isStep).length;
+    return this.names.length;
   }
 
   /** The names of the calls in `count`. */

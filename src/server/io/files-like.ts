@@ -18,7 +18,7 @@ export function filesLike(pattern: string): string[] {
   return found;
 }
 
-function namesIn(directory: string): string[] {
+export function namesIn(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch {
