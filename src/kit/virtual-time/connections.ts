@@ -139,7 +139,11 @@ export class Connections {
     }
   }
 
-  /** Hands that to the nodes at once. @param reach moves them to the time of each part. @returns whether there was any. */
+  /**
+   * Delivers the bytes that setAsideSent() has kept to the nodes at once.
+   * @param reach moves the nodes' clock to the time at which each part was sent.
+   * @returns whether any bytes were waiting.
+   */
   deliverSetAside(reach?: (monotonicMs: number) => void): boolean {
     if (!this.hasSetAside) return false;
     for (const { sentMs, receive } of this.#setAside.splice(0)) {

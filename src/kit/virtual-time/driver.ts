@@ -50,7 +50,7 @@ const RECONNECT_MS = 10;
 const FREE_ATTEMPTS = 200;
 /** A port handles 1,000 messages in one turn, so a loop of them makes few rounds. This many take no time, like the free rounds. */
 const FREE_MESSAGES = 100_000;
-/** After those. With half, timeouts overtake a long series of messages sooner. With double, a sleep beside it is slower than in real time. */
+/** Beyond FREE_MESSAGES, this many messages take one virtual millisecond. A lower rate lets timeouts overtake them sooner. */
 const MESSAGES_PER_MS = 100;
 /**
  * The test's waits end after this many rounds beside such code. With half, advance() returns in the middle of a reaction of 50

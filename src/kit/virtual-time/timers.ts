@@ -60,10 +60,10 @@ export class Timers {
   readonly #queue = new TimerQueue();
   readonly #byQueued = new WeakMap<QueuedTimer, Entry>();
   #sweepAt = SWEEP_AFTER;
-  /** Those that have left the queue and fire in the next turn. */
+  /** The timers that have left the queue and fire in the next turn. */
   readonly #firing = new Map<Entry, () => void>();
   #hasOverdue = false;
-  /** Over the overdue timers, in this turn of the event loop. */
+  /** The number of passes over the overdue timers in this turn of the event loop. */
   #passes = 0;
   /** Those that are in real time between two scopes. */
   readonly #released = new Map<object, { readonly origin: Origin; readonly remainingMs?: number }>();

@@ -215,7 +215,7 @@ export function keepingSocket(path: string, close: () => void): void {
   try {
     linkSync(path, spare);
   } catch {
-    // There is none.
+    // The socket file does not exist.
     close();
     return;
   }
@@ -246,6 +246,6 @@ function removeSocket(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // There is none.
+    // The socket file does not exist.
   }
 }

@@ -329,7 +329,7 @@ export class Stage {
       );
   }
 
-  /** Those of the masters. */
+  /** The databases of all masters. */
   get #databases(): Database[] {
     return this.handle.parts.nodes.masters.flatMap(({ process }) => process.node.keyspace.databases);
   }

@@ -62,7 +62,7 @@ export class Postgres implements Protocol {
   #awaitsSslAnswer = false;
   /** After an error in the extended protocol, the server discards everything up to a Sync. */
   #isDiscarding = false;
-  /** Those calls, by the name of their prepared statement. */
+  /** The calls that match SET_CONFIG, by the name of their prepared statement. */
   readonly #settings = new Map<string, RegExpExecArray[]>();
 
   constructor(onStatement: OnStatement) {

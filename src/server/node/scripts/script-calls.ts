@@ -109,7 +109,7 @@ export class RunningScript implements ScriptRun {
   hasFailed = false;
   /** Errors in its reply that were already counted. */
   countedErrors = 0;
-  /** Its calls of TIME. */
+  /** How often the script has called TIME. */
   timeReads = 0;
   readonly kind: 'eval' | 'function';
   readonly caller: CommandContext;
