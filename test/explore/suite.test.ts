@@ -94,6 +94,15 @@ describe('a lost reply', () => {
       async (redis) => assert.equal(await redis.eval("return redis.call('INCR', KEYS[1])", 1, 'n'), 1),
     ],
     [
+      'a script that extends a TTL',
+      'ran-twice',
+      async (redis) => {
+        await redis.setex('n', 100, 1);
+        await redis.eval("return redis.call('EXPIRE', KEYS[1], redis.call('TTL', KEYS[1]) + 100)", 1, 'n');
+        assert.ok((await redis.ttl('n')) <= 200);
+      },
+    ],
+    [
       'a pipeline of GET and SET',
       'retry-saw-own-write',
       async (redis) =>

@@ -12,7 +12,7 @@ import {
   type Schedule,
 } from './schedule.js';
 import type { ExploredTopology } from './topologies.js';
-import { type Exchange, isExchange, type Run, signatureOf } from './trace.js';
+import { BLOCKS, type Exchange, isExchange, type Run, signatureOf } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
 /** A held command waits as long as the other one took to arrive, plus twice this. */
@@ -33,6 +33,8 @@ export interface FaultChoice {
   readonly movesUnnamed: boolean;
   /** The master of a `lost-write` also serves further commands before it dies. */
   readonly crashesLater: boolean;
+  /** A `silent-connection` also begins while a client waits for a message or in a blocking command. */
+  readonly silencesWaits: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
@@ -206,7 +208,7 @@ function hasEquivalent(
 function canHit(kind: ExploreFaultKind, target: Exchange, traffic: Traffic): boolean {
   const { when, needsRequest, atSentinel, changesPrimary } = FAULTS[kind];
   if (target.role === 'housekeeping') return kind === 'lost-request' && traffic.isUsed(target.connection);
-  if (target.role === 'push') return when === 'reply';
+  if (target.role === 'push') return when === 'reply' || kind === 'silent-connection';
   if (target.role === 'timer') return kind === 'slow-task';
   if (target.isPassive && needsRequest) return false;
   if (target.isOnSentinel && !atSentinel) return false;
@@ -217,7 +219,7 @@ function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
   traffic: Traffic,
-  { addsMasters, movesUnnamed, crashesLater, topology }: FaultChoice,
+  { addsMasters, movesUnnamed, crashesLater, silencesWaits, topology }: FaultChoice,
 ): Variant[] {
   const when = (applies: boolean): Variant[] => (applies ? [{}] : []);
   switch (kind) {
@@ -233,6 +235,12 @@ function variantsOf(
     case 'cut-reply':
     case 'late-reply':
       return when(target.isAnsweredInside);
+    case 'silent-connection': {
+      const atReply: Variant[] = silencesWaits ? [{ stage: 'after' }] : [];
+      if (target.role === 'push') return atReply;
+      const hasData = target.isAnsweredInside && target.reply !== 'nil';
+      return BLOCKS.test(target.name) && hasData && !target.isPassive ? [{}, ...atReply] : [{}];
+    }
     case 'crash':
       return when(target.isAnsweredInside && !target.isOnReplica);
     case 'empty-restart':

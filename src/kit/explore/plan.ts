@@ -162,6 +162,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
     addsMasters: faults !== undefined,
     movesUnnamed: faults !== undefined && faults !== 'all',
     crashesLater: faults !== 'all',
+    silencesWaits: faults !== 'all',
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
     concurrency,

@@ -93,7 +93,7 @@ export type RestartStage = 'sentinels';
 /** `later`: the master of a `lost-write` serves further commands first. `unnamed`: a `stale-read` lasts until a read of a key that one of the two commands does not name. */
 export type LagStage = 'later' | 'unnamed';
 
-/** An `app-crash` or an `empty-restart` happens when its command has run. */
+/** An `app-crash`, an `empty-restart` or a `silent-connection` happens when its command has run. */
 export type AfterStage = 'after';
 
 /** A wait for this many commands lasts until its time is up. No wait outlasts more, even if other clients never stop sending. */
@@ -183,7 +183,8 @@ export function fromReplay(replay: string): Schedule {
       (stage === 'unnamed' && word !== 'stale-read' && word !== 'migration')
     )
       refuse();
-    if (stage === 'after' && word !== 'app-crash' && word !== 'empty-restart') refuse();
+    if (stage === 'after' && word !== 'app-crash' && word !== 'empty-restart' && word !== 'silent-connection')
+      refuse();
     if ((rival ?? companions) !== undefined && word !== 'reorder') refuse();
     if ((word === 'key-expiry') !== (keys !== undefined)) refuse();
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')

@@ -3,6 +3,9 @@ import type { ByteString } from '../../server/resp/byte-string.js';
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 
+/** The names of the commands that can wait for data. */
+export const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
+
 /** What the bytes of a command reveal. MULTI and EXEC stand for their whole transaction. */
 export interface CommandFacts {
   /** In capitals, with its subcommand. */

@@ -22,6 +22,8 @@ export class Traffic {
   readonly #awaited = new Map<number, Map<Exchange, number>>();
   /** For each node, the last command that it has answered. */
   readonly #lastAnswered = new Map<string, Exchange>();
+  /** By position: the position of the first command of the same pipeline. */
+  readonly #pipelineStarts: number[] = [];
   #overlapping: Set<Exchange> | undefined;
   /** When the last task began. */
   readonly endMs: number;
@@ -38,6 +40,9 @@ export class Traffic {
         this.#lastAnswered.set(command.node, command);
       const sent = this.#sent.get(connection) ?? { all: [], unnamed: [] };
       this.#sent.set(connection, sent);
+      const previous = sent.all.at(-1);
+      const start = previous?.isPipelined ? this.#pipelineStarts[this.#positionOf(previous)] : undefined;
+      this.#pipelineStarts.push(start ?? position);
       sent.all.push(command);
       if (hasUnnamedKeys(command)) sent.unnamed.push(command);
       for (const key of command.keys) {
@@ -127,7 +132,7 @@ export class Traffic {
 
   /** Later commands that conflict with it and did not wait for its reply, in order. `hasMore`: some are beyond LOOKAHEAD. */
   rivalsOf(target: Exchange): { readonly rivals: Exchange[]; readonly hasMore: boolean } {
-    const isRival = (other: Exchange): boolean => conflicts(target, other) && !this.#waitedFor(other, target);
+    const isRival = (other: Exchange): boolean => conflicts(target, other) && this.#mayPass(other, target);
     const rivals = new Set<Exchange>();
     let hasMore = false;
     for (const key of target.keys)
@@ -156,7 +161,7 @@ export class Traffic {
       for (let index = this.#firstAfter(commands, target); index < commands.length; index++) {
         const other = commands[index] as Exchange;
         if (!mayOvertake(target, other) || !(whole.mayWrite || other.mayWrite)) continue;
-        if (this.#waitedFor(other, target) || !sharesUnnamedKey(whole, other) || conflicts(target, other))
+        if (!this.#mayPass(other, target) || !sharesUnnamedKey(whole, other) || conflicts(target, other))
           continue;
         if (++found > LOOKAHEAD) break;
         rivals.push(other);
@@ -170,7 +175,7 @@ export class Traffic {
   countAlikeUntil(target: Exchange, rival: Exchange): number {
     return this.#commands
       .slice(this.#positionOf(target) + 1, this.#positionOf(rival) + 1)
-      .filter((other) => isAwaitedBy(target, other, signatureOf(rival)) && !this.#waitedFor(other, target))
+      .filter((other) => isAwaitedBy(target, other, signatureOf(rival)) && this.#mayPass(other, target))
       .length;
   }
 
@@ -190,8 +195,19 @@ export class Traffic {
     return low;
   }
 
+  /** The replies to a pipeline arrive together, so the code that follows them may have needed only the first one. */
+  #mayPass(later: Exchange, target: Exchange): boolean {
+    if (target.role === 'pipelined-exec') return !this.#waitedFor(later, target);
+    return (
+      (this.#pipelineStarts[this.#lastAwaited(later, target.connection)] ?? -1) < this.#positionOf(target)
+    );
+  }
+
   #waitedFor(later: Exchange, target: Exchange): boolean {
-    const { connection } = target;
+    return this.#lastAwaited(later, target.connection) >= this.#positionOf(target);
+  }
+
+  #lastAwaited(later: Exchange, connection: number): number {
     let awaited = this.#awaited.get(connection);
     if (awaited === undefined) {
       awaited = new Map();
@@ -206,7 +222,7 @@ export class Traffic {
           );
       }
     }
-    return (awaited.get(later) ?? -1) >= this.#positionOf(target);
+    return awaited.get(later) ?? -1;
   }
 
   #positionOf(exchange: Exchange): number {

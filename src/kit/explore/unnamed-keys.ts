@@ -12,7 +12,11 @@ export function noteUse(
   { name, argv, isWrite }: { name: string; argv: readonly ByteString[]; isWrite: boolean },
   keys: readonly ByteString[],
 ): void {
-  const channels = name === 'SUBSCRIBE' ? argv.slice(1) : name === 'PUBLISH' ? argv.slice(1, 2) : [];
+  const channels = /^(?:UN)?SUBSCRIBE$/.test(name)
+    ? argv.slice(1)
+    : name === 'PUBLISH'
+      ? argv.slice(1, 2)
+      : [];
   const used = [...keys, ...channels];
   if (used.length > 0) {
     const named = namedKeysOf(exchange);
@@ -37,8 +41,10 @@ function globsOf(name: string, argv: readonly ByteString[]): ByteString[] {
   const after = (option: RegExp): ByteString[] =>
     argv.filter((_, index) => index > 2 && option.test(argv[index - 1] as ByteString));
   if (name === 'KEYS') return argv.slice(1);
-  if (name === 'PSUBSCRIBE') return argv.slice(1).flatMap((glob) => [glob, ...notifiedKeysOf(glob)]);
-  if (name === 'SUBSCRIBE')
+  if (name.endsWith('UNSUBSCRIBE') && argv.length === 1) return ['*'];
+  if (name === 'PSUBSCRIBE' || name === 'PUNSUBSCRIBE')
+    return argv.slice(1).flatMap((glob) => [glob, ...notifiedKeysOf(glob)]);
+  if (name === 'SUBSCRIBE' || name === 'UNSUBSCRIBE')
     return argv.slice(1).flatMap((channel) => notifiedKeysOf(channel.replace(/[*?[\\]/g, '\\$&')));
   if (name === 'SCAN') return [after(/^match$/i).at(-1) ?? '*'];
   if (name === 'SORT' || name === 'SORT_RO')

@@ -53,10 +53,12 @@ function slowRecovery({ failure: { needsMs }, last, hit }: Evidence): Difference
   return [difference('slow-recovery', hit, title, REMEDIES.slowRecovery, '')];
 }
 
-function quotedReply({ run, history, clientText }: Evidence): Difference[] {
-  const refused = history.sent.findLast(
+function quotedReply({ run, history, clientText, asReleased }: Evidence): Difference[] {
+  const quoted = history.sent.filter(
     (one) => isRefused(one) && new RegExp(`\\b${one.errorCode}\\b`).test(clientText),
   );
+  const redirection = asReleased ? undefined : /\b(?:MOVED|ASK) \d+ /.exec(clientText)?.[0];
+  const refused = quoted.findLast(({ reply }) => reply?.startsWith(redirection ?? '')) ?? quoted.at(-1);
   return refused === undefined ? [] : [errorReply(run, refused)];
 }
 
@@ -92,7 +94,7 @@ function parserError(evidence: Evidence): Difference[] {
 }
 
 export function partialReply({ last, hit }: Evidence): Difference {
-  const title = `The scenario failed after half of the reply to ${hit.text}`;
+  const title = `The scenario failed after half of the ${hit.role === 'push' ? '' : 'reply to '}${hit.text}`;
   return testedBy(
     withMilderFault(last, 'lost-reply', 'the whole reply is lost'),
     difference('partial-reply', hit, title, REMEDIES.resetParser, ''),
@@ -115,7 +117,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   const title = `The client kept waiting on a connection that went silent at ${hit.text}`;
   const found = difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '');
   if (last.fault.kind !== 'silent-connection') return [found];
-  return [testedBy(withMilderFault(last, 'lost-request', 'the connection closes instead'), found)];
+  const closing = last.fault.stage === 'after' ? 'lost-reply' : 'lost-request';
+  return [testedBy(withMilderFault(last, closing, 'the connection closes instead'), found)];
 }
 
 function timedOut(evidence: Evidence): Difference[] {

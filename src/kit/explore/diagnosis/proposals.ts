@@ -16,7 +16,7 @@ import {
   reorderedByFault,
 } from './order-rules.js';
 import { REMEDIES } from './remedies.js';
-import { sawOwnWrite } from './repeat-rules.js';
+import { sawOwnWrite, suspectedRepeats } from './repeat-rules.js';
 
 /** A run with more is beyond explaining by one of them. */
 const MAX_DIFFERENCES = 16;
@@ -24,6 +24,7 @@ const MAX_DIFFERENCES = 16;
 /** In rounds. The next one counts only if nothing of this one stands, and the last one always does. */
 export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   for (const rule of CLIENT_RULES) yield distinct(evidence, rule(evidence));
+  yield distinct(evidence, cutMessage(evidence));
   const races = racesIn(evidence);
   const suspects = [...missingScripts(evidence), ...(races.length > 0 ? races : overtakenCode(evidence))];
   const found = [...gaveUp(evidence), ...inDecidingOrder(inData(evidence))];
@@ -32,6 +33,7 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
     ...found,
     ...further.map((one): Difference => ({ ...one, weight: 'needs proof' })),
   ]);
+  yield distinct(evidence, suspectedRepeats(evidence));
   yield distinct(evidence, onlyCut(evidence));
   yield distinct(evidence, [unexplained(evidence)]);
 }
@@ -78,6 +80,12 @@ function inData(evidence: Evidence): Difference[] {
 
 function racesIn(evidence: Evidence): Difference[] {
   return inversionsOf(evidence).map((inversion) => raceOf(evidence, inversion));
+}
+
+/** The experiment that delivers a lost message also removes its cut, so the cut is tested first. */
+function cutMessage(evidence: Evidence): Difference[] {
+  const isCut = evidence.last.fault.kind === 'cut-reply' && evidence.hit.role === 'push';
+  return isCut ? [{ ...partialReply(evidence), weight: 'needs proof' }] : [];
 }
 
 /** The client got the usual replies, and one and a half of one of them. */

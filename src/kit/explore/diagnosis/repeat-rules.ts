@@ -152,14 +152,15 @@ export function hasEffect({ name, keys: [key = ''], hasChanged }: Call): boolean
 }
 
 /** A script can store what it has computed from the stored value, so even its SET adds up. */
-function addsUp({ calls, reply }: Executed, first: Executed): boolean {
+function addsUp({ calls, reply }: Executed, first: Executed, asReleased: boolean): boolean {
+  const stores = asReleased ? /SET$/ : /SET(?:EX|RANGE|BIT)?$/;
   const isComputed = ({ keys: [key] }: Call): boolean =>
     calls.some((call) => !call.isWrite && call.keys[0] === key);
   return calls.some(
     (call) =>
       hasEffect(call) &&
       (!OVERWRITES.test(call.name) ||
-        (call.name.endsWith('SET') &&
+        (stores.test(call.name) &&
           isComputed(call) &&
           (reply !== first.reply || !/^\d+$/.test(reply ?? '')))),
   );
@@ -198,13 +199,13 @@ function verdictOnSwap(first: Executed, again: Executed): Verdict | null {
   return first.reply === again.reply ? null : sawOnlyRetry(first, again, REMEDIES.keepOldValue);
 }
 
-function verdictOnWrite(first: Executed, again: Executed): Verdict | null {
+function verdictOnWrite(first: Executed, again: Executed, asReleased = false): Verdict | null {
   const take = takeOf(first);
   if (take !== undefined)
     return first.reply === again.reply
       ? null
       : { cause: 'lost-result', title: neverReached(first), remedy: remedyOfTake(take) };
-  if (addsUp(again, first)) {
+  if (addsUp(again, first, asReleased)) {
     let remedy: string = REMEDIES.idempotence;
     if (first.keys.some((key) => /^bull:.*:id$/.test(key))) remedy = REMEDIES.jobId;
     else if (first.name.endsWith('PUBLISH')) remedy = REMEDIES.messageId;
@@ -229,7 +230,7 @@ function sawOnlyRetry(first: Executed, again: Executed, remedy: string): Verdict
 function repeatsWith(causes: readonly Verdict['cause'][], evidence: Evidence): Difference[] {
   return repetitions(evidence).flatMap(([first, again]) => {
     const verdict = evidence.asReleased
-      ? verdictOnWrite(first, again)
+      ? verdictOnWrite(first, again, true)
       : verdictOnRepeat(first, again, rereadBefore(evidence, first));
     if (verdict === null || !causes.includes(verdict.cause)) return [];
     return testedBy(
@@ -241,6 +242,24 @@ function repeatsWith(causes: readonly Verdict['cause'][], evidence: Evidence): D
 
 export function ranTwice(evidence: Evidence): Difference[] {
   return repeatsWith(['ran-twice', 'lost-result'], evidence);
+}
+
+/** A retry that seems only to overwrite may have stored a computed value or TTL. Only an experiment can tell. */
+export function suspicionOf(first: Executed, again: Executed): Verdict | null {
+  const mayCompute = first.name === 'XREADGROUP' || again.calls.some(({ isWrite }) => !isWrite);
+  if (!mayCompute || first.reply !== again.reply || !again.calls.some(hasEffect)) return null;
+  return { cause: 'ran-twice', title: `${first.text} ran twice`, remedy: REMEDIES.idempotence };
+}
+
+export function suspectedRepeats(evidence: Evidence): Difference[] {
+  const { history } = evidence;
+  return [...history.retries.keys()].filter(hasRun).flatMap((first): Difference[] => {
+    const again = history.attemptsAfter(first).find(hasRun);
+    const verdict = again && verdictOnRepeat(first, again) === null ? suspicionOf(first, again) : null;
+    if (verdict === null) return [];
+    const found = difference(verdict.cause, first, verdict.title, verdict.remedy);
+    return [{ ...testedBy(withoutFirst(evidence, first), found), weight: 'needs proof' }];
+  });
 }
 
 export function sawOwnWrite(evidence: Evidence): Difference[] {

@@ -213,9 +213,15 @@ export class Injector {
           delayReply(this.#tools, connection, exchange);
         });
         return;
-      case 'silent-connection':
-        this.#trigger(hit);
-        return silence(this.#tools, connection);
+      case 'silent-connection': {
+        const start = (): void => {
+          this.#trigger(hit);
+          silence(this.#tools, connection);
+        };
+        if (fault.stage !== 'after') return start();
+        this.#atReply.set(exchange, start);
+        return;
+      }
       case 'outage':
         return this.#takeAway(hit, () => startOutage(this.#tools, connection, 'refused'));
       case 'false-recovery':

@@ -4,6 +4,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { idText } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import {
+  BLOCKS,
   type CommandFacts,
   type ConnectionLife,
   type Exchange,
@@ -20,7 +21,6 @@ import type { Stage } from './stage.js';
 export const MAX_ENTRIES = 100_000;
 /** Setup and assertions only give context to a story. */
 const MAX_OUTSIDE = 200;
-const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
 
 export class Recorder {
   readonly entries: (Exchange | Note)[] = [];

@@ -8,6 +8,8 @@ import type { SenderNote } from './note-senders.js';
 import type { Position } from './wire.js';
 
 const PART_OF_CLIENT = /^(?:redis-parser|standard-as-callback|@(?:io|node-)?redis[\\/].*)$/;
+/** A library that wraps emit() is on the stack of what a client sends once it has connected, but has not called the client. */
+const EMIT_OF_LIBRARY = /(\(node:events:.*)\n.*\bemit\]? \(.*node_modules.*/g;
 const TEST_FOLDER = /(?:^|\/)(?:tests?|specs?|e2e|__(?:tests?|mocks|fixtures)__|test-(?:utils|helpers))\//;
 const TEST_NAME =
   /(?:^|[/._-])(?:test|spec)s?\.\w+$|(?:^|\/)(?:test-|(?:vitest|jest)[.-]|setupTests\.)[^/]*$/;
@@ -96,7 +98,7 @@ function parse(line: string): SenderNote | null {
 
 function senderIn(stack: string): Sender | null {
   const ownFolder = PRELOAD === null ? '\0' : dirname(PRELOAD) + sep;
-  const frames = framesOf(stack).filter(
+  const frames = framesOf(stack.replace(EMIT_OF_LIBRARY, '$1')).filter(
     ({ file, library }) =>
       !file.startsWith(ownFolder) && !CLIENT.test(file) && !PART_OF_CLIENT.test(library ?? ''),
   );

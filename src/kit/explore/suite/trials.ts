@@ -1,5 +1,11 @@
 /** Tries one place: a run that loses its replies and, if the command fails, the experiment that proves the repeat to be the cause. */
-import { type Reread, takeOf, type Verdict, verdictOnRepeat } from '../diagnosis/repeat-rules.js';
+import {
+  type Reread,
+  suspicionOf,
+  takeOf,
+  type Verdict,
+  verdictOnRepeat,
+} from '../diagnosis/repeat-rules.js';
 import type { Secrets } from '../secrets.js';
 import type { FindingCause } from '../types.js';
 import { Tally } from './effects.js';
@@ -80,7 +86,7 @@ export class Trials {
   async try(place: Place, choice: Choice, isReplay: boolean): Promise<Trial> {
     const { outcome, losses, closed } = await this.#run([place], { choice, undoes: 'none' }, false, isReplay);
     if (outcome.code === 0 || losses.length === 0) return passed(losses);
-    const repeats = losses.flatMap(repeatOf);
+    const repeats = suspectsIn(losses);
     const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, place)) ?? repeats[0];
     if (losses.every(({ again }) => again === null)) return { result: 'not-resent' };
     if (repeat === undefined) return { result: 'other-cause', mayPassWithFewer: false };
@@ -114,7 +120,7 @@ export class Trials {
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
     // It must fail again, and without the help of other writes in the same pipeline.
     const { outcome, losses } = await this.#run([place], { choice, undoes: 'others' }, place.isShared, false);
-    const repeats = losses.flatMap(repeatOf);
+    const repeats = suspectsIn(losses);
     const isElsewhere = ({ again }: Repeat): boolean => {
       const sender = outcome.senders?.of(again.position) ?? null;
       return sender !== null && this.#tools.places.at(again, sender) !== place;
@@ -175,6 +181,16 @@ function partsOf(losses: readonly Loss[]): Choice[] {
   return Array.from({ length: MOST_PARTS }, (_, bit) => bit)
     .filter((bit) => new Set(losses.map(({ nth }) => (nth >> bit) & 1)).size > 1)
     .map((bit) => `part${bit}` as const);
+}
+
+/** The repeats that can explain a failed run. Those that seem harmless count only if there are no others. */
+function suspectsIn(losses: readonly Loss[]): Repeat[] {
+  const repeats = losses.flatMap(repeatOf);
+  if (repeats.length > 0) return repeats;
+  return losses.flatMap(({ first, again, reread }) => {
+    const verdict = again && suspicionOf(first, again);
+    return again && verdict ? { ...verdict, first, again, reread } : [];
+  });
 }
 
 function repeatOf({ first, again, isRedundant, reread }: Loss): Repeat[] {
