@@ -127,6 +127,17 @@ export class Follower implements Waiter {
     }
   }
 
+  /** Runs `wait`, which blocks the thread. The real time that it takes does not count for the thread's timers. */
+  withTimersHeld<Result>(wait: () => Result): Result {
+    const startMs = machineMs();
+    try {
+      return wait();
+    } finally {
+      // No rearming is needed: if libuv wakes too early, Node.js schedules the timers again.
+      if (this.doubt === null) this.#timers.age(-Math.floor(machineMs() - startMs));
+    }
+  }
+
   // Waiter
 
   get nowMs(): number {

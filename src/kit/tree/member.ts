@@ -73,7 +73,9 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       : null;
   patches.apply(() => {
     watchSandboxes(patches, redirects, follower);
-    joinStandIns(patches, folder, journal, redirects);
+    joinStandIns(patches, folder, journal, redirects, (wait) =>
+      follower === null ? wait() : follower.withTimersHeld(wait),
+    );
   });
   if (follower !== null)
     joinRouter({

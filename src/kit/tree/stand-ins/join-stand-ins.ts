@@ -29,15 +29,23 @@ const LONGEST_START_MS = 5000;
 // By value, since the common clock replaces it.
 const { wait } = Atomics;
 
+type HoldTimers = <Result>(wait: () => Result) => Result;
+
 /** Call it within patches.apply(). */
-export function joinStandIns(patches: Patches, folder: string, journal: Journal, redirects: Redirects): void {
+export function joinStandIns(
+  patches: Patches,
+  folder: string,
+  journal: Journal,
+  redirects: Redirects,
+  holdTimers: HoldTimers,
+): void {
   const { hasStandIns } = redirects.services;
   watchModules(patches, LIBRARIES, (path, module) => {
     if (path.endsWith('container.js')) hookTestcontainers(module, { folder, journal, redirects });
     else if (hasStandIns) hookMemoryServer(module, folder);
   });
   if (hasStandIns) {
-    awaitSpawnedServers(patches, folder, journal);
+    awaitSpawnedServers(patches, folder, journal, holdTimers);
     closeEarlyClients(journal, redirects);
   }
   redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
@@ -107,15 +115,25 @@ function hook(target: Target, handler: Handler, root: object): void {
   new Patches().intercept(target, handler, root);
 }
 
-/** A real server is ready within milliseconds, so suites sleep only briefly. Node.js starts more slowly, and spawn() waits for it. */
-function awaitSpawnedServers(patches: Patches, folder: string, journal: Journal): void {
+/**
+ * A real server is ready within milliseconds, so suites sleep only briefly. Node.js starts more slowly, so spawn() waits for it,
+ * and so do the timers that are running.
+ */
+function awaitSpawnedServers(
+  patches: Patches,
+  folder: string,
+  journal: Journal,
+  holdTimers: HoldTimers,
+): void {
   let count = 0;
   patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {
     const options = Object(args[0]) as SpawnOptions;
     const argv = argumentsOfStandIn(options, folder);
     if (argv === null) return real.apply(self, args);
     const file = join(programsIn(folder), `ready-${process.pid}-${threadId}-${count++}`);
-    const result = real.call(self, { ...options, envPairs: [...options.envPairs, `${READY_FILE}=${file}`] });
+    const result = holdTimers(() =>
+      real.call(self, { ...options, envPairs: [...options.envPairs, `${READY_FILE}=${file}`] }),
+    );
     const { pid, stdin } = self as ChildProcess;
     if (pid === undefined) return result;
     const awaitReady = (): void => {
@@ -124,9 +142,17 @@ function awaitSpawnedServers(patches: Patches, folder: string, journal: Journal)
       journal.catchUp();
     };
     // Its configuration may be yet to be written to its standard input.
-    if (argv.includes('-') || argv[0] === '/dev/stdin') stdin?.once('finish', awaitReady);
-    else awaitReady();
+    if (argv.includes('-') || argv[0] === '/dev/stdin') stdin?.once('finish', () => holdTimers(awaitReady));
+    else holdTimers(awaitReady);
     return result;
+  });
+  patches.intercept('spawn_sync.spawn', (real, self, args) => {
+    const options = Object(args[0]) as SpawnOptions;
+    const run = (): unknown => real.apply(self, args);
+    if (argumentsOfStandIn(options, folder) === null) return run();
+    // The time of other commands, such as sleep, does count.
+    const { steps } = commandOf(options.file, options.args, options.cwd ?? '');
+    return steps.filter(([one]) => one !== 'cd').length === 1 ? holdTimers(run) : run();
   });
 }
 
