@@ -1,6 +1,9 @@
 /** The stand-ins for programs and for Compose services, as a user starts them. Those for libraries are in test/matrix. */
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
+import { needs, program } from '../support/needs.js';
 import { Project } from './project.js';
 
 const project = new Project();
@@ -96,6 +99,32 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
       modes: [0o700, 0o600, 0o600, 0o600],
     });
   });
+
+  it('holds the timers of the process that waits for its start', async () => {
+    expect((await project.run('spawned.cjs', 'timers', { env })).result).toEqual(['held', 'held']);
+  });
+
+  for (const [tool, ...scripts] of [
+    [
+      program('lsof'),
+      'kill -9 $(lsof -ti:PORT)',
+      'lsof -i tcp:PORT | { read head; read name pid rest; kill $pid; }',
+    ],
+    [program('fuser'), 'fuser -k PORT/tcp', 'fuser -sk -TERM -n tcp PORT'],
+  ] as const)
+    it.runIf(process.platform === 'linux')(
+      `holds its port according to ${tool.name}`,
+      needs(tool),
+      async () => {
+        const folder = project.path(`only-${tool.name}`);
+        mkdirSync(folder);
+        symlinkSync(tool.path, join(folder, tool.name));
+        const { result } = await project.run('spawned.cjs', 'holder', {
+          env: { PATH: folder, SCRIPTS: JSON.stringify(scripts) },
+        });
+        expect(result).toEqual({ signals: ['SIGKILL', 0], pong: 'PONG' });
+      },
+    );
 
   it('ends a jump of the clock when it exits without output', async () => {
     expect((await project.run('spawned.cjs', 'silentEnd', { env })).result).toEqual({ code: 0 });

@@ -162,6 +162,42 @@ main({
     return { output, modes };
   },
 
+  async timers() {
+    const starts = [
+      (port) => spawn('redis-server', ['--port', port]),
+      (port) => execSync(`redis-server --port ${port} --daemonize yes --pidfile pid`),
+    ];
+    const firsts = [];
+    for (const startAt of starts) {
+      const port = await freePort();
+      const startMs = performance.now();
+      const timer = sleep(60_000);
+      const server = startAt(port);
+      const blockedMs = performance.now() - startMs;
+      // This one would be due later if the start had counted for the first.
+      const rival = sleep(60_000 - Math.round(blockedMs / 2));
+      firsts.push(await Promise.race([timer.then(() => 'counted'), rival.then(() => 'held')]));
+      process.kill(server.pid ?? Number(readFileSync('pid', 'utf8')), 'SIGKILL');
+    }
+    return firsts;
+  },
+
+  async holder() {
+    const other = await freePort();
+    const bystander = start('redis-server', '--port', other);
+    const signals = [];
+    for (const script of JSON.parse(process.env.SCRIPTS)) {
+      const port = await freePort();
+      const server = start('redis-server', '--port', port);
+      execSync(script.replace('PORT', port));
+      await server.ended;
+      signals.push(server.signalCode ?? server.exitCode);
+    }
+    const pong = await at(other).ping();
+    bystander.kill('SIGKILL');
+    return { signals, pong };
+  },
+
   async silentEnd() {
     const server = start('redis-server', '--port', await freePort(), '--logfile', 'log', '--hz', 1);
     await sleep(1100);

@@ -1,11 +1,12 @@
 /** Answers the calls of the command's processes. It loads with the first of them. */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { madeUpAddress } from '../../../kit/routing/hosts.js';
 import type { Calls, ContainerRequest, CreateOptions } from '../../../kit/tree/stand-ins/calls.js';
+import { spawnMarkIn } from '../../../kit/tree/stand-ins/program-files.js';
 import { type Image, imageOf, titleOf } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import type { TreeNodes } from '../tree-nodes.js';
@@ -46,8 +47,10 @@ export class Answers {
       this.#use(image, `${program} (${titleOf(known(image).version)})`).version,
     serve: (request, caller) => {
       const image = { ...known(request.image), ...(request.lacksModules && { modules: [] }) };
+      writeFileSync(spawnMarkIn(this.#parts.folder), '');
       return serveFor(caller, request, image, this.host, this.#parts);
     },
+    holders: () => ({ launcher: process.pid, holders: this.host.holders }),
     accepts: (request) => this.#accepts(request),
     create: (options) => this.#create(options),
     find: ({ labels }) =>

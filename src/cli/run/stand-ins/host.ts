@@ -3,6 +3,7 @@
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { busPortOf } from '../../../server/redis-server/listeners.js';
 import { loadConfig } from '../../../server/redis-server/load-config.js';
 import {
   announceStdin,
@@ -43,6 +44,8 @@ export class Host {
   readonly pump: RealTimePump;
   readonly network: Network;
   readonly #servers = new Map<Server, Promise<number>>();
+  /** Of the servers that listen on this machine, and not within a container. */
+  readonly #pids = new Map<Server, number>();
   readonly #ending = new Set<Server>();
 
   /** @param skippedMs how far the common clock is ahead of real time. */
@@ -69,6 +72,18 @@ export class Host {
     const hasBlocked = ({ process }: Server): boolean =>
       process.isRunning && process.node.blockedOnKeys.waiters.length > 0;
     return [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.pump.clock.nextEventMs);
+  }
+
+  /** By port, the process that the suite has spawned for the server there. */
+  get holders(): Record<string, number> {
+    const holders: Record<string, number> = {};
+    for (const [{ process }, pid] of this.#pids) {
+      if (!process.isRunning) continue;
+      const { values } = process.node.config;
+      for (const port of [values.port, values['tls-port'], values['cluster-enabled'] ? busPortOf(values) : 0])
+        if (port !== 0) holders[port] ??= pid;
+    }
+    return holders;
   }
 
   /** Resolves when the server accepts connections. @returns the exit code if it never does. Its log says why. */
@@ -116,8 +131,10 @@ export class Host {
     return await new Promise((resolve, reject) => {
       const ended: Promise<number> = server.run(() => resolve({ server, ended }));
       this.#servers.set(server, ended);
+      if (start.listenersOf === undefined) this.#pids.set(server, start.terminal.pid);
       ended.then(resolve, reject).finally(() => {
         this.#servers.delete(server);
+        this.#pids.delete(server);
         this.#ending.delete(server);
       });
     });

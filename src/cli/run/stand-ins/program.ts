@@ -13,6 +13,7 @@ import { systemWords } from '../../../server/io/system-words.js';
 import { runSpecialOption } from '../../../server/redis-server/special-options.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { runPortTool } from './port-tools.js';
 import { type CliSurroundings, redisCli, UNKNOWN_HOST } from './redis-cli.js';
 
 const AS_DAEMON = 'REDIS_TEST_CLUSTER_DAEMON';
@@ -62,7 +63,8 @@ async function run(
   argv: readonly string[],
   words: readonly ByteString[],
 ): Promise<number> {
-  const { folder, program, image } = identity;
+  const { folder, program, image, portTool } = identity;
+  if (portTool !== undefined) return await runPortTool(folder, portTool, argv);
   if (WANTS_REAL_SERVER in process.env) {
     printError(
       `this machine has no ${program}, and the stand-in of redis-test-cluster run is no real server\n`,

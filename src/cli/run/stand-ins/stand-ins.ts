@@ -8,7 +8,12 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import { keyOf } from '../../../kit/guard/address-book.js';
 import { UNIX } from '../../../kit/routing/hosts.js';
 import { type Answer, type Calls, standInSocketIn } from '../../../kit/tree/stand-ins/calls.js';
-import { findProgram, programsIn, writeProgram } from '../../../kit/tree/stand-ins/program-files.js';
+import {
+  findProgram,
+  programsIn,
+  writePortTools,
+  writeProgram,
+} from '../../../kit/tree/stand-ins/program-files.js';
 import { JsonLines } from '../../../server/io/json-lines.js';
 import { readVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
@@ -37,6 +42,8 @@ export class StandIns implements Guests {
   #answers: Answers | undefined;
   /** The folder of those that this machine lacks. */
   #programs: string | null = null;
+  /** The folder of the wrappers for lsof and its like. */
+  #portTools: string | null = null;
   #messages = 0;
 
   constructor(folder: string, nodes: TreeNodes, notice: (text: string) => void) {
@@ -63,14 +70,15 @@ export class StandIns implements Guests {
     writeFileSync(join(programsIn(this.#folder), 'package.json'), '{"type":"commonjs"}');
     const [written] = this.#writePrograms(process.env['PATH'] ?? '');
     this.#programs = written === undefined ? null : dirname(written);
+    this.#portTools = writePortTools(this.#folder, process.env['PATH'] ?? '');
   }
 
   /** Only the command gets the programs. The launcher's own children would count as part of it with that PATH. */
   async withPrograms<Result>(start: () => Promise<Result>): Promise<Result> {
     const list = process.env['PATH'];
     if (this.#programs === null || list === undefined) return await start();
-    // They come last, so that a real program which a script puts on the PATH is preferred too.
-    process.env['PATH'] = `${list}${delimiter}${this.#programs}`;
+    // The stand-ins come last, so that a real program which a script puts on the PATH is preferred too.
+    process.env['PATH'] = [this.#portTools ?? [], list, this.#programs].flat().join(delimiter);
     try {
       return await start();
     } finally {

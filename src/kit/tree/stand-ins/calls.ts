@@ -78,6 +78,8 @@ interface Id {
 
 /** By name: the request and the result. */
 export interface Calls {
+  /** Process ids: that of the launcher, and by port those of the spawned servers. */
+  holders: [object, { launcher: number; holders: Record<string, number> }];
   /** Its result is the exit code. The caller may send `{ signal }`. */
   serve: [ServerRequest, number | 'daemonize'];
   /** A program has been started, and asks which release it is. */

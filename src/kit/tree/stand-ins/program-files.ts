@@ -15,6 +15,8 @@ export interface ProgramIdentity {
   readonly image: string;
   /** It is a build from source, without the modules of that image. */
   readonly lacksModules?: boolean;
+  /** The path of the machine's own program, if this one only corrects what that says about ports. */
+  readonly portTool?: string;
 }
 
 export function programsIn(folder: string): string {
@@ -38,6 +40,28 @@ export function writeProgram(place: string, identity: ProgramIdentity): string {
   write(script, `#!${node}\nrequire(${JSON.stringify(code)}).runProgram(${JSON.stringify(identity)});\n`);
   if (IS_WINDOWS) write(path, `@"${process.execPath}" "${script}" %*\r\n`);
   return path;
+}
+
+/** This file exists once the command has spawned a server. */
+export function spawnMarkIn(folder: string): string {
+  return join(programsIn(folder), 'has-spawned');
+}
+
+/** Wraps the programs on the PATH that tell who has a port. @returns the folder of the wrappers; null if there are none. */
+export function writePortTools(folder: string, list: string): string | null {
+  const place = join(programsIn(folder), 'first');
+  for (const program of IS_WINDOWS ? [] : ['lsof', 'fuser', 'ss', 'netstat']) {
+    const portTool = findProgram(program, list, process.cwd());
+    if (portTool === null) continue;
+    const script = writeProgram('port-tools', { folder, program, image: '', portTool });
+    const [mark, ours, real] = [spawnMarkIn(folder), script, portTool].map(
+      (path) => `'${path.replaceAll("'", "'\\''")}'`,
+    );
+    const text = `#!/bin/sh\n[ -e ${mark} ] && exec ${ours} "$@"\nexec ${real} "$@"\n`;
+    mkdirSync(place, { recursive: true });
+    writeFileSync(join(place, program), text, { mode: 0o755 });
+  }
+  return existsSync(place) ? place : null;
 }
 
 /** The file that a shell would start; null if there is none. */
