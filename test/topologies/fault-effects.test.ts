@@ -265,3 +265,15 @@ describe('a result', () => {
     for (const [index, { length }] of results().entries()) expect(length).toBeGreaterThan(lengths[index]!);
   });
 });
+
+// Redis 7.2.4 accepts CLUSTER REPLICATE for a master that it knows only from gossip, and reports master_link_status:down.
+it('adds a replica to a master that has just been blackholed', async () => {
+  const cluster = await STARTS.cluster();
+  const master = cluster.nodeForKey('key');
+  master.blackhole();
+  const added = await cluster.addNode({ replicaOf: master });
+  expect(added.master).toBe(master);
+  expect(await added.command('INFO', 'replication')).toContain('master_link_status:down');
+  cluster.heal();
+  await cluster.waitFor('ok');
+});

@@ -12,7 +12,9 @@ const HANDSHAKE_MS = 20_000;
 
 /** CLUSTER MEET, and CLUSTER REPLICATE when it has a master; until all that run know it and it is in sync. */
 export async function join(kit: Kit, node: TestNode, master: TestNode | null): Promise<void> {
-  const contact = master ?? inTouchBeside(kit, node)[0] ?? runningBeside(kit, node)[0];
+  // The node learns of a master that it cannot reach from the gossip of the others.
+  const reachesMaster = master !== null && !kit.links.separates('bus', node, master);
+  const contact = reachesMaster ? master : (inTouchBeside(kit, node)[0] ?? runningBeside(kit, node)[0]);
   if (contact === undefined) return;
   const waitUntil = (holds: () => boolean | Promise<boolean>, what: string) =>
     kit.time.waitFor(holds, { what });
