@@ -69,6 +69,57 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
+  // On Linux, keep-alive ended the connection after a write of 120 kB, but not of 130 kB unless a larger one had passed before.
+  it.each([
+    [120_000, 0, 39],
+    [130_000, 0, 1164],
+    [150_000, 100_000, 1164],
+    [1_000_000, 1_000_000, 39],
+  ])('ends after %i bytes to a frozen node that had read %i, in %i s', async (bytes, before, seconds) => {
+    await using server = await start();
+    await server.inVirtualTime(
+      async () => {
+        using socket = await open(server, KEEP_ALIVE);
+        socket.write(`*2\r\n$3\r\nGET\r\n$${before}\r\n${'x'.repeat(before)}\r\n`);
+        await once(socket, 'data');
+        server.primary.pause();
+        socket.write('x'.repeat(bytes));
+        await sleep(1000);
+        await server.reschedule(server.primary);
+        expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${seconds} s`);
+      },
+      { timeout: '1h' },
+    );
+  });
+
+  it('is reset when a window probe reaches the machine of a killed node', async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server);
+      server.primary.pause();
+      socket.write('x'.repeat(130_000));
+      await sleep(1000);
+      server.primary.blackhole();
+      await server.primary.kill();
+      setTimeout(() => server.heal(), 15_000);
+      expect(await endOf(socket)).toBe('read ECONNRESET after 15 s');
+    });
+  });
+
+  it('uses keep-alive again once the node has read what filled its window', async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server, KEEP_ALIVE);
+      server.primary.pause();
+      socket.write(`*1\r\n$200000\r\n${'x'.repeat(130_000)}`);
+      await sleep(1000);
+      server.primary.resume();
+      await sleep(100);
+      server.primary.blackhole();
+      expect(await endOf(socket)).toBe('read ETIMEDOUT after 40 s');
+    });
+  });
+
   it('goes on counting the lost probes when the delay changes', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

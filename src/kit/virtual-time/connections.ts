@@ -19,7 +19,8 @@ import {
 import { connectError, systemError } from '../../runtime/net/system-errors.js';
 import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
-import { BUFFER_BYTES, type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
+import { type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
+import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';
 import type { Address } from '../routing/hosts.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';

@@ -1,10 +1,10 @@
 /** Synchronous connections between nodes, for commands that block the node, such as MIGRATE. */
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
-import { BUFFER_BYTES } from './client-tcp.js';
 import type { ConnectionEnd, ConnectionHandlers, Listener } from './connection.js';
 import type { CombinedVerdict, FrameInfo, HostId } from './frames.js';
 import type { Network } from './network.js';
+import { BUFFER_BYTES } from './socket-buffers.js';
 
 /** The route between the two nodes. */
 export interface BlockingRoute {

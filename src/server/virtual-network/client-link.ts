@@ -8,10 +8,11 @@ import type { ClientSession } from '../node/clients/client-session.js';
 import type { CommandInterceptor } from '../node/clients/command-interceptor.js';
 import type { ClientConnection } from '../node/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { BUFFER_BYTES, type ClientTcp, type NodeEnd } from './client-tcp.js';
+import type { ClientTcp, NodeEnd } from './client-tcp.js';
 import { Lane } from './lane.js';
 import type { Network } from './network.js';
 import { CLIENTS, type FrameInfo } from './network.js';
+import { sendBufferBytes } from './socket-buffers.js';
 import type { TcpTimeouts } from './tcp-timeouts.js';
 
 /** A socket, or an in-memory stream. */
@@ -111,6 +112,8 @@ export class ClientLink implements ClientConnection, NodeEnd {
   #incoming: Lane | null = null;
   #outgoing: Lane | null = null;
   #undeliveredBytes = 0;
+  /** Of those that have reached the client. */
+  #largestWrite = 0;
   /** They have reached the node's machine, and its process has not read them. */
   #unreadBytes = 0;
   #isClientGone = false;
@@ -258,10 +261,12 @@ export class ClientLink implements ClientConnection, NodeEnd {
   destroy(): void {
     const { isRunning, network } = this.#process;
     if (!isRunning) this.#dropUnsent();
-    else if (isDark(this.#process)) this.#outgoing?.dropExcess();
+    if (isDark(this.#process)) this.#outgoing?.dropExcess(sendBufferBytes(this.#largestWrite));
     // The kernel resets a connection whose process dies with unread data.
     const resets = !isRunning && !network.isStopping && this.#unreadBytes > 0;
-    const flushes = !isRunning && this.#outgoing?.isEmpty === false;
+    // Behind a partition, what is left belongs to the kernel, unless an earlier reply still waits for room.
+    const isInKernel = isDark(this.#process) ? this.#transport.pendingBytes === 0 : !isRunning;
+    const flushes = isInKernel && this.#outgoing?.isEmpty === false;
     this.#send(false, 'close', resets ? 'reset' : flushes ? 'end' : 'destroy', undefined);
   }
 
@@ -272,11 +277,10 @@ export class ClientLink implements ClientConnection, NodeEnd {
   /** Replies that the test holds or delays die with their node. Those behind a partition are the kernel's, as far as its buffers take them. */
   #dropUnsent(): void {
     const { network, name } = this.#process;
-    let room = network.dropsClientPackets(name, CLIENTS) ? BUFFER_BYTES : 0;
-    this.#outgoing?.dropData((frame) => {
-      room -= frame.bytes;
-      return room < 0 || [...network.backlogs].some((applies) => applies(frame));
-    });
+    const isBlocked = network.dropsClientPackets(name, CLIENTS);
+    this.#outgoing?.dropData(
+      (frame) => !isBlocked || [...network.backlogs].some((applies) => applies(frame)),
+    );
   }
 
   get #isLost(): boolean {
@@ -387,6 +391,7 @@ export class ClientLink implements ClientConnection, NodeEnd {
 
   #deliverToClient(bytes: ByteString | Uint8Array): void {
     if (!this.#isClientGone) this.#undeliveredBytes -= bytes.length;
+    this.#largestWrite = Math.max(this.#largestWrite, bytes.length);
     this.#transport.write(bytes);
   }
 

@@ -2,15 +2,13 @@
  * The two kernels of a client's connection in memory. While packets are lost, either may give up without the other learning of it.
  * The connection is then half-open, until the one that is left sends data or a probe and gets a reset.
  */
+import { BUFFER_BYTES, receiveWindowBytes } from './socket-buffers.js';
 import { type Path, type TcpError, TcpTimeouts } from './tcp-timeouts.js';
 
 /** Node.js asks for ten probes, one second apart. */
 const PROBING_MS = 10 * 1000;
 /** The defaults of Linux: two hours, and then nine probes, 75 s apart. */
 const SYSTEM_KEEP_ALIVE = { idleMs: 7_200_000, probingMs: 9 * 75_000 } as const;
-
-/** What the buffers of the operating system take before a writer has to wait for the reader. */
-export const BUFFER_BYTES = 4 * 1024 * 1024;
 
 export interface ClientPath extends Path {
   /** The node's process does not read. watch() also reports the end of that. */
@@ -33,6 +31,8 @@ export class ClientTcp {
   #node: { readonly end: NodeEnd; readonly timeouts: TcpTimeouts } | null = null;
   #keepAliveMs = 0;
   #isClientClosed = false;
+  /** Of those that the node has read at once. */
+  #largestWrite = 0;
   /** Since the node has stopped taking the client's data. */
   #stall: { bytes: number; onOver: (() => void) | null; readonly unwatch: () => void } | null = null;
 
@@ -76,15 +76,19 @@ export class ClientTcp {
   send(bytes: number, onRoom: () => void): number {
     if (bytes === 0) return 0;
     this.client.onSent();
-    if (!this.#isStalled) return bytes;
+    if (!this.#isStalled) {
+      this.#largestWrite = Math.max(this.#largestWrite, bytes);
+      return bytes;
+    }
     this.#stall ??= {
       bytes: 0,
       onOver: null,
-      unwatch: this.#path.watch(() => this.#isStalled || this.#endStall()),
+      unwatch: this.#path.watch(() => (this.#isStalled ? this.#checkWindow() : this.#endStall())),
     };
     const taken = Math.min(bytes, BUFFER_BYTES - this.#stall.bytes);
     this.#stall.bytes += taken;
     if (taken < bytes) this.#stall.onOver = onRoom;
+    this.#checkWindow();
     return taken;
   }
 
@@ -103,10 +107,15 @@ export class ClientTcp {
     return this.#path.losesPackets() || this.#path.isFrozen();
   }
 
+  #checkWindow(): void {
+    if ((this.#stall?.bytes ?? 0) >= receiveWindowBytes(this.#largestWrite)) this.client.onWindowFull();
+  }
+
   #endStall(): void {
     const stall = this.#stall;
     this.#stall = null;
     stall?.unwatch();
+    this.client.onWindowOpen();
     stall?.onOver?.();
   }
 

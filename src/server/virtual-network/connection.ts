@@ -2,6 +2,7 @@
 
 import type { FrameInfo, HostId, Traffic } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
+import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 
 /** Frames are handed over as they are: bus messages, byte strings or byte arrays. */
 export interface ConnectionHandlers {
@@ -45,6 +46,7 @@ export interface ConnectionNetwork extends LaneNetwork {
   readonly isWatched: boolean;
   readonly backlogs: ReadonlySet<(frame: FrameInfo) => boolean>;
   readonly lost: ReadonlySet<Connection>;
+  dropsPackets(from: HostId, to: HostId, traffic: Traffic): boolean;
   nextEphemeralPort(): number;
   hostAt(ip: string, port: number): HostId;
   listenerAt(ip: string, port: number): Listener | undefined;
@@ -145,6 +147,8 @@ export class Connection {
   deliver(fromClient: boolean, frame: Frame, info: FrameInfo | null): void {
     if (this.network.lost.size > 0 && this.network.lost.has(this)) return;
     if (info !== null) this.network.tell(info, 'delivered');
+    const sender = fromClient ? this.client : this.#server;
+    if (sender !== null && frame.bytes > sender.largestWrite) sender.largestWrite = frame.bytes;
     if (!fromClient) {
       if (frame.step === 'accept') this.client.onAccepted();
       else this.client.receive(frame);
@@ -180,6 +184,8 @@ class End implements ConnectionEnd {
   #lane: Lane | null = null;
   /** On the steady clock. */
   #lastDueMs = 0;
+  /** Of those that have arrived at the other end. */
+  largestWrite = 0;
 
   constructor(connection: Connection, isClient: boolean, handlers: ConnectionHandlers | null) {
     this.#connection = connection;
@@ -233,7 +239,7 @@ class End implements ConnectionEnd {
     this.closed = true;
     this.#early = null;
     this.#connection.opposite(this.#isClient)?.dropExcess?.();
-    this.#lane?.dropExcess();
+    if (this.#lane !== null) this.#leaveToKernel(this.#lane);
     if (this.isOpen) this.push(CLOSE);
     this.#connection.onEndClosed();
   }
@@ -307,6 +313,13 @@ class End implements ConnectionEnd {
       this.#lane.push(info, this.#earliestOf(frame), verdict);
     });
     if (passes) this.#send(frame, info);
+  }
+
+  #leaveToKernel(lane: Lane): void {
+    const { from, to, traffic } = this.#infoOf(CLOSE);
+    const isLost = this.#connection.network.dropsPackets(from, to, traffic);
+    lane.dropExcess(isLost ? sendBufferBytes(this.largestWrite) : BUFFER_BYTES);
+    if (isLost) lane.orphan();
   }
 
   #flush(): void {

@@ -25,6 +25,13 @@ export interface FrameInfo {
   readonly mark?: object | undefined;
 }
 
+/** The first bytes of a frame. Null if there are none, or if it is a bus message, which cannot be split. */
+export function headOf(frame: FrameInfo, bytes: number): FrameInfo | null {
+  const { payload } = frame;
+  const isStream = typeof payload === 'string' || payload instanceof Uint8Array;
+  return isStream && bytes > 0 ? { ...frame, payload: payload.slice(0, bytes), bytes } : null;
+}
+
 /** Holds the hellos of thirty Sentinels. */
 const MAX_HELLO_FRAME_BYTES = 8192;
 

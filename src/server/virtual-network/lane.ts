@@ -1,13 +1,14 @@
 /** One direction of a connection on which rules hold or delay something: frames wait here in the order they were sent, as on TCP, where nothing overtakes. */
 import type { Clock, Timer } from '../time/clock.js';
-import { BUFFER_BYTES } from './client-tcp.js';
 import {
   type CombinedVerdict,
   type DelayingRule,
   type FrameInfo,
+  headOf,
   isSentinelHello,
   type Rule,
 } from './frames.js';
+import { ORPHAN_LIMIT_MS } from './tcp-timeouts.js';
 
 /** What a lane needs from the network. */
 export interface LaneNetwork {
@@ -44,6 +45,8 @@ export class Lane {
   #timer: Timer | null = null;
   #waitsForHeartbeat = false;
   #draining = false;
+  /** When the kernel gives up the data of a socket that was closed behind a partition, on the steady clock. */
+  #givesUpAtMs: number | null = null;
 
   constructor(network: LaneNetwork, deliver: (frame: FrameInfo) => void) {
     this.#network = network;
@@ -108,6 +111,7 @@ export class Lane {
 
   /** The rules changed: held frames are judged again, and delays of removed rules end. */
   release(): void {
+    this.#expireOrphan();
     for (const entry of entriesFrom(this.#first, this.#firstHeld)) entry.dueAtMs = this.#dueOf(entry);
     this.releaseHeld();
   }
@@ -161,13 +165,40 @@ export class Lane {
   }
 
   /** The sender has closed the connection and freed its output buffer. Only what its kernel has taken is left. */
-  dropExcess(): void {
-    if (this.#heldBytes <= BUFFER_BYTES) return;
-    let room = BUFFER_BYTES;
-    this.dropData(({ bytes }) => {
-      room -= bytes;
-      return room < 0;
-    });
+  dropExcess(bufferBytes: number): void {
+    if (this.#heldBytes <= bufferBytes) return;
+    const taken = new Set<FrameInfo>();
+    let room = bufferBytes;
+    for (const entry of entriesFrom(this.#first)) {
+      const { bytes } = entry.frame;
+      if (entry.dueAtMs === null) {
+        const part = bytes <= room ? entry.frame : headOf(entry.frame, room);
+        if (part === null) break;
+        entry.frame = part;
+        this.#heldBytes -= bytes - part.bytes;
+        room -= bytes;
+      }
+      taken.add(entry.frame);
+    }
+    this.dropData((frame) => !taken.has(frame));
+  }
+
+  /**
+   * The sender has closed its socket behind a partition, so its kernel retransmits the data only for a while. The close arrives even
+   * after that: it stands for the reset that answers the peer's next heartbeat.
+   */
+  orphan(): void {
+    if (this.#first === null) return;
+    const { clock } = this.#network;
+    this.#givesUpAtMs = clock.steadyMs() + ORPHAN_LIMIT_MS - (clock.nowMs() - this.#first.sentAtMs);
+  }
+
+  /** It needs no timer, because nothing can arrive before the rules change. */
+  #expireOrphan(): void {
+    if (this.#givesUpAtMs === null || this.#first === null) return;
+    const isOver = this.#network.clock.steadyMs() >= this.#givesUpAtMs;
+    if (isOver || !this.#network.isCut(this.#first.frame)) this.#givesUpAtMs = null;
+    if (isOver) this.dropData(() => true);
   }
 
   /** Lets a frame, and what was sent before it, arrive whatever the rules say. */
@@ -296,7 +327,7 @@ function* entriesFrom(first: Entry | null, end: Entry | null = null): Generator<
 const NO_DELAYS: readonly DelayingRule[] = [];
 
 class Entry implements WaitingFrame {
-  readonly frame: FrameInfo;
+  frame: FrameInfo;
   sentAtMs: number;
   readonly latencyMs: number;
   /** When it arrives if nothing delays it; counts from the moment at which it was let go. */

@@ -127,10 +127,10 @@ export class Network implements ConnectionNetwork {
 
   /** Whether a partition drops the packets from one to the other, of which one is CLIENTS. */
   dropsClientPackets(from: HostId, to: HostId): boolean {
-    return this.#dropsPackets(from, to, 'clients');
+    return this.dropsPackets(from, to, 'clients');
   }
 
-  #dropsPackets(from: HostId, to: HostId, traffic: Traffic): boolean {
+  dropsPackets(from: HostId, to: HostId, traffic: Traffic): boolean {
     if (this.partitions.size === 0) return false;
     const frame: FrameInfo = { from, to, traffic, step: 'data', payload: undefined, bytes: 0 };
     return [...this.partitions].some((crosses) => crosses(frame));
@@ -255,7 +255,7 @@ export class Network implements ConnectionNetwork {
     for (const connection of this.#connectionsOf(host)) {
       const { clientHost: peer, traffic, isUnanswered } = connection;
       if (!isUnanswered || this.lost.has(connection)) continue;
-      if (!this.#dropsPackets(peer, host, traffic) && !this.#dropsPackets(host, peer, traffic))
+      if (!this.dropsPackets(peer, host, traffic) && !this.dropsPackets(host, peer, traffic))
         connection.breakOf(host);
     }
   }

@@ -1,10 +1,20 @@
-/** When Linux gives up one end of a connection: after its keep-alive probes, after its retransmissions, or at the peer's reset. */
+/** When Linux gives up one end of a connection: after its keep-alive or window probes, after its retransmissions, or at the peer's reset. */
 import type { Clock, Timer } from '../time/clock.js';
 
 /** How long Linux retransmits unacknowledged data, with the default tcp_retries2 of 15. */
 export const RETRANSMISSION_LIMIT_MS = 924_600;
 /** The same for a socket that its program has closed, which gets eight retries with the default tcp_orphan_retries. */
-const ORPHAN_LIMIT_MS = 102_200;
+export const ORPHAN_LIMIT_MS = 102_200;
+
+/** Linux probes a full window after 200 ms, doubles the interval up to 120 s, and gives up after tcp_retries2 lost probes. */
+function endOfWindowProbesMs(fullAtMs: number, lostAtMs: number): number {
+  let atMs = fullAtMs;
+  for (let lost = 0, intervalMs = 200; lost <= 15; intervalMs = Math.min(2 * intervalMs, 120_000)) {
+    atMs += intervalMs;
+    if (atMs > lostAtMs) lost++;
+  }
+  return atMs;
+}
 
 export interface KeepAlive {
   /** The silence before the first probe. */
@@ -37,6 +47,8 @@ export class TcpTimeouts {
   #unacknowledgedSinceMs: number | null = null;
   /** The time spent on lost probes under former keep-alive settings. Linux goes on counting them. */
   #probedMs = 0;
+  #windowFullSinceMs: number | null = null;
+  #lostAtMs = 0;
   #isLost = false;
   #isOrphan = false;
   #isForgotten = false;
@@ -69,6 +81,18 @@ export class TcpTimeouts {
       this.#unacknowledgedSinceMs = this.#path.clock.steadyMs();
       this.#restart();
     }
+  }
+
+  /** More was written than a peer that does not read has room for. That counts only once the data reach it. */
+  onWindowFull(): void {
+    if (this.#isAnswered) this.#windowFullSinceMs ??= this.#path.clock.steadyMs();
+  }
+
+  /** The data that waited for room are sent. */
+  onWindowOpen(): void {
+    if (this.#windowFullSinceMs === null) return;
+    this.#windowFullSinceMs = null;
+    this.onSent();
   }
 
   /** The program has closed the socket. The kernel goes on retransmitting its data and its FIN for a while. */
@@ -112,6 +136,7 @@ export class TcpTimeouts {
     if (isLost === this.#isLost) return;
     this.#countAnsweredProbes();
     this.#isLost = isLost;
+    if (isLost) this.#lostAtMs = this.#path.clock.steadyMs();
     this.#probedMs = 0;
     if (this.#isAnswered) {
       const nowMs = this.#path.clock.steadyMs();
@@ -123,10 +148,11 @@ export class TcpTimeouts {
     this.#restart();
   }
 
-  /** Linux sends no keep-alive probes while data are unacknowledged. */
+  /** Linux sends no keep-alive probes while data are unacknowledged, or wait for room in the peer's window. */
   #deadlineMs(): number {
     if (this.#unwatch === null || this.#isAnswered) return Number.POSITIVE_INFINITY;
-    if (!this.#isLost) return this.#unacknowledgedSinceMs ?? this.#nextProbeMs();
+    if (!this.#isLost) return this.#windowFullSinceMs ?? this.#unacknowledgedSinceMs ?? this.#nextProbeMs();
+    if (this.#windowFullSinceMs !== null) return endOfWindowProbesMs(this.#windowFullSinceMs, this.#lostAtMs);
     if (this.#unacknowledgedSinceMs === null)
       return this.#nextProbeMs() + Math.max(0, (this.#keepAlive?.probingMs ?? 0) - this.#probedMs);
     return this.#unacknowledgedSinceMs + (this.#isOrphan ? ORPHAN_LIMIT_MS : RETRANSMISSION_LIMIT_MS);
