@@ -70,6 +70,7 @@ describe('a connection whose packets are lost', () => {
   });
 
   // On Linux, keep-alive ended the connection after a write of 120 kB, but not of 130 kB unless a larger one had passed before.
+  // The window probes then took 1073 s. A probe more or less before the loss changes that by 120 s.
   it.each([
     [120_000, 0, 39],
     [130_000, 0, 1164],
