@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   addressesIn,
   separateLoginsIn,
@@ -214,4 +214,10 @@ it('accepts the password in a connection string of Azure', () => {
     username: 'default',
     password: 'c=',
   });
+});
+
+it('reads addresses beside the URL of jsdom 20, which lacks canParse()', () => {
+  vi.stubGlobal('URL', class {});
+  onTestFinished(() => void vi.unstubAllGlobals());
+  expect(found({ REDIS_URL: 'redis://[fd00:0::1]:7000' })).toEqual(['[fd00::1]:7000']);
 });
