@@ -97,7 +97,10 @@ export function followJest29(
   const endTest = async (): Promise<void> => {
     const entry = stateOfJest()?.currentlyRunningTest;
     if (!entry) return;
-    if (entry.errors.length > 0) onFailure(entry, [entry.errors[0]].flat()[0]);
+    const errors = entry.errors.map((error) => [error].flat()[0]);
+    // An uncaught error does not end the test, so its timeout can follow.
+    const timeout = errors.find((error) => /^Exceeded timeout of .* for a test/.test(messageOf(error)));
+    if (errors.length > 0) onFailure(entry, timeout ?? errors[0]);
     await end(entry);
   };
   runLastInJest(endTest);
@@ -154,8 +157,12 @@ async function begin(entry: JestTest): Promise<void> {
   if (entry.concurrent) for (const listener of onConcurrentJestTest) await listener(test);
 }
 
+function messageOf(error: unknown): string {
+  return typeof error === 'string' ? error : Object(error).message;
+}
+
 function onFailure(entry: JestTest, error: unknown): void {
-  const isTimeout = /^Exceeded timeout of /.test(typeof error === 'string' ? error : Object(error).message);
+  const isTimeout = /^Exceeded timeout of /.test(messageOf(error));
   const text = tests.get(entry)?.test.fail(isTimeout, error) ?? '';
   // The error of a timeout is a string, which Jest prints in quotes.
   if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Runner, runProject } from '../package/runners.js';
-import { clockOfEntryInOtherModes } from '../setup/clock-runners.js';
+import { clockOfEntryInOtherModes, errorBeforeTimeout } from '../setup/clock-runners.js';
 import {
   APPLICATION_PACKAGES,
   bookings,
@@ -71,6 +71,9 @@ export function describeSetupEntry(packed: () => string): void {
 
     it('refuses setupFilesAfterEnv of Jest@29', () =>
       passes(failing(jest(defaults), /Move this entry to setupFiles/), OLDEST));
+
+    it('blames no hook in Jest@29 for a timeout after an uncaught error', () =>
+      passes(failing(olderJest(errorBeforeTimeout), /^(?!.*a hook timed out).*pending timers/s), OLDEST));
 
     it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
 

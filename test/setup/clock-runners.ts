@@ -191,3 +191,9 @@ export const clockInJsdom: Runner = jest(
   ),
   '--env=jsdom',
 );
+
+export const errorBeforeTimeout = project(
+  'a test that times out after an uncaught error',
+  `it('throws in a timer', () => new Promise(() => setTimeout(assert.fail, 1)), 200);`,
+  0,
+);

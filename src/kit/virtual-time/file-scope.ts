@@ -283,9 +283,12 @@ export class FileScope implements FileClockPolicy {
       return;
     }
     timeout.beforeFiring(() => {
+      const waiting = this.#scope?.describePending() ?? '';
+      // Once the nodes have started, their handle adds this list to the error.
+      if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;
       const blamesStart = this.#hasJoined && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
-      this.onTimeout?.(this.#scope?.describePending() ?? '');
+      this.onTimeout?.(waiting);
       // The hooks that clean up need the clock.
       this.#restartBudget();
     });
