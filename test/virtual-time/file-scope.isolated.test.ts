@@ -58,6 +58,20 @@ afterAll(async () => {
 });
 
 describe('a whole file in virtual time', () => {
+  it('keeps up with real time beside fake timers that advance by themselves', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] }).setTimerTickMode('nextTimerAsync');
+    onTestFinished(() => void vi.useRealTimers());
+    let turns = 0;
+    const count = (): void => {
+      turns++;
+      setTimeout(count, 1);
+    };
+    count();
+    expect(await redis.blpop('never-filled', 0.02)).toBeNull();
+    // A clock that counts turns begins to move after 16,000 of them.
+    expect(turns).toBeLessThan(4000);
+  });
+
   it('imports at real speed', () => {
     expect(importMs).toBeGreaterThan(18);
   });

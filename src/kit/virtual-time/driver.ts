@@ -9,6 +9,7 @@ import { inside } from './context.js';
 import type { DriverOptions } from './driver-options.js';
 import type { NodeClocks } from './node-clocks.js';
 import {
+  areTimersSelfAdvancing,
   BUSY_WAIT,
   EARLIER_TIMER,
   HeldTime,
@@ -16,6 +17,7 @@ import {
   MESSAGE_LOOP,
   RESTLESS_LOOP,
   Restlessness,
+  SELF_ADVANCING_TIMERS,
   SlowSleeps,
   USED_UP_TIMEOUT,
 } from './real-speed.js';
@@ -195,6 +197,8 @@ export class Driver {
     const script = quiet === 0 ? this.#nodes.script : null;
     if (script === 'running') work.push({ what: LONG_SCRIPT, isSelfContained: false });
     if (script === 'busy') peers.push(LONG_SCRIPT);
+    // Their loop posts messages, so other code need not read the globals in each round.
+    if (this.#application.messages > 0 && areTimersSelfAdvancing()) peers.push(SELF_ADVANCING_TIMERS);
     // Their timers are real, so stopping ours would change the order of events.
     const holding = isWholeFile ? work.filter(({ hasOwnClock }) => hasOwnClock !== true) : work;
     // What has just ended may have closed a handle or written to a socket, so the quiet turns start again.

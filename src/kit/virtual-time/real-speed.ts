@@ -7,11 +7,20 @@ export const EARLIER_TIMER = 'a timer of a client that connected before the call
 export const RESTLESS_LOOP = 'code that never waits, such as a loop around setImmediate()';
 export const BUSY_WAIT = 'code that never waits, such as a loop around Date.now()';
 export const MESSAGE_LOOP = 'code that never waits, such as a loop around postMessage()';
+export const SELF_ADVANCING_TIMERS = 'fake timers that advance by themselves';
 export const LONG_SCRIPT = 'a Lua script that is still running';
 export const USED_UP_TIMEOUT = 'a test that has used up the option timeout';
 
 /** A loop counts as restless if fewer than one in this many of its rounds exchange bytes with the nodes. Otherwise it is a busy client. */
 const ROUNDS_PER_EXCHANGE = 10;
+
+/**
+ * Whether the fake timers of sinon, Jest or vitest move to their next timer in each turn of the event loop. That loop never rests, and
+ * its turns are so slow that counting them would move the clock at a small fraction of real speed.
+ */
+export function areTimersSelfAdvancing(): boolean {
+  return [setTimeout, setInterval].some((timer) => Object(timer).clock?.tickMode?.mode === 'nextAsync');
+}
 
 /** Adds up the real time of short holds, between which the clock jumps. */
 export class HeldTime {
@@ -105,6 +114,7 @@ export class Restlessness {
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [new RegExp(`^${EARLIER_TIMER}`), 'Create that client inside.'],
   [new RegExp(`^${USED_UP_TIMEOUT}`), 'If its waits are expected, use advance() or raise that option.'],
+  [new RegExp(`^${SELF_ADVANCING_TIMERS}`), 'Remove them, since virtual time skips the waits too.'],
   [/^code that never waits/, 'It can be even slower. Let the loop sleep with setTimeout().'],
   [
     new RegExp(`^${WORKER_REPLY}`),
