@@ -1,6 +1,6 @@
 /** The search of `run --explore`, with a function of this process in place of the command. test/run has the launcher and the source lines. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
@@ -9,6 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../src/index.js';
 import { Secrets } from '../../src/kit/explore/secrets.js';
 import { acceptedIn, entryFor, isAcceptedAt } from '../../src/kit/explore/suite/accepted.js';
+import { isClientFile } from '../../src/kit/explore/suite/client-files.js';
 import { failingLines } from '../../src/kit/explore/suite/failing-output.js';
 import { reportOf } from '../../src/kit/explore/suite/report.js';
 import { type SuitePlan, SuiteSearch } from '../../src/kit/explore/suite/search.js';
@@ -63,7 +64,29 @@ const charge: Suite = async (redis) => {
   assert.equal(await redis.get('charged:1'), '1', 'charged twice');
 };
 
+it.each([
+  ['ioredis', true],
+  ['bullmq', false],
+])('tells whether %s under an alias is a client', (name, isClient) => {
+  const project = mkdtempSync(join(tmpdir(), 'alias-'));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  const folder = join(project, 'node_modules', 'old');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ name }));
+  expect(isClientFile(join(folder, 'built', 'index.js'))).toBe(isClient);
+});
+
 describe('a lost reply', () => {
+  it('is not repeated by the next equal call of a client without retries', async () => {
+    const { results } = await exploreSuite(async (_, url) => {
+      const client = createClient({ url, socket: { reconnectStrategy: 0 } }).on('error', () => undefined);
+      await client.connect();
+      for (let call = 0; call < 2; call++) await client.incr('hits').catch(() => undefined);
+      client.destroy();
+    });
+    expect(results).toEqual(['harmless']);
+  });
+
   it('is a finding if the repeat fails the command, with story, output, proof, remedy, replay and accept entry', async () => {
     const { text, runs } = await exploreSuite(charge);
     expect(runs).toBe(4);

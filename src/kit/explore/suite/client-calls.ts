@@ -2,8 +2,8 @@
 import { dirname } from 'node:path';
 import { promiseHooks } from 'node:v8';
 import { type CallSites, captureCallSites } from '../../../runtime/call-sites.js';
-import { CLIENT } from '../../guard/clients.js';
 import { libraryOf } from '../stack-frames.js';
+import { isClientFile } from './client-files.js';
 
 export const STACK_FRAMES = 50;
 /** Enough to get past the hooks of Node.js, and from a library to the code that has called it. */
@@ -89,7 +89,7 @@ export class ClientCalls {
     let owner = this.#owners.get(file);
     if (owner === undefined) {
       if (file === '' || file.startsWith('node:') || file.startsWith(dirname(__dirname))) owner = null;
-      else owner = CLIENT.test(file) ? OF_CLIENT : (libraryOf(file) ?? OF_PROJECT);
+      else owner = isClientFile(file) ? OF_CLIENT : (libraryOf(file) ?? OF_PROJECT);
       this.#owners.set(file, owner);
     }
     return owner;

@@ -54,6 +54,8 @@ export class Losses implements WireListener {
   /** By fingerprint, in order. */
   readonly #awaitedReads = new Map<string, { readonly read: Read; readonly loss: Loss }[]>();
   readonly #rereads = new WeakMap<Read, Read>();
+  /** By fingerprint. */
+  readonly #arrivals = new Map<string, number>();
   readonly #secrets: Secrets;
   readonly #countsOfKeys = new Map<string, number>();
   /** For each connection, the last batch with a retry. */
@@ -81,6 +83,11 @@ export class Losses implements WireListener {
     return this.#closed;
   }
 
+  /** How often the same bytes have arrived. */
+  countOf({ fingerprint }: Write): number {
+    return this.#arrivals.get(fingerprint) ?? 0;
+  }
+
   beforeRead(again: Read): ReplyFrame | undefined {
     const awaited = this.#awaitedReads.get(again.facts.fingerprint) ?? [];
     const found = awaited.find(({ loss }) => loss.again === null && again.connection > loss.newest);
@@ -91,6 +98,7 @@ export class Losses implements WireListener {
   }
 
   beforeRun(write: Write): ReplyFrame | undefined {
+    this.#arrivals.set(write.fingerprint, this.countOf(write) + 1);
     const loss = this.#awaited.get(write.fingerprint)?.find(({ newest }) => write.connection > newest);
     if (loss === undefined) return undefined;
     this.#retries.set(write, loss);

@@ -74,6 +74,11 @@ export class Places {
     return this.#byWrite.get(write);
   }
 
+  /** How often the same bytes had an effect in the recorded run. */
+  countOf(write: Write): number {
+    return this.#owners.get(descriptionsOf(write)[0] as string)?.length ?? 0;
+  }
+
   /** For a write of a later run that has noted its senders. */
   at(write: Write, sender: Sender): Place | undefined {
     return this.#byKey.get(keyOf(write, sender));

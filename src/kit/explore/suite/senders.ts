@@ -1,9 +1,9 @@
 /** Reads what note-senders.ts has written, and tells the application's commands from those of its tests. */
 import { readFileSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
-import { CLIENT } from '../../guard/clients.js';
 import { PRELOAD } from '../../guard/preload.js';
 import { type Frame, framesOf, placeOf } from '../stack-frames.js';
+import { isClientFile } from './client-files.js';
 import type { SenderNote } from './note-senders.js';
 import type { Position } from './wire.js';
 
@@ -100,7 +100,7 @@ function senderIn(stack: string): Sender | null {
   const ownFolder = PRELOAD === null ? '\0' : dirname(PRELOAD) + sep;
   const frames = framesOf(stack.replace(EMIT_OF_LIBRARY, '$1')).filter(
     ({ file, library }) =>
-      !file.startsWith(ownFolder) && !CLIENT.test(file) && !PART_OF_CLIENT.test(library ?? ''),
+      !file.startsWith(ownFolder) && !isClientFile(file) && !PART_OF_CLIENT.test(library ?? ''),
   );
   const own = frames.filter(({ library }) => library === null);
   const frame = own[0] ?? frames[0];

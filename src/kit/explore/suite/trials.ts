@@ -145,6 +145,10 @@ export class Trials {
     };
     const losses = new Losses({ ...plan, isAtPlace }, this.#tools.secrets);
     const outcome = await this.#tools.run({ wire: new Wire(losses, this.#tools.secrets), locates, isShown });
+    // If a whole run has sent a write no more often than usual, what looked like its retry was the next call.
+    if (outcome.code === 0 && plan.undoes === 'none')
+      for (const loss of losses.all)
+        if (losses.countOf(loss.first) <= this.#tools.places.countOf(loss.first)) loss.again = null;
     return { outcome, losses: losses.all, closed: losses.closed, placeOf };
   }
 }
