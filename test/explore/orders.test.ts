@@ -61,6 +61,34 @@ describe('reorder with three or more clients', () => {
   });
 });
 
+describe('reorder with a client that takes another branch', () => {
+  it('delays one command until that branch has ended', async () => {
+    // On Redis 7.0, both clients get the lock if one SET is delayed.
+    const scenario = race(
+      2,
+      async (redis, index) => {
+        if ((await redis.get('lock')) === null) await redis.set('lock', index);
+        return (await redis.get('lock')) === String(index);
+      },
+      (holders) => assert.notDeepEqual(holders, [true, true]),
+    );
+    const { findings } = await failureOf(explore(virtual('reorder'), scenario));
+    expect(findings).toMatchObject([{ cause: 'race' }]);
+    await failureOf(explore({ ...virtual('reorder'), replay: findings[0]?.replay }, scenario));
+  });
+
+  it('does not follow a retry loop forever', async () => {
+    const spin = async (redis: Redis) => {
+      while ((await redis.setnx('lock', 1)) === 0);
+      await redis.del('lock');
+    };
+    await explore(
+      { ...virtual('reorder'), maxRuns: 30, requireComplete: true },
+      race(2, spin, () => undefined),
+    );
+  });
+});
+
 describe('a second fault', () => {
   it('expires a lock between the GET and the DEL of its release', async () => {
     const scenario = race(

@@ -12,13 +12,15 @@ import {
   type Schedule,
 } from './schedule.js';
 import type { ExploredTopology } from './topologies.js';
-import { BLOCKS, type Exchange, isExchange, type Run, signatureOf } from './trace.js';
+import { BLOCKS, type Exchange, isAwaitedBy, isExchange, type Run, signatureOf } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
 /** A held command waits as long as the other one took to arrive, plus twice this. */
 const WAIT_MARGIN_MS = 50;
 /** The margin grows with a longer wait, because in real time the rival's delays add up. */
 const SHORT_WAIT_MS = 1000;
+/** A client that has overtaken a held command with this many commands of one signature is taken to be in a loop. */
+const LOOP_ROUNDS = 3;
 
 type Variant = Omit<PlannedFault, 'kind' | 'at'>;
 type Target = Exchange & { readonly id: CommandId };
@@ -35,6 +37,8 @@ export interface FaultChoice {
   readonly crashesLater: boolean;
   /** A `silent-connection` also begins while a client waits for a message or in a blocking command. */
   readonly silencesWaits: boolean;
+  /** A `stale-read` also hits a single replica, and outlasts a WAIT. */
+  readonly lagsOneReplica: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
@@ -170,6 +174,30 @@ export function shorterWaitsOf(run: Run, sites: CallSites): Extensions {
   };
 }
 
+/** A client that overtakes a command may take another branch, with more commands than it had before. The next of them can go first too. */
+export function longerWaitOf(run: Run): Extensions {
+  const none = { extensions: [], equivalent: 0, dropped: 0 };
+  const last = run.triggered.at(-1);
+  const wait = last?.fault.wait;
+  if (run.failure !== null || !wait?.isLongest || last?.overtakers.length !== wait.commands) return none;
+  const { fault, exchange: target, overtakers } = last;
+  // The command runs at once when it is released, so `follows` cannot tell whether the next one has waited for it.
+  const targets: Exchange[] = targetsOf(run);
+  const sentBefore = (rival: Exchange): Exchange[] =>
+    overtakers.filter(({ connection }) => connection === rival.connection);
+  const next = targets
+    .slice(targets.indexOf(target) + 1)
+    .find((rival) => sentBefore(rival).length > 0 && isAwaitedBy(target, rival, wait.signature));
+  if (next === undefined) return none;
+  if (sentBefore(next).filter((one) => signatureOf(one) === signatureOf(next)).length >= LOOP_ROUNDS)
+    return none;
+  const ms = Math.max(wait.ms, waitMs(next.arrivedAtMs - target.arrivedAtMs));
+  return {
+    ...none,
+    extensions: [{ target, fault: { ...fault, wait: { ...wait, commands: wait.commands + 1, ms } } }],
+  };
+}
+
 /**
  * A client repeats a command within moments, and no TTL of any length runs out in those.
  * @returns whether a command comes after an attempt that ran, and not after its retry.
@@ -219,7 +247,7 @@ function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
   traffic: Traffic,
-  { addsMasters, movesUnnamed, crashesLater, silencesWaits, topology }: FaultChoice,
+  { addsMasters, movesUnnamed, crashesLater, silencesWaits, lagsOneReplica, topology }: FaultChoice,
 ): Variant[] {
   const when = (applies: boolean): Variant[] => (applies ? [{}] : []);
   switch (kind) {
@@ -263,6 +291,7 @@ function variantsOf(
       return [
         ...when(traffic.isReadFromReplicaAfter(target)),
         ...(traffic.isReadUnnamedFromReplicaAfter(target) ? [{ stage: 'unnamed' } as const] : []),
+        ...(lagsOneReplica ? traffic.replicasToLagAfter(target).map((replica) => ({ replica })) : []),
       ];
     case 'migration':
       return [
@@ -316,7 +345,13 @@ function waitsFor(
   return rivals.flatMap((rival, index) =>
     polls.has(rival) && index > 0 && index < rivals.length - 1
       ? []
-      : { wait: { commands: index + 1, ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs) } },
+      : {
+          wait: {
+            commands: index + 1,
+            ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs),
+            isLongest: rival === rivals.at(-1),
+          },
+        },
   );
 }
 
@@ -352,6 +387,7 @@ function waitsBySignature(
         commands: traffic.countAlikeUntil(target, rival),
         ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs),
         signature: signatureOf(rival),
+        isLongest: rival === rivals.at(-1),
       },
     }));
 }

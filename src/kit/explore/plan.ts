@@ -163,6 +163,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
     movesUnnamed: faults !== undefined && faults !== 'all',
     crashesLater: faults !== 'all',
     silencesWaits: faults !== 'all',
+    lagsOneReplica: faults !== undefined && faults !== 'all',
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
     concurrency,

@@ -109,6 +109,8 @@ export interface PlannedFault {
   readonly earliest?: number;
   /** With `earliest`: the date moves past the last of those deadlines. */
   readonly movesDate?: true;
+  /** For `stale-read`: only the node with this number falls behind. */
+  readonly replica?: number;
   /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. For `slow-task` any command counts. */
   readonly wait?: {
     readonly commands: number;
@@ -117,6 +119,8 @@ export interface PlannedFault {
     readonly signature?: string;
     /** For `reorder`: this many of the commands that would count first wait too, so that a later client passes them all. */
     readonly companions?: number;
+    /** For `reorder`: no schedule waits for more commands. It guides the search, and is not part of a replay. */
+    readonly isLongest?: boolean;
   };
 }
 
@@ -147,10 +151,11 @@ export function idText({ name, signature, nth }: CommandId): string {
 
 function faultsText(faults: readonly PlannedFault[]): string {
   return faults
-    .map(({ kind, at, stage, nthKey, earliest, movesDate, wait }) => {
+    .map(({ kind, at, stage, nthKey, earliest, movesDate, replica, wait }) => {
       const keys = earliest === undefined ? nthKey : `${movesDate ? 'date' : 'first'}${earliest}`;
       const companions = wait?.companions === undefined ? '' : `with${wait.companions}`;
-      const detail = wait === undefined ? (stage ?? keys) : `${wait.commands}x${wait.ms}${companions}`;
+      const detail =
+        wait === undefined ? (stage ?? keys ?? replica) : `${wait.commands}x${wait.ms}${companions}`;
       return `${[kind, detail, wait?.signature].filter((part) => part !== undefined).join('.')}@${idText(at)}`;
     })
     .join('+');
@@ -186,7 +191,8 @@ export function fromReplay(replay: string): Schedule {
     if (stage === 'after' && word !== 'app-crash' && word !== 'empty-restart' && word !== 'silent-connection')
       refuse();
     if ((rival ?? companions) !== undefined && word !== 'reorder') refuse();
-    if ((word === 'key-expiry') !== (keys !== undefined)) refuse();
+    const isReplica = word === 'stale-read' && first === undefined;
+    if (!isReplica && (word === 'key-expiry') !== (keys !== undefined)) refuse();
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
       refuse();
     return {
@@ -194,7 +200,9 @@ export function fromReplay(replay: string): Schedule {
       at: { name, signature, nth: Number(nth) },
       ...(stage !== undefined && { stage: stage as NonNullable<PlannedFault['stage']> }),
       ...(keys !== undefined &&
-        (first === undefined ? { nthKey: Number(keys) } : { earliest: Number(keys) })),
+        (first === undefined
+          ? { [isReplica ? 'replica' : 'nthKey']: Number(keys) }
+          : { earliest: Number(keys) })),
       ...(first === 'date' && { movesDate: true }),
       ...(commands !== undefined && {
         wait: {

@@ -4,6 +4,7 @@ import {
   type Extensions,
   extensionsOf,
   type FaultChoice,
+  longerWaitOf,
   shorterWaitsOf,
   targetsOf,
   withMovingDate,
@@ -129,8 +130,8 @@ export async function search(
       to.add({ rank, lot, schedule: { ...parent, faults: [...parent.faults, fault] } });
   };
   const seen = new Set<string>();
-  const keyOf = ({ kind, at, stage, nthKey, earliest, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage ?? nthKey} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
+  const keyOf = ({ kind, at, stage, nthKey, earliest, replica, wait }: PlannedFault): string =>
+    `${kind} ${idText(at)} ${stage ?? nthKey ?? replica} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
   for (const [index, run] of baselines.entries()) {
     const all = extensionsOf(run, limits, host.sites);
     const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));
@@ -157,7 +158,7 @@ export async function search(
           sample,
           { ...schedule, faults: schedule.faults.slice(0, -1) },
           lot + 1,
-          shorterWaitsOf(run, host.sites),
+          schedule.faults.at(-1)?.kind === 'reorder' ? longerWaitOf(run) : shorterWaitsOf(run, host.sites),
         );
         if (run.failure === null && depth < limits.depth)
           add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites));

@@ -1,6 +1,7 @@
 /** The tasks of a run, indexed to tell which of them could have come in another order. */
 import type { ByteString } from '../../server/resp/byte-string.js';
 import { groupedBy } from './diagnosis/history.js';
+import { canMiss, nodeNumberOf } from './lagging-reads.js';
 import { conflicts, type Exchange, isAwaitedBy, mayOvertake, signatureOf } from './trace.js';
 import { hasUnnamedKeys, sharesUnnamedKey } from './unnamed-keys.js';
 
@@ -100,6 +101,15 @@ export class Traffic {
         reads.slice(this.#firstAfter(reads, write)).some((read) => sharesUnnamedKey(write, read))
       );
     });
+  }
+
+  /** The numbers of the replicas that it is read from. A lag of only one is new if there are several, or after a WAIT. */
+  replicasToLagAfter(write: Exchange): number[] {
+    if (!this.isReadFromReplicaAfter(write) && !this.isReadUnnamedFromReplicaAfter(write)) return [];
+    const later = this.#commands.slice(this.#positionOf(write)).filter(({ shard }) => shard === write.shard);
+    const reads = later.filter((read) => canMiss(read, write, { replica: nodeNumberOf(read) }));
+    const replicas = [...new Set(reads.map(nodeNumberOf))];
+    return replicas.length > 1 || later.some(({ name }) => name.startsWith('WAIT')) ? replicas : [];
   }
 
   /** Its node gets another command before a client waits for the replicas or reads from them. */

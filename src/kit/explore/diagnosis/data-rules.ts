@@ -1,8 +1,9 @@
 /** Differences in what happened to the data: a write or a message was lost, a key was gone, a command never ran. */
+
 import { counted } from '../../../base/words.js';
 import { isAssertion } from '../failure-id.js';
+import { canMiss } from '../lagging-reads.js';
 import { type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
-import { sharesUnnamedKey } from '../unnamed-keys.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
 import { withMessage, withoutEffect, withScripts } from './experiments.js';
@@ -75,10 +76,7 @@ function staleReads({ run, history }: Evidence): Difference[] {
   for (const { fault, exchange } of run.triggered) {
     if (fault.kind !== 'stale-read') continue;
     const write = subjectOf(run, exchange);
-    const shares = fault.stage === 'unnamed' ? sharesUnnamedKey : sharesKey;
-    const read = history.sent
-      .slice(history.sent.indexOf(write))
-      .find((one) => one.isOnReplica && shares(write, one));
+    const read = history.sent.slice(history.sent.indexOf(write)).find((one) => canMiss(one, write, fault));
     if (read !== undefined && !isUsual(read))
       found.push(
         difference(

@@ -13,8 +13,7 @@ import {
   type PlannedFault,
   type RestartStage,
 } from '../schedule.js';
-import { type CommandFacts, type Exchange, sharesKey, type TriggeredFault } from '../trace.js';
-import { sharesUnnamedKey } from '../unnamed-keys.js';
+import type { CommandFacts, Exchange, TriggeredFault } from '../trace.js';
 import { type ActiveFault, ActiveFaults } from './active-faults.js';
 import { AppCrash } from './app-crash.js';
 import type { Dispatcher } from './dispatcher.js';
@@ -27,6 +26,7 @@ import { Remover } from './remover.js';
 import { killSentinel, startManualFailover } from './sentinel-faults.js';
 import { SlowTasks } from './slow-tasks.js';
 import type { Stage } from './stage.js';
+import { startLag } from './stale-read.js';
 import { delayReply, type FaultTools, silence, startOutage, takeDown } from './timed-faults.js';
 
 /** A migration ends even if the client does not follow ASK. */
@@ -264,7 +264,8 @@ export class Injector {
       case 'lost-write':
         return this.#loseWrite(hit);
       case 'stale-read':
-        return this.#lag(hit);
+        this.#trigger(hit);
+        return startLag(this.#tools, node, hit);
       case 'reorder':
         return this.#reorder(hit);
       case 'sentinel-down':
@@ -373,27 +374,6 @@ export class Injector {
       }
       this.#recorder.note(node, `from that write on, nothing reaches the replicas of ${exchange.node}`);
       crashLater(this.#tools, node, hit, () => this.#crash(node, 'before its replicas catch up', resume));
-    });
-  }
-
-  #lag(hit: Hit): void {
-    const {
-      connection: { node },
-      exchange: write,
-    } = hit;
-    const resume = this.#stage.pauseReplication(node);
-    const shares = hit.fault.stage === 'unnamed' ? sharesUnnamedKey : sharesKey;
-    this.#trigger(hit);
-    this.#recorder.note(node, `the replicas of ${write.node} fall behind`);
-    this.#active.add({
-      affectsNodes: true,
-      endsBefore: ({ name, connection }) => name.startsWith('WAIT') && connection === write.connection,
-      endsAfter: (read) =>
-        read.isOnReplica && read.id !== null && read.name !== 'MULTI' && shares(write, read),
-      end: () => {
-        resume();
-        this.#recorder.note(node, 'the replicas catch up');
-      },
     });
   }
 

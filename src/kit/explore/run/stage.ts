@@ -187,11 +187,9 @@ export class Stage {
   }
 
   /** @returns a function that resumes it. */
-  pauseReplication(master: TestNode): () => void {
+  pauseReplication(master: TestNode, replicas = master.replicas): () => void {
     // Only from this master: after its crash the Sentinels have the replicas synchronize with a new one.
-    const holds = master.replicas.map((to) =>
-      this.handle.holdMessages({ from: master, to, scope: 'replication' }),
-    );
+    const holds = replicas.map((to) => this.handle.holdMessages({ from: master, to, scope: 'replication' }));
     return () => {
       for (const hold of holds) hold.dispose();
     };
