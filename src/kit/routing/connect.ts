@@ -32,7 +32,7 @@ import {
   type TlsShortcut,
 } from './rule.js';
 import { emitFailedLookup, emitLastAttempt, emitLookup, forwardSteps } from './socket-events.js';
-import { DECIDED, DIALED } from './socket-options.js';
+import { afterLookup, DECIDED, DIALED } from './socket-options.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -66,10 +66,10 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     watchEarlyKeepAlive(socket, needsLookup ? nextTurn : process.nextTick);
     if (!needsLookup && !options['path'] && (typeof outcome !== 'object' || 'route' in outcome))
       process.nextTick(emitLastAttempt, socket, host, Number(options['port']));
-    follow(participants, socket, options, outcome, route, (given, isRouted) => {
+    follow(participants, socket, options, outcome, route, (given, isRouted, name) => {
       const connectReally = (): void => {
         for (const one of participants) one.onRealConnection?.(socket, given, isRouted);
-        real.call(socket, given);
+        real.call(socket, name === undefined ? given : afterLookup(given, name));
       };
       const carrier = carrierFor(participants, given);
       if (carrier === null) connectReally();
@@ -175,14 +175,14 @@ function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOp
   return { ...options, ...address, family: undefined, path: undefined };
 }
 
-/** @param route asks the rules again. @param open connects to the address in these options. */
+/** @param route asks the rules again. @param open connects to the address in these options, after a lookup of `name` if it is given. */
 function follow(
   participants: readonly Participant[],
   socket: Socket,
   options: ConnectOptions,
   outcome: Decision,
   route: () => Decision,
-  open: (options: ConnectOptions, isRouted: boolean) => void,
+  open: (options: ConnectOptions, isRouted: boolean, name?: string) => void,
 ): void {
   const { host, port } = addressIn(options);
   const name = String(options['host'] ?? host);
@@ -200,7 +200,14 @@ function follow(
     socket.once('close', () => clearTimeout(timer));
   };
   const node = nodeOf(outcome);
-  if (typeof outcome === 'object' && 'route' in outcome && isName(host))
+  // Node.js then reports the steps itself.
+  const looksUp =
+    node !== undefined &&
+    !options['path'] &&
+    isIP(name) === 0 &&
+    isIP(node.address.host) !== 0 &&
+    carrierFor(participants, optionsFor(options, node)) === null;
+  if (typeof outcome === 'object' && 'route' in outcome && isName(host) && !looksUp)
     process.nextTick(() => {
       emitLookup(socket, name, [outcome.address]);
       emitLastAttempt(socket, outcome.address, port);
@@ -224,7 +231,11 @@ function follow(
     showPeer(socket, outcome.address, port);
     if (!options['path']) showRefusal(socket, outcome.address, port);
     nodesOfSockets.set(socket, node.address);
-    open({ ...optionsFor(options, node), [DIALED]: { host: outcome.address, port } }, true);
+    open(
+      { ...optionsFor(options, node), [DIALED]: { host: outcome.address, port } },
+      true,
+      looksUp ? name : undefined,
+    );
   } else if (outcome.route === 'swallowed')
     fail(connectError('ETIMEDOUT', outcome.address, port), CONNECT_TIMEOUT_MS);
   else {

@@ -3,6 +3,7 @@ import type { LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamily, isIP, type LookupFunction, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { builtin } from '../../runtime/catalogue.js';
+import { nextTurn } from '../../server/io/natives.js';
 import { canonicalHost } from './hosts.js';
 import { withoutRules } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
@@ -48,6 +49,13 @@ export function checkOptions(options: ConnectOptions): void {
   } finally {
     probe.destroy();
   }
+}
+
+/** Lets Node.js find the IP address in these options by a lookup of the name, which takes a turn of the event loop as a real one does. */
+export function afterLookup(options: ConnectOptions, name: string): ConnectOptions {
+  const ip = String(options['host']);
+  const lookup: LookupFunction = (_name, _asked, done) => void nextTurn(() => done(null, ip, isIP(ip)));
+  return { ...options, host: name, lookup, autoSelectFamily: false };
 }
 
 export function familyOf({ family }: ConnectOptions): 0 | 4 | 6 {
