@@ -69,6 +69,18 @@ describe('the nodes', LONG, () => {
     expect((await project.run('nodes.cjs', 'blockingCommand')).result).toEqual([null, 'jobs,one', 120]);
   });
 
+  it('skip to the end of CLIENT PAUSE and WAIT, and to an expiry that a subscriber waits for', async () => {
+    expect((await project.run('nodes.cjs', 'serverWaits')).result).toEqual([0, 'session']);
+  });
+
+  it('are reached by a hostname only after a turn of the event loop, as a real server is', async () => {
+    expect((await project.run('nodes.cjs', 'connectSteps')).result).toEqual([
+      'lookup',
+      'immediate',
+      'connect',
+    ]);
+  });
+
   it('advance for the whole duration when they have been idle', async () => {
     const { result } = await project.run('nodes.cjs', 'firstAdvance');
     expect(result).toEqual([true]);
@@ -238,6 +250,20 @@ describe('the common clock', LONG, () => {
     });
     expect(result).toEqual([0]);
     expect(stderr).toContain(`clock.cjs: contact with localhost:${port}, outside the command`);
+  });
+
+  it('jumps beside a connection that a mock answers', async () => {
+    expect((await project.run('nodes.cjs', 'mockedPeer')).result).toEqual(['slept']);
+  });
+
+  it('is held by a thread, and by a process up to its exit, which the summary both names', async () => {
+    const job = `const { Worker, isMainThread } = require('node:worker_threads');
+      const compute = () => { for (const end = Date.now() + 500; Date.now() < end; ); process.exit(); };
+      if (isMainThread) new Worker(__filename).on('exit', () => setTimeout(compute, 1000));
+      else setTimeout(compute, 1000);`;
+    const { stderr } = await project.start([node, 'job.cjs'], { files: { 'job.cjs': job } }).outcome;
+    expect(stderr).toContain('s  a thread of job.cjs: computing');
+    expect(stderr).toContain('s  job.cjs: computing');
   });
 
   it('stops jumping when only unref()ed timers are left', async () => {

@@ -64,6 +64,8 @@ export class Driver {
   }
 
   stop(): void {
+    const { summary, members } = this.#parts;
+    if (!this.#isStopped) summary.lastBusy = members.lastBusy?.name;
     this.#isStopped = true;
   }
 

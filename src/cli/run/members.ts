@@ -38,6 +38,12 @@ export class Members {
   readonly #lines = new Set<Line>();
   readonly #server = createServer((socket) => this.#accept(socket));
   #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
+  #lastGone: Member | null = null;
+
+  /** The newest one that owes an answer, or else the one that has left last. */
+  get lastBusy(): Member | null {
+    return [...this.#lines].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
+  }
 
   async listen(folder: string): Promise<void> {
     await once(this.#server.listen(socketIn(folder)), 'listening');
@@ -104,6 +110,7 @@ export class Members {
     socket.once('close', () => {
       const { member } = line;
       this.#lines.delete(line);
+      this.#lastGone = member;
       this.all = this.all.filter((other) => other !== member);
       this.changes++;
       if (member !== null) for (const listener of this.listeners) listener.onLeave?.(member);

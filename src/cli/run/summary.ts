@@ -38,6 +38,8 @@ const DOUBTS = {
 };
 
 export class Summary implements MemberListener {
+  /** The member that was computing when the command ended. */
+  lastBusy: string | undefined;
   readonly #print: (text: string) => void;
   readonly #said = new Set<string>();
   readonly #spent = new Map<string, number>();
@@ -108,7 +110,8 @@ export class Summary implements MemberListener {
   print(realMs: number, hasFailed: boolean): void {
     // If the command ends while it is busy, the driver is still waiting, and has not counted that time.
     const restMs = [...this.#spent.values()].reduce((rest, ms) => rest - ms, realMs);
-    if (this.#spent.size > 0 && restMs > 0) this.addRealTime({ kind: 'computing', what: '' }, restMs);
+    if (this.#spent.size > 0 && restMs > 0)
+      this.addRealTime({ kind: 'computing', what: '', who: this.lastBusy }, restMs);
     const skipped = textOfDuration(this.#skippedMs);
     const jumps = this.#jumps === 1 ? '1 jump' : `${this.#jumps} jumps`;
     const causes = [...this.#spent]

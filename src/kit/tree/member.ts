@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
-import { isMainThread, threadId } from 'node:worker_threads';
+import { getEnvironmentData, isMainThread, setEnvironmentData, threadId } from 'node:worker_threads';
 import { launchers } from '../../api/launcher.js';
 import type { Patches } from '../../runtime/patches.js';
 import { watchRealms } from '../../runtime/sandboxes.js';
@@ -24,6 +24,8 @@ import { joinStandIns } from './stand-ins/join-stand-ins.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
+/** A thread has no script in its arguments yet, so it inherits the name of its process under this key. */
+const PROCESS_NAME = 'redis-test-cluster.process-name';
 
 export function joinLauncher({ folder, token }: LauncherLink): void {
   if (!existsSync(folder)) {
@@ -34,6 +36,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   }
   const { pid, ppid: parentPid } = process;
   const [id, name] = [`${pid}-${threadId}`, nameOfThread()];
+  if (isMainThread) setEnvironmentData(PROCESS_NAME, name);
   const journal = new Journal(folder);
   journal.append({ kind: 'joined' });
   const redirects = new Redirects(journal, name);
@@ -109,12 +112,13 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
 
 /** Such as "vitest" for a file of that package, or else the name of the script. */
 function nameOfThread(): string {
+  if (!isMainThread) return `a thread of ${getEnvironmentData(PROCESS_NAME) ?? 'node'}`;
   // With code on the command line, the first argument is no script.
   const hasCode = process.execArgv.some((flag) => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(flag));
   const script = (hasCode ? undefined : process.argv[1]) ?? 'node';
-  const name =
-    /.*node_modules[\\/](?:\.bin[\\/])?((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(script)?.[1] ?? basename(script);
-  return isMainThread ? name : `a thread of ${name}`;
+  return (
+    /.*node_modules[\\/](?:\.bin[\\/])?((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(script)?.[1] ?? basename(script)
+  );
 }
 
 function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {

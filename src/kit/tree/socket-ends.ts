@@ -2,7 +2,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { isTimingRequest } from '../../runtime/internals/http.js';
-import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
 import type { Databases } from '../virtual-time/databases/databases.js';
 import type { SocketEnd } from './protocol.js';
 
@@ -50,6 +50,8 @@ export class SocketEnds {
   onConnect(socket: Socket, peer: SocketEnd['peer'], name: string): void {
     if (peer === 'unknown') this.#databases?.follow(socket);
     socket.prependOnceListener('connect', () => {
+      // A mock that lets a request through opens a second socket for it.
+      if (isMocked(socket)) return;
       if (peer !== 'inside' || socket.remotePort !== undefined) this.#add(socket, true, peer, name);
     });
   }

@@ -63,6 +63,12 @@ export function wireStateOf(socket: Socket): WireState | null {
   return { bytesRead, bytesWritten, isReading: top?.reading === true, hasRef: handle.hasRef() };
 }
 
+/** nock and MSW replace the handle's `connect`, so that the operating system never connects this socket. */
+export function isMocked(socket: Socket): boolean {
+  const { _handle: top } = socket as SocketFields;
+  return [top, top?._parent].some((handle) => Object.hasOwn(handle ?? {}, 'connect'));
+}
+
 export interface Endpoint {
   readonly address: string;
   readonly port: number;

@@ -2,6 +2,7 @@
 // Scenarios for the launcher's nodes, and for the addresses that lead to them.
 const { execSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
+const net = require('node:net');
 const { Worker, isMainThread } = require('node:worker_threads');
 const { Cluster } = require('ioredis');
 const { connect, HOUR_MS, inChild, main, sleep } = require('./support.cjs');
@@ -36,6 +37,33 @@ const scenarios = {
     server.waitFor('ok', { timeout: '1h' }).catch(() => undefined);
     await sleep(100);
     return [first, port, message.endsWith(':6379')];
+  },
+
+  async connectSteps() {
+    const steps = [];
+    const socket = net.connect(6379, 'cache.invalid').on('lookup', () => steps.push('lookup'));
+    setImmediate(() => steps.push('immediate'));
+    await once(socket, 'connect');
+    return [...steps, 'connect'];
+  },
+
+  /** No timer of this process ends these waits. */
+  async serverWaits() {
+    const redis = connect();
+    await redis.client('PAUSE', HOUR_MS / 20);
+    await redis.config('SET', 'notify-keyspace-events', 'Ex');
+    const replicas = await redis.wait(1, HOUR_MS / 20);
+    await redis.set('session', 'a', 'PX', HOUR_MS);
+    await redis.subscribe('__keyevent@0__:expired');
+    return [replicas, (await once(redis, 'message'))[1]];
+  },
+
+  /** As with nock and MSW, the handle only pretends to connect. */
+  async mockedPeer() {
+    const socket = net.connect(1, '127.0.0.1');
+    socket._handle.connect = () => void setImmediate(() => socket.emit('connect'));
+    await once(socket, 'connect');
+    return [await sleep(HOUR_MS, 'slept')];
   },
 
   visit: async () => [await connect().incr('visits')],
