@@ -434,7 +434,7 @@ function rootOf(name: string): unknown {
 }
 
 /** @returns undefined where the permission model denies it. */
-function binding(name: string): object | undefined {
+export function binding(name: string): object | undefined {
   const { noDeprecation } = process;
   // With --pending-deprecation, a child process would print a warning that is not about its own code.
   const isSilenced = Reflect.set(process, 'noDeprecation', true);

@@ -72,8 +72,13 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   },
   {
     object: 'The module `node:fs`, while a file of this package loads',
-    properties: 'readFileSync',
+    properties: 'readFileSync openSync readSync closeSync',
     purpose: "A test's stub is set aside, and then put back.",
+  },
+  {
+    object: 'The binding below `node:fs`, while a child is started or informed',
+    properties: '_mockedBinding',
+    purpose: 'The file system of mock-fs is set aside, and then put back.',
   },
   {
     object: 'A performance entry',

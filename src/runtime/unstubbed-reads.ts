@@ -1,16 +1,25 @@
 /** A file of this package may first be needed in a test that has stubbed fs.readFileSync(), which require() uses too. */
 
-/** Call it before the tests. @returns a function that runs `load` with the fs.readFileSync() of that time. */
-export function unstubbedReads(fs: { readFileSync: unknown }): <Result>(load: () => Result) => Result {
-  const value = fs.readFileSync;
+/** readFileSync() calls the others through the module's exports. */
+const NAMES = ['readFileSync', 'openSync', 'readSync', 'closeSync'] as const;
+
+/** Call it before the tests. @returns a function that runs `load` with the functions of that time. */
+export function unstubbedReads(
+  fs: Record<(typeof NAMES)[number], unknown>,
+): <Result>(load: () => Result) => Result {
+  const originals = NAMES.map((name) => ({ name, value: fs[name] }));
   return (load) => {
-    const stub = Object.getOwnPropertyDescriptor(fs, 'readFileSync');
-    if (stub?.configurable !== true || fs.readFileSync === value) return load();
-    Object.defineProperty(fs, 'readFileSync', { value, writable: true });
+    const stubs: PropertyDescriptorMap = {};
+    for (const { name, value } of originals) {
+      const stub = Object.getOwnPropertyDescriptor(fs, name);
+      if (stub?.configurable !== true || fs[name] === value) continue;
+      stubs[name] = stub;
+      Object.defineProperty(fs, name, { value, writable: true });
+    }
     try {
       return load();
     } finally {
-      Object.defineProperty(fs, 'readFileSync', stub);
+      Object.defineProperties(fs, stubs);
     }
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
+import { withRealFiles } from '../../runtime/real-files.js';
 import { keyOf } from './address-book.js';
 import { withAssignmentsReplaced } from './assignments.js';
 import type { Boundary } from './boundary.js';
@@ -48,9 +49,8 @@ export function patchChildren(
       return;
     }
     const { data } = boundary.book;
-    const addresses = serversStartedBy(
-      commandOf(options.file, options.args, options.cwd ?? ''),
-      variablesOf(options),
+    const addresses = withRealFiles(() =>
+      serversStartedBy(commandOf(options.file, options.args, options.cwd ?? ''), variablesOf(options)),
     );
     const servers = addresses.map(keyOf);
     const before = servers.map((key) => data.own[key]);
@@ -61,7 +61,7 @@ export function patchChildren(
         if (before[index] === undefined) delete data.own[key];
         else data.own[key] = before[index];
     };
-    if (!spawn(guarded(options, boundary, child === null, linkOf))) giveBack();
+    if (!spawn(withRealFiles(() => guarded(options, boundary, child === null, linkOf)))) giveBack();
     else if (servers.length > 0) {
       boundary.closeEarlyClients(servers);
       child?.once('exit', (code) => {
@@ -87,7 +87,7 @@ export function patchChildren(
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     // Nodes that run in this process end with it, as they would wait for a synchronous child.
-    const options = guarded({ file, args: given, envPairs }, boundary, true, linkOf);
+    const options = withRealFiles(() => guarded({ file, args: given, envPairs }, boundary, true, linkOf));
     return real.call(self, file, options.args, variablesOf(options));
   });
 

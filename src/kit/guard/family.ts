@@ -5,6 +5,7 @@
 import { constants, existsSync, fstatSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { withRealFiles } from '../../runtime/real-files.js';
 import { holdProcessFor, realMonotonicMs, startRealTimer } from '../../server/io/natives.js';
 import type { Address } from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
@@ -51,7 +52,7 @@ export class FamilyHead {
     for (const end of this.#endings) end();
     this.#journal.close();
     try {
-      rmSync(dirname(this.path), { recursive: true, force: true });
+      withRealFiles(() => rmSync(dirname(this.path), { recursive: true, force: true }));
     } catch {
       // On Windows, a child that is still running keeps the file.
     }

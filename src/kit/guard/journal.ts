@@ -3,6 +3,7 @@
  * so whatever a process has written is known to any other that hears from it afterwards.
  */
 import { closeSync, readSync, writeSync } from 'node:fs';
+import { withRealFiles } from '../../runtime/real-files.js';
 
 // By value, since a test may replace the functions of node:fs.
 const [read, write] = [readSync, writeSync];
@@ -28,7 +29,7 @@ export class JournalFile<Entry> {
   }
 
   append(entry: Entry): void {
-    if (this.#file !== null) write(this.#file, `${stringify(entry)}\n`);
+    this.#withFile((file) => write(file, `${stringify(entry)}\n`));
   }
 
   /** Appends it unless this object has appended an equal one. */
@@ -49,15 +50,19 @@ export class JournalFile<Entry> {
   }
 
   close(): void {
-    if (this.#file !== null) closeSync(this.#file);
+    this.#withFile(closeSync);
     this.#file = null;
+  }
+
+  #withFile<Result>(use: (file: number) => Result): Result | undefined {
+    const file = this.#file;
+    return file === null ? undefined : withRealFiles(() => use(file));
   }
 
   /** @returns whether there may be more. */
   #readSome(): boolean {
-    if (this.#file === null) return false;
     const buffer = this.#buffer;
-    const size = read(this.#file, buffer, 0, buffer.length, this.#position);
+    const size = this.#withFile((file) => read(file, buffer, 0, buffer.length, this.#position)) ?? 0;
     // Another process may be in the middle of its line.
     const end = size === 0 ? -1 : buffer.lastIndexOf(NEW_LINE, size - 1);
     if (end < 0 && size === buffer.length) this.#buffer = Buffer.allocUnsafe(2 * size);

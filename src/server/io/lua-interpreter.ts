@@ -1,6 +1,7 @@
 /** Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it once for the process, at the first script. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { unstubbedReads } from '../../runtime/unstubbed-reads.js';
 import { LuaEngine } from '../lua/engine.js';
 import type { ScriptingHost } from '../node/ports.js';
 import { nextLoopTurn, realNowMs } from './natives.js';
@@ -17,6 +18,7 @@ export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
 
 /** Saved, because the first script may run in a test that has stubbed fs.readFileSync(). */
 const readFile = readFileSync;
+const unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
 
 let engine: LuaEngine | null = null;
 
@@ -29,7 +31,7 @@ export function luaEngine(): LuaEngine {
 /** The compiled interpreter. */
 export function readInterpreter(): Uint8Array {
   const require = createRequire(ownFileName());
-  return readFile(require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
+  return unstubbed(() => readFile(require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')));
 }
 
 /** This file's name or URL, by which dependencies are found. There is no expression for it that both module systems know, but a stack trace does. */

@@ -1,0 +1,22 @@
+import fs from 'node:fs';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { binding } from '../../src/runtime/catalogue.js';
+import { withRealFiles } from '../../src/runtime/real-files.js';
+import { readInterpreter } from '../../src/server/io/lua-interpreter.js';
+
+it.each(['openSync', 'readSync', 'closeSync'] as const)('reads its own files past a stub of %s', (name) => {
+  const stub = vi.spyOn(fs, name).mockReturnValue(0);
+  onTestFinished(() => stub.mockRestore());
+  expect(readInterpreter().length).toBeGreaterThan(0);
+  expect(fs[name]).toBe(stub);
+  expect(stub).not.toHaveBeenCalled();
+});
+
+it('sets the file system of mock-fs aside, and puts it back after an error too', () => {
+  const mock = {};
+  const files = Object.assign(binding('fs') as object, { _mockedBinding: mock });
+  onTestFinished(() => void Reflect.deleteProperty(files, '_mockedBinding'));
+  expect(withRealFiles(() => files._mockedBinding)).toBeUndefined();
+  expect(() => withRealFiles(() => fs.readFileSync(''))).toThrow('ENOENT');
+  expect(files._mockedBinding).toBe(mock);
+});
