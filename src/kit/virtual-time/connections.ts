@@ -300,6 +300,7 @@ class End implements SocketDriver {
         }),
       );
     }
+    this.#context.holdsProcess = this.#releaseProcess !== null;
   }
 
   read(): void {
