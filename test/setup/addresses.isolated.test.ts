@@ -1,3 +1,5 @@
+import { createHook } from 'node:async_hooks';
+import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import dns from 'node:dns';
 import { once } from 'node:events';
@@ -90,6 +92,43 @@ for (const virtualTime of [true, false])
       vi.stubEnv('REDIS_PASSWORD', 'secret');
       expect(await ioredis('redis://ann:secret@cache.test').acl('WHOAMI')).toBe('ann');
       await expect(redis.call('AUTH', 'ann', '')).rejects.toThrow('WRONGPASS');
+    });
+
+    it.each(['cache.test:6380?password=secret', 'cache.test?password=secret', ':secret@cache.test:6380'])(
+      'requires the password of %s',
+      async (url) => {
+        await install();
+        vi.stubEnv('REDIS_URL', url);
+        expect(await ioredis(url).ping()).toBe('PONG');
+        await expect(ioredis(url.replace(/\?.*|.*@/, '')).ping()).rejects.toThrow('NOAUTH');
+      },
+    );
+
+    it('keeps its own password when a child gets a wrong one before any connection', async () => {
+      await install();
+      vi.stubEnv('REDIS_URL', 'redis://:secret@cache.test');
+      await once(
+        spawn(process.execPath, ['-v'], { env: { REDIS_URL: 'redis://:wrong@cache.test' } }),
+        'close',
+      );
+      const redis = ioredis('redis://:secret@cache.test');
+      expect(await redis.ping()).toBe('PONG');
+      await expect(redis.auth('wrong')).rejects.toThrow('WRONGPASS');
+    });
+
+    it.runIf(virtualTime)('shows a leak detector a connection only while it is open', async () => {
+      await install();
+      const resources: { hasRef?(): boolean }[] = [];
+      const hook = createHook({
+        init: (_id, type, _trigger, resource) => type === 'RedisTestCluster' && resources.push(resource),
+      }).enable();
+      onTestFinished(() => void hook.disable());
+      const open = () => resources.filter((one) => one.hasRef?.() ?? true).length;
+      const socket = net.connect(6379, 'cache.test');
+      await once(socket, 'connect');
+      expect(open()).toBe(1);
+      await once(socket.destroy(), 'close');
+      expect(open()).toBe(0);
     });
 
     it('advises on the login when a test fails with a login error', async () => {

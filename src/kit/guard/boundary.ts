@@ -3,11 +3,12 @@
  * they run, and is refused afterwards. At no time does it reach the real network.
  */
 import type { Socket } from 'node:net';
+import { withRealFiles } from '../../runtime/real-files.js';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from './address-book.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
-import { addressesIn, type Variables } from './environment.js';
+import { addressesIn, sharesLogin, type Variables } from './environment.js';
 import { FamilyHead, FamilyMember } from './family.js';
 import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
 import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
@@ -136,6 +137,8 @@ export class Boundary implements Rule {
       this.#head = orNull(() => new FamilyHead(book, () => this.#nodes));
     const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
     const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
+    // The nodes take the first password for correct, and a test may give its child a wrong one.
+    if (sharesLogin(environment, process.env)) this.#nodes?.describe(process.env);
     const inheritance = {
       book: trimmed(book.data),
       nodes: this.#nodes?.describe(environment) ?? NO_NODES,
@@ -235,7 +238,7 @@ export class Boundary implements Rule {
 /** Without a temporary folder, or after the tests of the file, a child has only what it was given at its start. */
 function orNull<Family>(open: () => Family): Family | null {
   try {
-    return open();
+    return withRealFiles(open);
   } catch {
     return null;
   }

@@ -21,7 +21,7 @@ export type Variables = Record<string, string | undefined>;
 
 export interface NamedAddress extends WrittenAddress {
   readonly variable: string;
-  /** It is written as a `redis://` URL, or as a pair such as REDIS_HOST and REDIS_PORT. Its login is then required. */
+  /** It is written as a `redis://` URL, as another URL with a password, or as a pair such as REDIS_HOST and REDIS_PORT. Its login is then required. */
   readonly isCertain: boolean;
 }
 
@@ -56,7 +56,7 @@ export function addressesIn(variables: Variables): NamedAddress[] {
       ...address,
       isOfSentinel: one.isOfSentinel,
       variable: one.name,
-      isCertain: false,
+      isCertain: address.isCertain === true && !one.isOfSentinel,
     })),
   );
   // REDIS_PROXY_PORT=8079 beside a URL http://localhost:8079 is no address of Redis.
@@ -67,6 +67,12 @@ export function addressesIn(variables: Variables): NamedAddress[] {
   );
   const others = [...pairsIn(named, variables), ...alone];
   return [...urls, ...others.filter((one) => !http.some((address) => isSame(address, one)))];
+}
+
+/** Whether there is an address for which both environments have a login. */
+export function sharesLogin(one: Variables, other: Variables): boolean {
+  const withLogin = (variables: Variables) => addressesIn(variables).filter(({ login }) => login !== null);
+  return withLogin(one).some((address) => withLogin(other).some((same) => isSame(same, address)));
 }
 
 /** The logins in variables of their own, such as REDIS_PASSWORD. They may belong to any address. */
@@ -153,7 +159,7 @@ function variablesOfRedis(variables: Variables, texts = textsOf(variables)): Var
 }
 
 /** Those that one variable gives without a scheme of Redis. */
-function addressesOfValue(variable: Variable): WrittenAddress[] {
+function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCertain?: boolean })[] {
   const { role, value } = variable;
   if (role === 'username' || role === 'password') return [];
   const isWhole = role === 'location' || (role === 'host' && value.startsWith('/'));
@@ -165,10 +171,12 @@ function addressesOfValue(variable: Variable): WrittenAddress[] {
   const labelled = [...value.matchAll(/(?:^|,)[\w-]+:([\w.-]+:\d+)/g)].flatMap(([, rest = '']) =>
     addressesWithoutScheme(rest),
   );
+  const isCertain = Boolean(whole?.login?.password);
   // A name such as REDIS_CLUSTER may also have a switch or a list.
-  const isAddress = whole !== undefined && whole.port !== REDIS_PORT && !/^\s*\d\s*$/.test(value);
+  const isAddress =
+    whole !== undefined && (isCertain || whole.port !== REDIS_PORT) && !/^\s*\d\s*$/.test(value);
   return [
-    ...(isAddress ? [whole] : []),
+    ...(isAddress ? [{ ...whole, isCertain }] : []),
     ...addressesWithoutScheme(value),
     ...addressesInJson(value),
     ...labelled,
