@@ -71,8 +71,9 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Its durations are those of the virtual clock.',
   },
   {
-    object: 'The module `node:fs`, while a file of this package loads',
-    properties: 'readFileSync openSync readSync closeSync',
+    object: 'The module `node:fs`, while a file of this package loads, or a child is started or informed',
+    properties:
+      'readFileSync openSync readSync closeSync existsSync statSync realpathSync mkdtempSync rmSync',
     purpose: "A test's stub is set aside, and then put back.",
   },
   {

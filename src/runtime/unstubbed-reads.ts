@@ -1,7 +1,17 @@
 /** A file of this package may first be needed in a test that has stubbed fs.readFileSync(), which require() uses too. */
 
-/** readFileSync() calls the others through the module's exports. */
-const NAMES = ['readFileSync', 'openSync', 'readSync', 'closeSync'] as const;
+/** Those that the loaders and the guard use. readFileSync() calls the next three through the module's exports. */
+const NAMES = [
+  'readFileSync',
+  'openSync',
+  'readSync',
+  'closeSync',
+  'existsSync',
+  'statSync',
+  'realpathSync',
+  'mkdtempSync',
+  'rmSync',
+] as const;
 
 /** Call it before the tests. @returns a function that runs `load` with the functions of that time. */
 export function unstubbedReads(

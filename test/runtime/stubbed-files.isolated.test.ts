@@ -12,6 +12,12 @@ it.each(['openSync', 'readSync', 'closeSync'] as const)('reads its own files pas
   expect(stub).not.toHaveBeenCalled();
 });
 
+it('finds a program past a stub of existsSync', () => {
+  const stub = vi.spyOn(fs, 'existsSync').mockReturnValue(false);
+  onTestFinished(() => stub.mockRestore());
+  expect(withRealFiles(() => fs.existsSync(process.execPath))).toBe(true);
+});
+
 it('sets the file system of mock-fs aside, and puts it back after an error too', () => {
   const mock = {};
   const files = Object.assign(binding('fs') as object, { _mockedBinding: mock });

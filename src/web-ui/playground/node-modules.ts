@@ -61,8 +61,8 @@ export const { setTimeout, clearTimeout, setInterval, clearInterval } = globalTh
 export const setImmediate = globalThis.setImmediate;
 
 /** Packages are embedded in the page under their names. */
-export function createRequire(): { resolve(name: string): string } {
-  return { resolve: (name) => name };
+export function createRequire(): { (name: string): object; resolve(name: string): string } {
+  return Object.assign(() => ({}), { resolve: (name: string) => name });
 }
 
 /** A file that the page has in an element, as base64: read when it is needed first. */
