@@ -94,15 +94,17 @@ for (const virtualTime of [true, false])
       await expect(redis.call('AUTH', 'ann', '')).rejects.toThrow('WRONGPASS');
     });
 
-    it.each(['cache.test:6380?password=secret', 'cache.test?password=secret', ':secret@cache.test:6380'])(
-      'requires the password of %s',
-      async (url) => {
-        await install();
-        vi.stubEnv('REDIS_URL', url);
-        expect(await ioredis(url).ping()).toBe('PONG');
-        await expect(ioredis(url.replace(/\?.*|.*@/, '')).ping()).rejects.toThrow('NOAUTH');
-      },
-    );
+    it.each([
+      'cache.test:6380?password=secret',
+      'cache.test?password=secret',
+      ':secret@cache.test:6380',
+      '/missing/redis.sock?password=secret',
+    ])('requires the password of %s', async (url) => {
+      await install();
+      vi.stubEnv('REDIS_URL', url);
+      expect(await ioredis(url).ping()).toBe('PONG');
+      await expect(ioredis(url.replace(/\?.*|.*@/, '')).ping()).rejects.toThrow('NOAUTH');
+    });
 
     it('keeps its own password when a child gets a wrong one before any connection', async () => {
       await install();

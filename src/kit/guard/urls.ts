@@ -64,7 +64,11 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
   if (/^\d+$/.test(text)) return { host: 'localhost', port: Number(text), login: null };
   const [, credentials = '', path] =
     /^(?:(?:redis\+)?unix:\/\/(?:([^/]*)@)?)?(\/(?!\/)[^?#]*)/.exec(text) ?? [];
-  if (path !== undefined) return { ...socketAt(decoded(path)), login: loginOf(credentials) };
+  if (path !== undefined) {
+    const query = new URLSearchParams(/\?[^#]*/.exec(text)?.[0]);
+    const login = loginOf(credentials) ?? loginWith(query.get('username'), query.get('password'));
+    return { ...socketAt(decoded(path)), login };
+  }
   if (RELATIVE_SOCKET.test(text)) return { ...socketAt(text), login: null };
   const hasScheme = WHOLE_URL.test(text);
   if (!hasScheme && /^[\w+.-]+:\/\//.test(text)) return undefined;
