@@ -71,13 +71,15 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Its durations are those of the virtual clock.',
   },
   {
-    object: 'The module `node:fs`, while a file of this package loads, or a child is started or informed',
+    object:
+      'The module `node:fs`, while this package loads its code, starts a child process or reads a file of the project',
     properties:
       'readFileSync openSync readSync closeSync existsSync statSync realpathSync mkdtempSync rmSync',
     purpose: "A test's stub is set aside, and then put back.",
   },
   {
-    object: 'The binding below `node:fs`, while a child is started or informed',
+    object:
+      'The binding below `node:fs`, while this package starts a child process or exchanges data with another process',
     properties: '_mockedBinding',
     purpose: 'The file system of mock-fs is set aside, and then put back.',
   },

@@ -1,4 +1,5 @@
-/** A test may stub node:fs, or replace what is below it with mock-fs. The guard needs the real files, which child processes see. */
+/** A test may stub node:fs, or replace what is below it with mock-fs. The guard and `run` need the real files, which other processes see. */
+import { readSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { binding } from './catalogue.js';
 import { unstubbedReads } from './unstubbed-reads.js';
@@ -9,12 +10,24 @@ const unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
 let files: { _mockedBinding?: unknown } | undefined;
 
 export function withRealFiles<Result>(run: () => Result): Result {
+  return withoutMockFs(() => unstubbed(run));
+}
+
+/** These two run for each jump of the clock. They are saved by value, so no stub has to be set aside. */
+export const readReal = pastMockFs(readSync);
+export const writeReal = pastMockFs(writeSync);
+
+function pastMockFs<Call extends (...args: never[]) => number>(call: Call): Call {
+  return ((...args) => withoutMockFs(() => call(...args))) as Call;
+}
+
+function withoutMockFs<Result>(run: () => Result): Result {
   files ??= binding('fs') ?? {};
   const mock = files._mockedBinding;
-  if (mock === undefined) return unstubbed(run);
+  if (mock === undefined) return run();
   files._mockedBinding = undefined;
   try {
-    return unstubbed(run);
+    return run();
   } finally {
     files._mockedBinding = mock;
   }

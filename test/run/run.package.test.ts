@@ -252,6 +252,10 @@ describe('the common clock', LONG, () => {
     expect(stderr).toContain(`clock.cjs: contact with localhost:${port}, outside the command`);
   });
 
+  it('jumps while a test has mocked the file system', async () => {
+    expect((await project.run('nodes.cjs', 'mockedFiles')).result).toEqual(['slept']);
+  });
+
   it('jumps beside a connection that a mock answers', async () => {
     expect((await project.run('nodes.cjs', 'mockedPeer')).result).toEqual(['slept']);
   });

@@ -2,11 +2,9 @@
  * A file to which every process of a group appends, and which each reads on when it needs to be up to date. Both are synchronous,
  * so whatever a process has written is known to any other that hears from it afterwards.
  */
-import { closeSync, readSync, writeSync } from 'node:fs';
-import { withRealFiles } from '../../runtime/real-files.js';
+import { closeSync } from 'node:fs';
+import { readReal, withRealFiles, writeReal } from '../../runtime/real-files.js';
 
-// By value, since a test may replace the functions of node:fs.
-const [read, write] = [readSync, writeSync];
 const { parse, stringify } = JSON;
 const NEW_LINE = 10;
 
@@ -29,7 +27,7 @@ export class JournalFile<Entry> {
   }
 
   append(entry: Entry): void {
-    this.#withFile((file) => write(file, `${stringify(entry)}\n`));
+    if (this.#file !== null) writeReal(this.#file, `${stringify(entry)}\n`);
   }
 
   /** Appends it unless this object has appended an equal one. */
@@ -50,19 +48,16 @@ export class JournalFile<Entry> {
   }
 
   close(): void {
-    this.#withFile(closeSync);
-    this.#file = null;
-  }
-
-  #withFile<Result>(use: (file: number) => Result): Result | undefined {
     const file = this.#file;
-    return file === null ? undefined : withRealFiles(() => use(file));
+    if (file !== null) withRealFiles(() => closeSync(file));
+    this.#file = null;
   }
 
   /** @returns whether there may be more. */
   #readSome(): boolean {
+    if (this.#file === null) return false;
     const buffer = this.#buffer;
-    const size = this.#withFile((file) => read(file, buffer, 0, buffer.length, this.#position)) ?? 0;
+    const size = readReal(this.#file, buffer, 0, buffer.length, this.#position);
     // Another process may be in the middle of its line.
     const end = size === 0 ? -1 : buffer.lastIndexOf(NEW_LINE, size - 1);
     if (end < 0 && size === buffer.length) this.#buffer = Buffer.allocUnsafe(2 * size);

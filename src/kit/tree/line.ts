@@ -1,11 +1,9 @@
 /** A member's connection to the launcher. It also works while the thread is blocked, except on Windows. */
-import { readSync, writeSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { identityOf } from '../../runtime/internals/callbacks.js';
+import { readReal, writeReal } from '../../runtime/real-files.js';
 import { type Message, socketIn } from './protocol.js';
 
-// By value, since a test may replace the functions of node:fs.
-const [read, write] = [readSync, writeSync];
 const { stringify } = JSON;
 
 export class Line {
@@ -47,7 +45,7 @@ export class Line {
     for (let sent = 0, size = Buffer.byteLength(text), bytes: Buffer | undefined; sent < size; )
       try {
         if (sent > 0) bytes ??= Buffer.from(text);
-        sent += bytes === undefined ? write(this.#fd, text) : write(this.#fd, bytes, sent);
+        sent += bytes === undefined ? writeReal(this.#fd, text) : writeReal(this.#fd, bytes, sent);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
       }
@@ -56,7 +54,7 @@ export class Line {
   /** Reads without the event loop. @returns whether the launcher has asked. */
   takeQuestion(): boolean {
     try {
-      return !this.#socket.destroyed && read(this.#fd, this.#inbox) > 0;
+      return !this.#socket.destroyed && readReal(this.#fd, this.#inbox) > 0;
     } catch {
       // There is nothing to read.
       return false;

@@ -2,12 +2,12 @@
  * The time that the tree has skipped so far. It is in a file because a member can be woken by another before any message of the
  * launcher reaches it. The launcher locks the file while it decides on a jump and runs the nodes, and a member that wakes waits.
  */
-import { openSync, readSync, writeSync } from 'node:fs';
+import { openSync } from 'node:fs';
 import { join } from 'node:path';
+import { readReal, writeReal } from '../../runtime/real-files.js';
 import { machineMs } from './protocol.js';
 
-// By value, since a test may replace them, and the member does replace Atomics.wait().
-const [read, write] = [readSync, writeSync];
+// It is saved by value, since the member replaces Atomics.wait().
 const { wait } = Atomics;
 
 /** A launcher that was killed during a jump never unlocks the file. */
@@ -28,7 +28,7 @@ export class OffsetFile {
   read(): number {
     const cells = this.#cells;
     for (let endMs: number | undefined; ; ) {
-      read(this.#file, cells, 0, cells.byteLength, 0);
+      readReal(this.#file, cells, 0, cells.byteLength, 0);
       if (cells[0] === cells[1]) return cells[0] as number;
       endMs ??= machineMs() + PATIENCE_MS;
       if (machineMs() > endMs) return cells[0] as number;
@@ -40,10 +40,10 @@ export class OffsetFile {
   /** Until the next publish(). */
   lock(): void {
     this.#cells[1] = -1;
-    write(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
+    writeReal(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
   }
 
   publish(offsetMs: number): void {
-    write(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
+    writeReal(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
   }
 }

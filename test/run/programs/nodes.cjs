@@ -66,6 +66,22 @@ const scenarios = {
     return [await sleep(HOUR_MS, 'slept')];
   },
 
+  /** As with mock-fs, the binding below node:fs knows no real file while it has this property. */
+  async mockedFiles() {
+    const files = process.binding('fs');
+    for (const name of ['read', 'writeString', 'writeBuffer']) {
+      const real = files[name];
+      files[name] = (...args) => {
+        if (files._mockedBinding) throw new Error('EBADF');
+        return real.apply(files, args);
+      };
+    }
+    files._mockedBinding = {};
+    const result = await sleep(HOUR_MS, 'slept');
+    files._mockedBinding = undefined;
+    return [result];
+  },
+
   visit: async () => [await connect().incr('visits')],
 
   variables: () => [execSync('printenv REDIS_URL', { encoding: 'utf8' }).trim()],

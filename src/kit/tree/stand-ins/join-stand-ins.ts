@@ -8,6 +8,7 @@ import type { Target } from '../../../runtime/catalogue.js';
 import { connectArguments } from '../../../runtime/internals/sockets.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
 import { Patches } from '../../../runtime/patches.js';
+import { withRealFiles } from '../../../runtime/real-files.js';
 import type { Handler } from '../../../runtime/registry.js';
 import { type SpawnOptions, variablesOf } from '../../guard/children.js';
 import { commandOf } from '../../guard/commands.js';
@@ -128,7 +129,7 @@ function awaitSpawnedServers(
   let count = 0;
   patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {
     const options = Object(args[0]) as SpawnOptions;
-    const argv = argumentsOfStandIn(options, folder);
+    const argv = withRealFiles(() => argumentsOfStandIn(options, folder));
     if (argv === null) return real.apply(self, args);
     const file = join(programsIn(folder), `ready-${process.pid}-${threadId}-${count++}`);
     const result = holdTimers(() =>
@@ -138,7 +139,7 @@ function awaitSpawnedServers(
     if (pid === undefined) return result;
     const awaitReady = (): void => {
       const [cell, endMs] = [new Int32Array(new SharedArrayBuffer(4)), machineMs() + LONGEST_START_MS];
-      while (!existsSync(file) && machineMs() < endMs) wait(cell, 0, 0, 2);
+      while (!withRealFiles(() => existsSync(file)) && machineMs() < endMs) wait(cell, 0, 0, 2);
       journal.catchUp();
     };
     // Its configuration may be yet to be written to its standard input.
@@ -149,7 +150,7 @@ function awaitSpawnedServers(
   patches.intercept('spawn_sync.spawn', (real, self, args) => {
     const options = Object(args[0]) as SpawnOptions;
     const run = (): unknown => real.apply(self, args);
-    if (argumentsOfStandIn(options, folder) === null) return run();
+    if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
     // The time of other commands, such as sleep, does count.
     const { steps } = commandOf(options.file, options.args, options.cwd ?? '');
     return steps.filter(([one]) => one !== 'cd').length === 1 ? holdTimers(run) : run();
