@@ -40,6 +40,15 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     );
   });
 
+  it('skips to the timeout of WAIT, although the client has no timer', async () => {
+    const port = await closedPort();
+    const job = `const server = require('node:child_process').spawn('redis-server', ['--port', '${port}', '--save', '']);
+      const socket = require('node:net').connect(${port});
+      socket.on('data', (reply) => { console.error('WAIT' + reply); server.kill(); }).write('WAIT 1 180000\\r\\n');`;
+    const { stderr } = await project.start([process.execPath, '-e', job], { env }).outcome;
+    expect(stderr).toContain('WAIT:0');
+  });
+
   it('replicates to another one, hangs after SIGSTOP, and is failed over by a Sentinel', async () => {
     const { result } = await project.run('spawned.cjs', 'failover', { env });
     expect(result).toEqual({ hung: 'no reply', isPromoted: true, cart: 'full' });

@@ -158,7 +158,7 @@ export class NodeTime {
 }
 
 /** A client is blocked, as by BLPOP, WAIT or CLIENT PAUSE, or may be listening for a key to expire. */
-function hasWaitingClient({ sessions, config, pubSub, cron }: Node): boolean {
+export function hasWaitingClient({ sessions, config, pubSub, cron }: Node): boolean {
   for (const { blocked } of sessions.values()) if (blocked !== null) return true;
   return (
     /[xA]/.test(config.values['notify-keyspace-events']) &&

@@ -19,6 +19,7 @@ import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
+import { hasWaitingClient } from '../node-time.js';
 
 export interface ServerStart
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
@@ -69,8 +70,7 @@ export class Host {
 
   /** Whether a client waits for something that a server will do by itself, such as the timeout of BLPOP. */
   get isAwaited(): boolean {
-    const hasBlocked = ({ process }: Server): boolean =>
-      process.isRunning && process.node.blockedOnKeys.waiters.length > 0;
+    const hasBlocked = ({ process }: Server): boolean => process.isRunning && hasWaitingClient(process.node);
     return [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.pump.clock.nextEventMs);
   }
 
