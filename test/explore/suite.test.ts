@@ -3,17 +3,18 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runInThisContext } from 'node:vm';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../src/index.js';
 import { Secrets } from '../../src/kit/explore/secrets.js';
 import { acceptedIn, entryFor, isAcceptedAt } from '../../src/kit/explore/suite/accepted.js';
-import { isClientFile } from '../../src/kit/explore/suite/client-files.js';
 import { failingLines } from '../../src/kit/explore/suite/failing-output.js';
 import { reportOf } from '../../src/kit/explore/suite/report.js';
 import { type SuitePlan, SuiteSearch } from '../../src/kit/explore/suite/search.js';
 import { isTestFile, Senders } from '../../src/kit/explore/suite/senders.js';
+import { isCalledByRedisClient, isClientFile } from '../../src/kit/guard/clients.js';
 import { SLOW } from '../support/slow.js';
 
 type Suite = (redis: Redis, url: string) => Promise<unknown>;
@@ -73,7 +74,9 @@ it.each([
   const folder = join(project, 'node_modules', 'old');
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name }));
-  expect(isClientFile(join(folder, 'built', 'index.js'))).toBe(isClient);
+  const filename = join(folder, 'built', 'index.js');
+  expect(isClientFile(filename)).toBe(isClient);
+  expect(runInThisContext('(call) => call()', { filename })(isCalledByRedisClient)).toBe(isClient);
 });
 
 describe('a lost reply', () => {

@@ -1,7 +1,9 @@
 /** Recognises a client by its code, or by the first bytes that it sends. */
+import { readFileSync } from 'node:fs';
 import { captureCallSites } from '../../runtime/call-sites.js';
+import { withRealFiles } from '../../runtime/real-files.js';
 
-export const CLIENT =
+const CLIENT =
   /[\\/]node_modules[\\/](ioredis|iovalkey|redis|@(node-)?redis[\\/]client|@valkey[\\/]client)[\\/]/;
 /** Rarer clients, and releases that are installed under an alias such as `redis-v3`. */
 const OTHER_CLIENT = /[\\/]node_modules[\\/](thunk-redis|tedis|redis-client|(io)?redis-?v?\d+)[\\/]/;
@@ -10,11 +12,34 @@ const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]n
 const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
 /** Enough to get from the router through tls.connect() and the wrappers of other tools. */
 const FRAMES = 24;
+const PACKAGE_FOLDER = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+[\\/]/;
+const namesByFolder = new Map<string, string>();
+
+/** A client that is installed under an alias is recognised by the name in its package.json. */
+export function isClientFile(file: string): boolean {
+  if (CLIENT.test(file)) return true;
+  const folder = PACKAGE_FOLDER.exec(file)?.[0];
+  if (folder === undefined) return false;
+  if (!namesByFolder.has(folder)) namesByFolder.set(folder, packageNameIn(folder));
+  return CLIENT.test(`/node_modules/${namesByFolder.get(folder)}/`);
+}
+
+function packageNameIn(folder: string): string {
+  try {
+    return String(
+      (JSON.parse(withRealFiles(() => readFileSync(`${folder}package.json`, 'utf8'))) as { name?: unknown })
+        .name,
+    );
+  } catch {
+    // Folders such as node_modules/.vite are not packages.
+    return '';
+  }
+}
 
 export function isCalledByRedisClient(): boolean {
-  return captureCallSites(isCalledByRedisClient, FRAMES).some((site) =>
-    [CLIENT, OTHER_CLIENT].some((client) => client.test(site.getFileName() ?? '')),
-  );
+  return captureCallSites(isCalledByRedisClient, FRAMES)
+    .map((site) => site.getFileName() ?? '')
+    .some((file) => OTHER_CLIENT.test(file) || isClientFile(file));
 }
 
 /** Only the direct caller counts, or a request's own createConnection(), since the handler of a request may connect to Redis. */

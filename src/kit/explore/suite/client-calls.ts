@@ -2,8 +2,8 @@
 import { dirname } from 'node:path';
 import { promiseHooks } from 'node:v8';
 import { type CallSites, captureCallSites } from '../../../runtime/call-sites.js';
+import { isClientFile } from '../../guard/clients.js';
 import { libraryOf } from '../stack-frames.js';
-import { isClientFile } from './client-files.js';
 
 export const STACK_FRAMES = 50;
 /** Enough to get past the hooks of Node.js, and from a library to the code that has called it. */

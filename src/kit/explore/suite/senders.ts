@@ -1,9 +1,9 @@
 /** Reads what note-senders.ts has written, and tells the application's commands from those of its tests. */
 import { readFileSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
+import { isClientFile } from '../../guard/clients.js';
 import { PRELOAD } from '../../guard/preload.js';
 import { type Frame, framesOf, placeOf } from '../stack-frames.js';
-import { isClientFile } from './client-files.js';
 import type { SenderNote } from './note-senders.js';
 import type { Position } from './wire.js';
 
