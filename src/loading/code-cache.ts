@@ -17,7 +17,7 @@ import { join, resolve, sep } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { readSwitch } from '../base/environment.js';
-import { unstubbedReads } from '../runtime/unstubbed-reads.js';
+import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 
 /**
  * An entry starts with checksums of the source and of the rest (V8 itself compares only the source's length), and the uses
@@ -51,7 +51,7 @@ export class CodeCache {
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #files = new Map<string, CompiledFile>();
-  readonly #unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
+  readonly #unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
   #uses = 0;
 
   /** @param sources a folder of CommonJS files. @param folder where their compiled code is kept. */

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire, Module } from 'node:module';
 import { dirname, join, sep } from 'node:path';
-import { unstubbedReads } from '../runtime/unstubbed-reads.js';
+import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 import { type CodeCache, codeCacheOf, openCodeCache } from './code-cache.js';
 import { isSandbox, SandboxLoader } from './sandbox-loader.js';
 
@@ -75,7 +75,7 @@ class PlainLoader implements Loader {
   readonly #sources: string;
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, Module>();
-  readonly #unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
+  readonly #unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
 
   constructor(sources: string) {
     this.#sources = sources;

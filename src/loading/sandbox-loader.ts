@@ -6,7 +6,7 @@
  * files that outlive the sandbox.
  */
 import { type Context, isContext, runInThisContext, type Script } from 'node:vm';
-import { unstubbedReads } from '../runtime/unstubbed-reads.js';
+import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 
 type Wrapper = (
   exports: unknown,
@@ -39,12 +39,12 @@ export class SandboxLoader {
   readonly #builtin: GetBuiltin;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #context = ownContext();
-  readonly #unstubbed: ReturnType<typeof unstubbedReads>;
+  readonly #unstubbed: ReturnType<typeof unstubbedFs>;
 
   private constructor(entries: string, builtin: GetBuiltin) {
     this.#entries = entries;
     this.#builtin = builtin;
-    this.#unstubbed = unstubbedReads(builtin('node:fs'));
+    this.#unstubbed = unstubbedFs(builtin('node:fs'));
   }
 
   /** @param entries the folder dist/src. @returns null if only the runner can load the files. */

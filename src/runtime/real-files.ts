@@ -2,9 +2,9 @@
 import { readSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { binding } from './catalogue.js';
-import { unstubbedReads } from './unstubbed-reads.js';
+import { unstubbedFs } from './unstubbed-fs.js';
 
-const unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
+const unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
 
 /** mock-fs 5 diverts the calls of this object while it has the property. */
 let files: { _mockedBinding?: unknown } | undefined;

@@ -260,7 +260,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('nodes.cjs', 'mockedPeer')).result).toEqual(['slept']);
   });
 
-  it('is held by a thread, and by a process up to its exit, which the summary both names', async () => {
+  it('is held by a thread, and by a process up to its exit, and the summary names both', async () => {
     const job = `const { Worker, isMainThread } = require('node:worker_threads');
       const compute = () => { for (const end = Date.now() + 500; Date.now() < end; ); process.exit(); };
       if (isMainThread) new Worker(__filename).on('exit', () => setTimeout(compute, 1000));

@@ -1,5 +1,5 @@
 /** Reads and rewrites the addresses of Redis in a text. The URL parsers of ioredis and node-redis are the reference. */
-// The global one can be that of jsdom, whose older releases lack canParse().
+// The global URL can be that of jsdom, whose older releases lack canParse().
 import { URL } from 'node:url';
 import { type Address, canonicalHost, socketAt, textOf } from '../routing/hosts.js';
 

@@ -200,7 +200,7 @@ function follow(
     socket.once('close', () => clearTimeout(timer));
   };
   const node = nodeOf(outcome);
-  // Node.js then reports the steps itself.
+  // A real socket gets a lookup, and Node.js then emits its `lookup` and `connectionAttempt` events.
   const looksUp =
     node !== undefined &&
     !options['path'] &&

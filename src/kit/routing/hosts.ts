@@ -1,7 +1,7 @@
 /** The spellings of hosts. */
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-// The global one can be that of jsdom, whose older releases lack canParse().
+// The global URL can be that of jsdom, whose older releases lack canParse().
 import { URL } from 'node:url';
 
 export interface Address {

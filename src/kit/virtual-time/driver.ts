@@ -197,7 +197,7 @@ export class Driver {
     const script = quiet === 0 ? this.#nodes.script : null;
     if (script === 'running') work.push({ what: LONG_SCRIPT, isSelfContained: false });
     if (script === 'busy') peers.push(LONG_SCRIPT);
-    // Their loop posts messages, so other code need not read the globals in each round.
+    // Fake timers that advance by themselves post messages, so the globals are read only if there are messages.
     if (this.#application.messages > 0 && areTimersSelfAdvancing()) peers.push(SELF_ADVANCING_TIMERS);
     // Their timers are real, so stopping ours would change the order of events.
     const holding = isWholeFile ? work.filter(({ hasOwnClock }) => hasOwnClock !== true) : work;

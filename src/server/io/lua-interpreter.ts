@@ -1,7 +1,7 @@
 /** Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it once for the process, at the first script. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { unstubbedReads } from '../../runtime/unstubbed-reads.js';
+import { unstubbedFs } from '../../runtime/unstubbed-fs.js';
 import { LuaEngine } from '../lua/engine.js';
 import type { ScriptingHost } from '../node/ports.js';
 import { nextLoopTurn, realNowMs } from './natives.js';
@@ -18,7 +18,7 @@ export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
 
 /** Saved, because the first script may run in a test that has stubbed fs.readFileSync(). */
 const readFile = readFileSync;
-const unstubbed = unstubbedReads(createRequire(process.execPath)('node:fs'));
+const unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
 
 let engine: LuaEngine | null = null;
 

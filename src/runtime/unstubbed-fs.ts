@@ -1,6 +1,6 @@
 /** A file of this package may first be needed in a test that has stubbed fs.readFileSync(), which require() uses too. */
 
-/** Those that the loaders and the guard use. readFileSync() calls the next three through the module's exports. */
+/** The loaders and the guard use these functions. readFileSync() calls the next three through the module's exports. */
 const NAMES = [
   'readFileSync',
   'openSync',
@@ -14,7 +14,7 @@ const NAMES = [
 ] as const;
 
 /** Call it before the tests. @returns a function that runs `load` with the functions of that time. */
-export function unstubbedReads(
+export function unstubbedFs(
   fs: Record<(typeof NAMES)[number], unknown>,
 ): <Result>(load: () => Result) => Result {
   const originals = NAMES.map((name) => ({ name, value: fs[name] }));
