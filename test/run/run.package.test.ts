@@ -30,6 +30,10 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual(['earlier work', 'lookup']);
   });
 
+  it('are reached beside a stub of dns.lookup(), which sees no call', async () => {
+    expect((await project.run('nodes.cjs', 'stubbedLookup')).result).toEqual(['PONG', []]);
+  });
+
   it('are one server of the newest Redis with modules for all processes and threads, which see no added address', async () => {
     const { result } = await project.run('nodes.cjs', 'shared');
     expect(result).toEqual({ visits: '4', version: '8.8', variables: ['REDIS_TEST_CLUSTER_CONTROL'] });

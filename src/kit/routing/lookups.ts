@@ -1,6 +1,6 @@
 /** Answers dns.lookup() from the rules. Clients call it themselves: ioredis for the seeds of a cluster, node-redis after connecting. */
 import type { LookupAddress, LookupOptions } from 'node:dns';
-import { isIP } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { builtin } from '../../runtime/catalogue.js';
@@ -23,8 +23,11 @@ const FRAMES = 12;
 const NO_NAME = '127.0.0.1';
 
 let isBypassed = false;
+/** dns.lookup() from before any test could stub it. */
+let systemLookup: unknown;
 
 export function patchLookups(patches: Patches, participants: readonly Participant[]): void {
+  systemLookup ??= builtin('node:dns').lookup;
   const answerFor = (name: unknown, caller: unknown, args: unknown[] = []): Answer | undefined => {
     if (typeof name !== 'string' || isBypassed) return undefined;
     // ioredis calls it as a method of its cluster options, which is the only sign that an unknown name is that of a seed.
@@ -102,6 +105,11 @@ function isForOtherService(): boolean {
   return captureCallSites(isForOtherService, FRAMES).some(
     (site) => site.getFileName() === 'node:internal/dgram' || site.getFunctionName() === 'lookupAndListen',
   );
+}
+
+/** Takes as long as a real lookup, and needs no DNS server. */
+export function lookUpLocalhost(options: LookupOptions, done: () => void): void {
+  (withoutRules(systemLookup) as LookupFunction)('localhost', options, done);
 }
 
 /** @param given the option `lookup` of a socket. Default: dns.lookup(). */

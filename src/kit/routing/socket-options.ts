@@ -4,7 +4,7 @@ import { getDefaultAutoSelectFamily, isIP, type LookupFunction, Socket } from 'n
 import { networkInterfaces } from 'node:os';
 import { builtin } from '../../runtime/catalogue.js';
 import { canonicalHost } from './hosts.js';
-import { withoutRules } from './lookups.js';
+import { lookUpLocalhost, withoutRules } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
 
 /** Carries the outcome in the options from tls.connect() to the connect() of its socket. 'unrouted' leaves that call to Node.js. */
@@ -52,12 +52,12 @@ export function checkOptions(options: ConnectOptions): void {
 
 /**
  * Lets Node.js find the IP address in these options by a lookup of the name. Replies on other connections arrive during a real lookup,
- * and suites depend on that order. So this one also passes through the thread pool, with a name that needs no DNS server.
+ * and suites depend on that order. So this one also passes through the thread pool.
  */
 export function afterLookup(options: ConnectOptions, name: string): ConnectOptions {
   const ip = String(options['host']);
   const lookup: LookupFunction = (_name, asked, done) =>
-    (withoutRules(undefined) as LookupFunction)('localhost', asked, () => done(null, ip, isIP(ip)));
+    lookUpLocalhost(asked, () => done(null, ip, isIP(ip)));
   return { ...options, host: name, lookup, autoSelectFamily: false };
 }
 

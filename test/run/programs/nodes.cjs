@@ -110,6 +110,12 @@ const scenarios = {
     return [...order, 'lookup'];
   },
 
+  async stubbedLookup() {
+    const asked = [];
+    require('node:dns').lookup = (name) => asked.push(name);
+    return [await connect('redis://cache.invalid:6379').ping(), asked];
+  },
+
   /** A child loads a .env file. The parent then uses that address without any variable. */
   async dotenv() {
     await inChild('loadsDotenv');
