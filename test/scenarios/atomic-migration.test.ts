@@ -203,6 +203,14 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
     expect(await Promise.all([source, replica].map(countAt))).toEqual([5, 0]);
   });
 
+  it('are deleted in a takeover, which the old master does not repeat', async () => {
+    const { cluster, source, target, replica } = await halfWay();
+    await replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await cluster.advance('2s');
+    expect([replica.role, target.role]).toEqual(['master', 'replica']);
+    expect(await Promise.all([source, target, replica].map(countAt))).toEqual([5, 0, 0]);
+  });
+
   it('stop arriving when it stops reading and the replica output limit is reached', async () => {
     const { source, target, keys } = await halfWay();
     await source.command('CONFIG', 'SET', 'client-output-buffer-limit', 'replica 2mb 0 0');

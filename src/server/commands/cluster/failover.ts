@@ -18,11 +18,8 @@ import { inClusterMode, tooManyArguments } from './subcommand.js';
 
 const takesBothWords = since({ valkey: '9.0.0' });
 
-function failover(
-  cluster: ClusterStateMachine,
-  argv: readonly ByteString[],
-  { node, session }: CommandContext,
-): Reply {
+function failover(cluster: ClusterStateMachine, argv: readonly ByteString[], context: CommandContext): Reply {
+  const { node, session } = context;
   if (argv.length > 3 && !takesBothWords(node.version)) return tooManyArguments(argv);
   const words = argv.slice(2).map(keywordOf);
   const isOfMaster = session.kind === 'master-link';
@@ -36,6 +33,8 @@ function failover(
   if (myself.isMaster) return FAILOVER_ON_MASTER;
   if (master === null) return FAILOVER_MASTER_UNKNOWN;
   if (mode === 'default' && (master.isFailing || !master.hasLink)) return FAILOVER_MASTER_DOWN;
+  // A takeover deletes the keys of an unfinished slot import. If that replicated this command, the old master would take over again.
+  context.preventPropagation();
   cluster.requestFailover(mode, {
     who: isOfMaster ? 'primary' : 'user',
     client: () => loggedRequester(session, node.config),
