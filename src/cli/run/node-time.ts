@@ -140,7 +140,11 @@ export class NodeTime {
   }
 
   #endWaits(): void {
-    if (this.#clocks.endDueWaits()) this.#endedWaits++;
+    if (this.#clocks.endDueWaits()) {
+      this.#endedWaits++;
+      // advance(ttl) expires a key even if it has ended at real speed.
+      for (const { pump } of this.#kits) pump.clock.isRunning = false;
+    }
     this.#arm();
   }
 

@@ -433,7 +433,9 @@ export class Driver {
     const { connections } = this.#application;
     const wasSilent = !connections.hasPending;
     this.#application.requestTimeouts.look();
-    this.#nodes.advance(durationMs, this.#application);
+    // After a round trip of a whole millisecond, a sleep for the TTL ends beyond the deadline anyway.
+    const endsExactSleep = connections.transit.roundTripMs < 1 && durationMs >= this.#msToNextWakeUp();
+    this.#nodes.advance(durationMs, this.#application, endsExactSleep);
     const passedMs = this.#nodes.steadyMs - startMs;
     this.#application.clock.onMoved(this.#flow === null ? passedMs : 0);
     if (wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);

@@ -109,8 +109,10 @@ export class NodeClocks {
   /**
    * Runs the nodes until the time has passed, or something happens that the application could notice.
    * @param application its activity grows when a listener of the nodes wakes it.
+   * @param endsExactSleep a sleep ends with this time, and must find a key with that TTL expired.
    */
-  advance(durationMs: number, application: { readonly activity: number }): void {
+  advance(durationMs: number, application: { readonly activity: number }, endsExactSleep = false): void {
+    const isRunning = !endsExactSleep && durationMs < this.msToNextWait;
     const noticed = (): number => {
       let count = application.activity;
       for (const { kit } of this.#parts) count += kit.pump.traffic + kit.log.total;
@@ -122,17 +124,17 @@ export class NodeClocks {
     const mustStop = (): boolean => stepsOnce || ++instants >= MAX_INSTANTS || noticed() !== before;
     const [first] = this.#parts;
     if (first === undefined) this.clock.moveTo(this.clock.nowMs() + durationMs);
-    else if (this.#parts.length === 1) run(first, durationMs, mustStop);
-    else this.#runTogether(durationMs, mustStop);
+    else if (this.#parts.length === 1) run(first, durationMs, isRunning, mustStop);
+    else this.#runTogether(durationMs, isRunning, mustStop);
     for (const { waits } of this.#parts) waits.onInstant();
   }
 
   /** No clock can go back, so each step ends where the first of the deployments may have something to say. */
-  #runTogether(durationMs: number, mustStop: () => boolean): void {
+  #runTogether(durationMs: number, isRunning: boolean, mustStop: () => boolean): void {
     let leftMs = durationMs;
     do {
       const stepMs = Math.min(leftMs, ...this.#parts.map((part) => silentMsOf(part, leftMs)));
-      for (const part of this.#parts) run(part, stepMs, () => false);
+      for (const part of this.#parts) run(part, stepMs, isRunning, () => false);
       leftMs -= stepMs;
     } while (leftMs > 0 && !mustStop());
   }
@@ -145,6 +147,7 @@ function partOf(kit: Kit): Part {
 function run(
   { kit: { pump, time }, waits: { pace } }: Part,
   durationMs: number,
+  isRunning: boolean,
   mustStop: () => boolean,
 ): void {
   const { clock } = pump;
@@ -158,7 +161,7 @@ function run(
       else time.idle.stepBetweenCommands(targetMs);
       if (mustStop()) break;
     }
-  });
+  }, isRunning);
 }
 
 /** How long no client can hear from these nodes. */

@@ -203,9 +203,10 @@ export class RealTimePump {
     this.clock.clear();
   }
 
-  /** Runs a function that moves the clock. */
-  jump(move: () => void): void {
+  /** Runs a function that moves the clock. @param isRunning the move stands for time that passes by itself. */
+  jump(move: () => void, isRunning = false): void {
     if (this.#stopped) return;
+    this.clock.isRunning = isRunning;
     this.#running = true;
     try {
       move();
@@ -222,6 +223,7 @@ export class RealTimePump {
   #catchUp(): void {
     if (this.#mode === 'manual') return;
     const nowMs = Math.floor(this.#sourceMs() + this.#offsetMs);
+    if (nowMs > this.clock.nowMs()) this.clock.isRunning = this.#mode === 'flowing';
     if (this.#mode === 'follow') {
       const targetMs = Math.max(nowMs, EARLIEST_START_MS);
       if (targetMs > this.clock.nowMs()) this.rush(targetMs);

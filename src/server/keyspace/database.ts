@@ -3,6 +3,7 @@
  * `signalModified`. https://redis.io/docs/latest/develop/use/keyspace/
  */
 
+import { PolledKeys } from './polled-keys.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { dictTableBytes } from '../structures/allocation-size.js';
 import {
@@ -60,6 +61,7 @@ const RANDOM_KEY_TRIES = 100;
 export class Database implements WatchedData {
   readonly index: number;
   keySizes = new KeySizes();
+  readonly #polled = new PolledKeys();
   readonly #owner: DatabaseOwner;
   #keys = new KeyTable();
   #expiry: ExpiryTable;
@@ -166,12 +168,25 @@ export class Database implements WatchedData {
   }
 
   /**
-   * Redis keeps a key through its last millisecond. Here it expires at the start of it, so that advancing the clock by
-   * exactly the TTL expires the key.
+   * Redis keeps a key through its last millisecond. Here that holds for a key that is polled on a running clock. Any other
+   * key expires at the start of it, so that a sleep or an advance of exactly the TTL expires the key.
    */
   isExpired(key: ByteString): boolean {
     const atMs = this.#expiry.get(key);
-    return atMs !== undefined && this.#owner.host.nowMs() >= atMs;
+    if (atMs === undefined) return false;
+    const nowMs = this.#owner.host.nowMs();
+    return nowMs >= atMs && !this.#isKept(key, nowMs);
+  }
+
+  /** The key that expires first is due, but lives through this millisecond. */
+  keepsDueKey(nowMs: number): boolean {
+    const key = this.firstExpired(nowMs);
+    return key !== null && this.#isKept(key, nowMs);
+  }
+
+  #isKept(key: ByteString, nowMs: number): boolean {
+    if (this.#expiry.get(key) !== nowMs || this.#owner.host.isClockRunning?.() !== true) return false;
+    return this.#polled.has(this.#keys.get(key) as KeyEntry, nowMs);
   }
 
   /** Stores a value and removes the old TTL, unless `keepTtl`. The caller signals the change. */
@@ -496,8 +511,12 @@ export class Database implements WatchedData {
 
   /** expireIfNeeded in db.c: a master deletes an expired key, and a replica usually only treats it as absent. */
   #expireIfNeeded(key: ByteString, forWrite: boolean): boolean {
-    if (!this.isExpired(key)) return false;
+    const atMs = this.#expiry.get(key);
+    if (atMs === undefined) return false;
     const { host } = this.#owner;
+    const nowMs = host.nowMs();
+    if (nowMs < atMs) this.#polled.onLookup(this.#keys.get(key) as KeyEntry, atMs, nowMs);
+    if (nowMs < atMs || this.#isKept(key, nowMs)) return false;
     if (host.isReplica()) {
       if (host.isMasterLink()) return false;
       if (!forWrite || !host.isWritableReplica()) return true;

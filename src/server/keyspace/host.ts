@@ -36,6 +36,8 @@ export interface KeyspaceHost {
   readonly random: Random;
   /** Unix ms, constant while the node handles one command or transaction. */
   nowMs(): number;
+  /** See `isRunning` of the clock. */
+  isClockRunning?(): boolean;
   /** On a replica, reads do not see expired keys, but only the master deletes them. */
   isReplica(): boolean;
   /** replica-read-only is no: writes of clients delete expired keys. Asked on replicas only. */

@@ -160,7 +160,7 @@ export class Keyspace implements DatabaseOwner {
       this.#nextToExpire = (this.#nextToExpire + 1) % this.databases.length;
       while (deleted < limit) {
         const key = database.firstExpired(nowMs);
-        if (key === null) break;
+        if (key === null || database.keepsDueKey(nowMs)) break;
         database.deleteExpired(key);
         deleted++;
       }

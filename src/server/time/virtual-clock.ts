@@ -6,6 +6,7 @@ export class VirtualClock implements Clock {
   secondPhaseMs = 0;
   cronsSleep = true;
   expiresOnTime = false;
+  isRunning = false;
   /** When the seeded run began. */
   #runStartMs = 0;
   /** nowMs() minus steadyMs(). */

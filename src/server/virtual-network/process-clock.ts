@@ -67,6 +67,10 @@ export class ProcessClock implements Clock {
     return this.#clock.expiresOnTime;
   }
 
+  get isRunning(): boolean {
+    return this.#clock.isRunning;
+  }
+
   nowMs(): number {
     return this.#clock.nowMs() + this.#aheadMs;
   }

@@ -56,6 +56,7 @@ export function createKeyspaceHost(
   return {
     random: host.random,
     nowMs: () => (node.isInScript ? node.executor.nowMs : host.clock.nowMs()),
+    isClockRunning: () => host.clock.isRunning,
     // For expiry, a master in import-mode acts as a writable replica of its import sources.
     isReplica: () => node.replication.isReplica || isReplayed() || isImporting(),
     isWritableReplica: () => !node.config.values['replica-read-only'] || isImporting(),

@@ -190,10 +190,17 @@ export class ServerCron {
     // Once for each time: a key that cannot be deleted now (CLIENT PAUSE) is left to the ticks.
     if (dueAtMs === this.#armedExpiryMs || dueAtMs > clock.nowMs() + 1000) return;
     this.#armedExpiryMs = dueAtMs;
+    this.#expireAt(dueAtMs);
+  }
+
+  #expireAt(dueAtMs: number): void {
+    const clock = this.#clock;
     this.#expiryTimer?.cancel();
     this.#expiryTimer = clock.scheduleHeartbeat(dueAtMs, () => {
       if (!clock.expiresOnTime) this.#armedExpiryMs = 0;
       else if (!this.#node.debugSwitches.cronPaused) this.#expireKeys();
+      const nowMs = clock.nowMs();
+      if (this.#node.keyspace.databases.some((database) => database.keepsDueKey(nowMs))) this.#expireAt(nowMs + 1);
     });
   }
 
