@@ -1,5 +1,6 @@
 /** Warns once when a client hangs because the test faked setImmediate, which node-redis needs to send. */
 import type { Socket } from 'node:net';
+import { warn } from '../../runtime/warning.js';
 import { isSetImmediateFaked, pendingFakedImmediates, type RealTimer, startRealTimer } from './natives.js';
 
 interface Client {
@@ -35,7 +36,7 @@ function look(): void {
   timer = null;
   if (isSetImmediateFaked() && isAnyHanging()) {
     warned = true;
-    warn();
+    warnOfHanging();
     clients.clear();
   }
   for (const client of clients) client.bytesRead = client.socket.bytesRead;
@@ -63,9 +64,8 @@ function isAnyHanging(): boolean {
   });
 }
 
-function warn(): void {
-  process.emitWarning(
+function warnOfHanging(): void {
+  warn(
     "a client connected and has sent nothing while setImmediate is faked. node-redis needs it to send, so connect() and every command hang. Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] }); or advance them: vi.useFakeTimers({ shouldAdvanceTime: true }), cluster.advance(duration, { timers: vi })",
-    'RedisTestClusterWarning',
   );
 }
