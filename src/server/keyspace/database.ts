@@ -3,7 +3,6 @@
  * `signalModified`. https://redis.io/docs/latest/develop/use/keyspace/
  */
 
-import { PolledKeys } from './polled-keys.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { dictTableBytes } from '../structures/allocation-size.js';
 import {
@@ -21,6 +20,7 @@ import { KeySizes, NO_BIN, sizeBinOf } from './key-sizes.js';
 import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
+import { PolledKeys } from './polled-keys.js';
 import type { SlotPlace, SlotScan } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';

@@ -200,7 +200,8 @@ export class ServerCron {
       if (!clock.expiresOnTime) this.#armedExpiryMs = 0;
       else if (!this.#node.debugSwitches.cronPaused) this.#expireKeys();
       const nowMs = clock.nowMs();
-      if (this.#node.keyspace.databases.some((database) => database.keepsDueKey(nowMs))) this.#expireAt(nowMs + 1);
+      if (this.#node.keyspace.databases.some((database) => database.keepsDueKey(nowMs)))
+        this.#expireAt(nowMs + 1);
     });
   }
 

@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest';
+import { client, server, sleep } from './helpers.js';
+
+it.for([0, 0.1, 1])('shows a poller PTTL 0, as Redis does, with a round trip of %d', async (roundTrip) => {
+  const redis = await server();
+  const seen = new Set<number>();
+  await redis.inVirtualTime(
+    async () => {
+      const app = client(redis);
+      await app.set('lock', 1, 'PX', 5);
+      while (!seen.has(-2)) seen.add(await app.pttl('lock'));
+    },
+    { roundTrip },
+  );
+  expect([...seen].slice(-4)).toEqual([2, 1, 0, -2]);
+});
+
+it('deletes a polled key one millisecond after its deadline', async () => {
+  const redis = await server();
+  await redis.inVirtualTime(
+    async () => {
+      const app = client(redis);
+      await app.set('lock', 1, 'PX', 3);
+      await app.get('lock');
+      await app.get('lock');
+      expect([await app.dbsize(), await app.dbsize()]).toEqual([1, 0]);
+    },
+    { roundTrip: 1 },
+  );
+});
+
+it.for([0, 0.1, 1])(
+  'expires a polled key by a wait for its TTL, with a round trip of %d',
+  async (roundTrip) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const [app, poller] = [client(redis), client(redis)];
+        const timer = setInterval(() => poller.get('lock').catch(String), 1);
+        for (const wait of [() => sleep(10), () => redis.advance(10)]) {
+          await app.set('lock', 1, 'PX', 10);
+          await wait();
+          expect([await app.dbsize(), await app.get('lock')]).toEqual([0, null]);
+        }
+        clearInterval(timer);
+      },
+      { roundTrip },
+    );
+  },
+);
+
+it('expires a key at its deadline when a test steps there', async () => {
+  const redis = await server({ clock: 'manual' });
+  await redis.primary.command('SET', 'lock', 1, 'PX', 3);
+  for (const leftMs of [2, 1, -2]) {
+    await redis.advance(1);
+    expect(await redis.primary.command('PTTL', 'lock')).toBe(leftMs);
+  }
+});
