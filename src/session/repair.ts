@@ -96,10 +96,11 @@ function isHealthy({ topology, links }: Kit): boolean {
   return topology.problem('ok', isCatchingUp) === null;
 }
 
-/** The command FAILOVER swaps the roles only after the replica has caught up, and so after the nodes are 'ok'. */
+/** FAILOVER and CLUSTER FAILOVER swap the roles only after the replica has caught up, and so after the nodes are 'ok'. */
 function isFailingOver({ topology }: Kit): boolean {
   return topology.dataNodes.some(({ state, instance }) => {
     if (state !== 'running') return false;
+    if ((instance.node.cluster?.state.manualFailover.endMs ?? 0) !== 0) return true;
     const failover = instance.builtIn?.node.replication.failover;
     return failover ? failover.state !== 'no-failover' : instance.node.replication.isFailingOver?.();
   });

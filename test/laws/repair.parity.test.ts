@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { startCluster, startServer } from '../../src/index.js';
 import { repairerOf } from '../../src/session/repair.js';
 import { needs, redisServer } from '../support/needs.js';
 
@@ -58,4 +58,13 @@ it('waits for a replica that lacked the last write when the test began', needs(r
   await server.primary.kill();
   await repair();
   expect(server.problem('ok')).toBeNull();
+});
+
+it('waits for the CLUSTER FAILOVER of a real server', needs(redis), async () => {
+  await using cluster = await startCluster({ engine: redis.path, masters: 3, replicas: 1 });
+  const [replica] = cluster.nodeForKey('cart').replicas;
+  const repair = repairerOf(cluster);
+  await replica?.command('CLUSTER', 'FAILOVER');
+  await repair();
+  expect(await replica?.command('INFO', 'replication')).toContain('role:master');
 });

@@ -81,3 +81,32 @@ it('waits for a FAILOVER that a fault has held up', async () => {
   await repair();
   expect(server.primary.name).toBe(replica?.name);
 });
+
+it.each([
+  ['1h', 0],
+  ['-1h', 2000],
+] as const)('leaves no stale times after a skew of %s for %d ms', async (skew, durationMs) => {
+  const config = { 'min-replicas-to-write': 1, timeout: 300 };
+  await using server = await startServer({ replicas: 1, clock: 'manual', seed: 1, config });
+  await server.primary.command('PING');
+  const repair = repairerOf(server);
+  for (const node of server.nodes) node.jumpClock(skew);
+  await server.advance(durationMs);
+  await repair();
+  expect(await server.primary.command('INFO', 'replication')).toContain('lag=0');
+  expect(await server.primary.replicas[0]?.command('INFO')).toContain('master_last_io_seconds_ago:0');
+  for (const node of server.nodes) expect(await node.command('CLIENT', 'LIST')).not.toMatch(/idle=[^0]/);
+  for (let count = 0; count < 20; count++) {
+    expect(await server.primary.command('SET', 'cart', count)).toBe('OK');
+    await server.advance(100);
+  }
+});
+
+it('waits for a CLUSTER FAILOVER', async () => {
+  await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
+  const [replica] = cluster.nodeForKey('cart').replicas;
+  const repair = repairerOf(cluster);
+  await replica?.command('CLUSTER', 'FAILOVER');
+  await repair();
+  expect(replica?.role).toBe('master');
+});

@@ -207,7 +207,7 @@ export interface NodeView {
   readonly replication: {
     offset(): number;
     isMasterLinkUp(): boolean;
-    /** Whether a real server is carrying out the command FAILOVER. */
+    /** Whether a real server is carrying out FAILOVER or CLUSTER FAILOVER. */
     isFailingOver?(): boolean;
     masterAddress(): { readonly host: string; readonly port: number } | null;
     /** The `replica-priority` of a real replica, which `config` lacks. */

@@ -9,7 +9,7 @@ import type { ConfigFile } from '../commands/context.js';
 import type { BlockingConnection, ConnectFailure } from '../commands/generic/migration-link.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import { attachClients, type DetachedClients, detachClients } from '../node/lifecycle/client-handover.js';
-import { restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
+import { renewContacts, restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
 import { Node } from '../node/node.js';
 import type {
   ClientConnection,
@@ -167,12 +167,16 @@ export class NodeProcess implements NodeHost {
   /** Returns to an earlier skew. Going back, its timestamps move along, since those in the future would keep its timeouts from firing. */
   restoreSkew(skewMs: number): void {
     const byMs = skewMs - this.#clockAheadMs;
-    if (byMs > 0) this.jumpClock(byMs);
-    if (byMs >= 0) return;
-    this.network.onChanged();
-    this.#clockAheadMs = skewMs;
-    this.#clock.slew(byMs);
-    this.shiftTime(byMs);
+    if (byMs >= 0) {
+      this.jumpClock(byMs);
+    } else {
+      this.network.onChanged();
+      this.#clockAheadMs = skewMs;
+      this.#clock.slew(byMs);
+      this.shiftTime(byMs);
+    }
+    // Some timestamps are from before the skew and some from during it, so no one shift suits them all.
+    if (this.#node !== null) renewContacts(this.#node);
   }
 
   /** The cluster's clock was shifted. Unlike after jumpClock(), no timeout notices. */

@@ -226,6 +226,7 @@ export class ManagedServer extends ServerProcess implements Instance {
     // `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
     const [, mark = '*', text = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];
     this.log(({ '.': 'debug', '-': 'verbose', '#': 'warning' } as const)[mark] ?? 'notice', text);
+    if (this.isRunning) this.node.onLogged(text);
     const event = this.#isSentinel ? eventOfSentinelLog(text) : eventOfLog(text);
     if (event !== null) this.emit(event);
   }

@@ -1,8 +1,10 @@
 /** What the handle knows about one run of a real server: the result of the last poll. */
+
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
 import type { ClusterHost } from '../../../server/cluster/ports.js';
 import { NO_MIGRATION } from '../../../server/cluster/slot-migration/holds.js';
 import { migrationFamilyOf } from '../../../server/cluster/slots/slot-migrations.js';
+import { realNowMs } from '../../../server/io/natives.js';
 import type { NodeView } from '../backend.js';
 import { Relay } from '../proxy/relay.js';
 import type { RelayHost } from '../proxy/relay-host.js';
@@ -19,6 +21,9 @@ interface Polling {
   onUnreachable(): void;
 }
 
+/** By default, Redis gives up a CLUSTER FAILOVER after this time. */
+const MANUAL_FAILOVER_MS = 5000;
+
 export class PolledNode implements NodeView {
   readonly relay: Relay;
   readonly config: NodeView['config'];
@@ -29,7 +34,9 @@ export class PolledNode implements NodeView {
   readonly replication: NodeView['replication'] = {
     offset: () => Number(this.#field('slave_repl_offset') || this.#field('master_repl_offset')),
     isMasterLinkUp: () => this.#field('master_link_status') === 'up',
-    isFailingOver: () => !['', 'no-failover'].includes(this.#field('master_failover_state')),
+    isFailingOver: () =>
+      realNowMs() < this.#promotionEndMs ||
+      !['', 'no-failover'].includes(this.#field('master_failover_state')),
     heartbeatBytesInFlightTo: (replica) => this.relay.heartbeatBytesInFlightTo(replica),
     priority: () => Number(this.#field('slave_priority')),
     masterAddress: () =>
@@ -48,6 +55,8 @@ export class PolledNode implements NodeView {
   readonly #clusterHost: ClusterHost | null;
   #current: Promise<void> | null = null;
   #next: Promise<void> | null = null;
+  /** In real time: until when a CLUSTER FAILOVER may promote this replica. */
+  #promotionEndMs = 0;
   #giveUp: () => void = () => undefined;
 
   /** @param nodesConf what the server knows before the first poll; null without cluster mode. */
@@ -98,6 +107,12 @@ export class PolledNode implements NodeView {
     this.#giveUp();
   }
 
+  /** A server reports a CLUSTER FAILOVER in progress only in its log. */
+  onLogged(text: string): void {
+    if (/^(Manual|Forced) failover user request accepted/.test(text))
+      this.#promotionEndMs = realNowMs() + MANUAL_FAILOVER_MS;
+  }
+
   async #awaitPoll(): Promise<void> {
     const { polling } = this;
     if (polling === null || this.isFrozen || this.#host.state !== 'running') return;
@@ -130,6 +145,7 @@ export class PolledNode implements NodeView {
     const before = this.view;
     this.view = view;
     this.refusal = null;
+    if (!this.isReplica) this.#promotionEndMs = 0;
     if (before.info !== '' && before.state !== null && view.state !== null)
       for (const event of changesOf(before.state, view.state)) this.#host.emit(event);
     this.#host.onPolled();

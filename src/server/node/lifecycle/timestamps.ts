@@ -20,6 +20,15 @@ export function shiftTime(node: Node, byMs: number): void {
   node.cron.wake();
 }
 
+/** As if the node had just heard from its clients, its replicas and its master. */
+export function renewContacts(node: Node): void {
+  const { replication, masterClient, clock } = node;
+  for (const session of node.sessions.values()) session.lastInteractionMs = clock.nowMs();
+  if (masterClient) masterClient.lastInteractionMs = clock.nowMs();
+  replication.restartTiming();
+  replication.refreshGoodReplicas();
+}
+
 /** Gives a healthy node the same timestamps and cron phases whether it is new or has served earlier tests. */
 export function restartTiming(node: Node, startedAtMs: number): void {
   const { cluster, persistence, clock } = node;
