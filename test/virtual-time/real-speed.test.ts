@@ -1,4 +1,5 @@
-import { stat } from 'node:fs/promises';
+import { scrypt } from 'node:crypto';
+import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { describeRealSpeed, SlowReplies, SlowSleeps } from '../../src/kit/virtual-time/real-speed.js';
 import { realMonotonicMs } from '../../src/server/io/natives.js';
@@ -59,23 +60,25 @@ describe('the warning about real speed', () => {
     expect(warning()).toContain('Let the loop sleep');
   });
 
-  it('names a loop around setImmediate() that keeps a sleep from jumping', SLOW, async () => {
+  it('names a loop around setImmediate() that delays the timeout of BLPOP', SLOW, async () => {
     const warning = watchFor('setImmediate()');
-    await (await server()).inVirtualTime(async () => {
-      const timer = setTimeout(() => undefined, 3_600_000);
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      void client(redis).blpop('queue', 3600).catch(String);
       while (warning() === undefined) await new Promise(setImmediate);
-      clearTimeout(timer);
     });
     expect(warning()).toContain('Let the loop sleep');
   });
 
-  it('names a loop of file operations and commands that delays a timer', SLOW, async () => {
+  it('names a loop of real work, commands and short sleeps', SLOW, async () => {
     const [warning, redis] = [watchFor('a loop around a file operation'), await server()];
     await redis.inVirtualTime(async () => {
       const app = client(redis);
-      const timer = setTimeout(() => undefined, 3_600_000);
-      while (warning() === undefined) await stat('.').then(() => app.ping());
-      clearTimeout(timer);
+      while (warning() === undefined) {
+        await promisify(scrypt)('password', 'salt', 32);
+        await app.ping();
+        await sleep(1);
+      }
     });
     expect(warning()).toContain('Let the loop sleep');
   });

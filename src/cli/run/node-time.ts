@@ -6,7 +6,6 @@ import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
 import type { Waits } from '../../kit/virtual-time/waits.js';
 import { type RealTimer, startRealTimer } from '../../server/io/natives.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
-import type { Node } from '../../server/node/node.js';
 
 /** The longest delay that Node.js timers accept. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;
@@ -76,14 +75,10 @@ export class NodeTime {
 
   /** Whether a client or a handle waits for something that the nodes will do by themselves. */
   get isAwaited(): boolean {
-    const isHeld = ({ members, network, isStopped }: Kit): boolean =>
-      !isStopped &&
-      (network.heldUntil.size > 0 ||
-        members.some(({ process }) => process.isRunning && hasWaitingClient(process.node)));
     return (
       this.msToNextWait < Number.POSITIVE_INFINITY ||
       this.#guests.isAwaited ||
-      (this.#kits.some(isHeld) && !this.#clocks.hasNothingAhead())
+      (this.#clocks.hasWaitingClient && !this.#clocks.hasNothingAhead())
     );
   }
 
@@ -159,16 +154,6 @@ export class NodeTime {
       this.#endWaits();
     });
   }
-}
-
-/** A client is blocked, as by BLPOP, WAIT or CLIENT PAUSE, or may be listening for a key to expire. */
-export function hasWaitingClient({ sessions, config, pubSub, cron }: Node): boolean {
-  for (const { blocked } of sessions.values()) if (blocked !== null) return true;
-  return (
-    /[xA]/.test(config.values['notify-keyspace-events']) &&
-    pubSub.channels.size + pubSub.patterns.size > 0 &&
-    Number.isFinite(cron.nextExpiryMs)
-  );
 }
 
 /** A node.command() that blocks waits for the clock, like the command of any client. */

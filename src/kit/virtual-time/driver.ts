@@ -25,7 +25,7 @@ import {
   USED_UP_TIMEOUT,
   WORK_LOOP,
 } from './real-speed.js';
-import { OPEN_PIPE, type Work } from './real-work.js';
+import { CHILD_PROCESS, OPEN_PIPE, type Work } from './real-work.js';
 
 /**
  * Turns of the event loop without a new callback before the clock moves. The second one runs the callbacks of closed handles: with
@@ -123,10 +123,11 @@ export class Driver {
   #slowSinceMs: number | null = null;
   #flow: { readonly realMs: number; readonly steadyMs: number } | null = null;
   readonly #earlierTimers = new HeldTime();
-  /** Since the last timer, jump, or round trip that took time. */
-  readonly #separateHolds = new HeldTime();
   readonly #slowSleeps = new SlowSleeps((reason, totalMs) => this.#host.onRealSpeed(reason, totalMs));
   readonly #slowReplies = new SlowReplies((reason, totalMs) => this.#host.onRealSpeed(reason, totalMs));
+  /** A loop around exec() that polls for a key to expire has neither a timer nor a blocked client. */
+  readonly #slowExpiries = new SlowSleeps((reason, totalMs) => this.#host.onRealSpeed(reason, totalMs));
+  #flowsForChild = false;
   /** Set after the free rounds, while the clock neither flows nor is held. */
   #restlessness: Restlessness | null = null;
   #probeMs = FIRST_PROBE_MS;
@@ -137,6 +138,7 @@ export class Driver {
     this.#nodes = nodes;
     this.#application = application;
     this.#host = host;
+    application.work.heldTime.clear();
     this.#paidMessages = application.messages + FREE_MESSAGES;
   }
 
@@ -225,6 +227,7 @@ export class Driver {
     if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
     else this.#flowAtRealSpeed(cause);
     this.#slowReplies.onRound(cause);
+    this.#flowsForChild = cause === CHILD_PROCESS;
     const waitedMs = this.#earlierTimers.count(isHeld && holding.some(({ what }) => what === EARLIER_TIMER));
     if (waitedMs > 0) this.#host.onRealSpeed(EARLIER_TIMER, waitedMs);
     if (debug.enabled) this.#explain(isHeld, work[0] && (holding[0] ?? work[0]).what, peers[0]);
@@ -242,7 +245,6 @@ export class Driver {
     );
     if (flowsBesideScript && (this.#nodes.endDueWaits() || this.#host.check())) return 'acted';
     const hasFired = clock.isRunning && timers.fireDue();
-    if (hasFired) this.#separateHolds.clear();
     const hasDelivered = this.#deliver();
     if (hasFired || hasDelivered || hasEnded || quiet === 0) {
       const isRefused = this.#isRefusedInLoop();
@@ -273,8 +275,7 @@ export class Driver {
     this.#paidMessages += dueMs * MESSAGES_PER_MS;
     if (this.#nodes.endDueWaits() || this.#host.check() || isHeld) return;
     this.#messagingSinceMs ??= realNowMs();
-    if (this.#msToNextWakeUp() !== Number.POSITIVE_INFINITY)
-      this.#host.onRealSpeed(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
+    if (this.#isTimeAwaited()) this.#host.onRealSpeed(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
     this.#advance(Math.min(dueMs, this.#allowedMs()));
   }
 
@@ -300,7 +301,6 @@ export class Driver {
     connections.transit.roundTripMs = takesTime ? roundTripMs : 0;
     const durationMs = takesTime ? Math.min(connections.msToNextArrival, this.#allowedMs()) : 0;
     if (durationMs <= 0) return;
-    this.#separateHolds.clear();
     this.#host.beforeTransit(durationMs);
     this.#advance(durationMs);
   }
@@ -316,9 +316,9 @@ export class Driver {
   #holds(work: readonly Work[], quiet: number): boolean {
     const { maxHoldMs } = this.#host.options;
     const isHeld = this.#hold.onRound(work, quiet > 0, maxHoldMs);
-    // Holds with Redis commands between them stay exact however many there are, so they only get a warning.
-    const isDelaying = isHeld && this.#msToNextWakeUp() !== Number.POSITIVE_INFINITY;
-    this.#host.onRealSpeed(WORK_LOOP, this.#separateHolds.count(isDelaying) - maxHoldMs);
+    // Holds with Redis commands or sleeps between them stay exact however many there are, so they only get a warning.
+    if (isHeld && work.some(({ what, isIntended }) => isIntended !== true && what !== EARLIER_TIMER))
+      this.#host.onRealSpeed(WORK_LOOP, this.#application.work.heldTime.lagMs - maxHoldMs);
     return isHeld;
   }
 
@@ -372,12 +372,11 @@ export class Driver {
     }
     this.#restlessness ??= new Restlessness();
     this.#restlessness.onRound(hasDelivered);
-    if (this.#rounds % RESTLESS_ROUNDS === 0 && this.#msToNextWakeUp() !== Number.POSITIVE_INFINITY)
+    if (this.#rounds % RESTLESS_ROUNDS === 0 && this.#isTimeAwaited())
       this.#host.onRealSpeed(RESTLESS_LOOP, this.#restlessness.realMs);
   }
 
   #jump(): 'acted' | 'sleep' {
-    this.#separateHolds.clear();
     let durationMs = this.#allowedMs();
     if (durationMs === 0) return 'sleep';
     const startMs = this.#nodes.steadyMs;
@@ -404,6 +403,11 @@ export class Driver {
     this.#stuckSinceMs ??= realNowMs();
     if (realNowMs() - this.#stuckSinceMs >= GRACE_MS) this.#host.onStuck();
     return 'sleep';
+  }
+
+  /** Whether a slow clock delays anyone. */
+  #isTimeAwaited(): boolean {
+    return this.#msToNextWakeUp() !== Number.POSITIVE_INFINITY || this.#nodes.hasWaitingClient;
   }
 
   #msToNextWakeUp(): number {
@@ -433,12 +437,18 @@ export class Driver {
     const { connections } = this.#application;
     const wasSilent = !connections.hasPending;
     this.#application.requestTimeouts.look();
+    const toExpiryMs = this.#flowsForChild || !this.#slowExpiries.isEmpty ? this.#nodes.msToNextExpiry : null;
     // After a round trip of a whole millisecond, a sleep for the TTL ends beyond the deadline anyway.
     const endsExactSleep = connections.transit.roundTripMs < 1 && durationMs >= this.#msToNextWakeUp();
     this.#nodes.advance(durationMs, this.#application, endsExactSleep);
     const passedMs = this.#nodes.steadyMs - startMs;
     this.#application.clock.onMoved(this.#flow === null ? passedMs : 0);
     if (wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);
+    if (toExpiryMs !== null) {
+      this.#slowExpiries.onRound(this.#flowsForChild ? CHILD_PROCESS : undefined, startMs, toExpiryMs);
+      this.#slowExpiries.onRound(undefined, startMs + passedMs, toExpiryMs - passedMs);
+    }
+    this.#application.work.heldTime.onAdvanced(passedMs);
     this.#host.onAdvanced(passedMs);
     return passedMs >= durationMs;
   }

@@ -1,4 +1,5 @@
 /** The clocks of the deployments in one scope, which move together, and the waits of their handles. */
+import type { Node } from '../../server/node/node.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import type { Kit } from '../testkit/kit.js';
 import { Waits } from './waits.js';
@@ -102,6 +103,25 @@ export class NodeClocks {
     return hasEnded;
   }
 
+  /** Whether a client waits for the nodes, or for bytes that a fault delays. */
+  get hasWaitingClient(): boolean {
+    const isHeld = ({ members, network, isStopped }: Kit): boolean =>
+      !isStopped &&
+      (network.heldUntil.size > 0 ||
+        members.some(({ process }) => process.isRunning && hasWaitingClient(process.node)));
+    return this.#parts.some(({ kit }) => isHeld(kit));
+  }
+
+  /** Infinite if no key or hash field is going to expire. */
+  get msToNextExpiry(): number {
+    let ms = Number.POSITIVE_INFINITY;
+    for (const { kit } of this.#parts)
+      for (const process of kit.builtIn)
+        if (process.state === 'running')
+          ms = Math.min(ms, process.node.cron.nextExpiryMs - process.clock.nowMs());
+    return ms;
+  }
+
   hasNothingAhead(): boolean {
     return this.#parts.every(({ kit }) => kit.isStopped || kit.time.idle.hasNothingAhead());
   }
@@ -138,6 +158,16 @@ export class NodeClocks {
       leftMs -= stepMs;
     } while (leftMs > 0 && !mustStop());
   }
+}
+
+/** A client is blocked, as by BLPOP, WAIT or CLIENT PAUSE, or may be listening for a key to expire. */
+export function hasWaitingClient({ sessions, config, pubSub, cron }: Node): boolean {
+  for (const { blocked } of sessions.values()) if (blocked !== null) return true;
+  return (
+    /[xA]/.test(config.values['notify-keyspace-events']) &&
+    pubSub.channels.size + pubSub.patterns.size > 0 &&
+    Number.isFinite(cron.nextExpiryMs)
+  );
 }
 
 function partOf(kit: Kit): Part {

@@ -32,21 +32,35 @@ export function areTimersSelfAdvancing(): boolean {
 /** Adds up the real time of short holds. */
 export class HeldTime {
   #totalMs = 0;
+  #lagMs = 0;
   #seenMs: number | null = null;
 
   get totalMs(): number {
     return this.#totalMs;
   }
 
+  /** The part of the sum that later moves of the clock have not made up for. */
+  get lagMs(): number {
+    return this.#lagMs;
+  }
+
+  onAdvanced(durationMs: number): void {
+    this.#lagMs = Math.max(0, this.#lagMs - durationMs);
+  }
+
   /** Call it in each round. @returns the sum; 0 while nothing holds. */
   count(isHeld: boolean): number {
-    if (this.#seenMs !== null) this.#totalMs += realMonotonicMs() - this.#seenMs;
+    const heldMs = this.#seenMs === null ? 0 : realMonotonicMs() - this.#seenMs;
+    this.#totalMs += heldMs;
+    this.#lagMs += heldMs;
     this.#seenMs = isHeld ? realMonotonicMs() : null;
     return isHeld ? this.#totalMs : 0;
   }
 
   clear(): void {
     this.#totalMs = 0;
+    this.#lagMs = 0;
+    this.#seenMs = null;
   }
 }
 
@@ -160,6 +174,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [new RegExp(`^${EARLIER_TIMER}`), 'Create that client inside.'],
   [new RegExp(`^${USED_UP_TIMEOUT}`), 'If its waits are expected, use advance() or raise that option.'],
   [new RegExp(`^${SELF_ADVANCING_TIMERS}`), 'Remove them, since virtual time skips the waits too.'],
+  [
+    new RegExp(`^${WORK_LOOP}`),
+    "It can be even slower. Let the loop sleep with setTimeout(). Any real work, such as scrypt(), stops the clock, so sleep for longer than the work takes, or set outsidePeers: 'always-real-time'.",
+  ],
   [/^code that never waits/, 'It can be even slower. Let the loop sleep with setTimeout().'],
   [
     new RegExp(`^${WORKER_REPLY}`),

@@ -48,10 +48,11 @@ interface HandleKind extends Work {
 }
 
 export const OPEN_PIPE = 'an open pipe';
+export const CHILD_PROCESS = 'a child process';
 const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
 const HANDLES: Readonly<Record<string, HandleKind>> = {
   // threads.ts sees a later ref().
-  PROCESSWRAP: { what: 'a child process', ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
+  PROCESSWRAP: { what: CHILD_PROCESS, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
   PIPEWRAP: { what: OPEN_PIPE, ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
   ZLIB: { what: 'compression', isSelfContained: true, isBusy: isCompressing, isOpen: isZlibOpen },
 };

@@ -1,5 +1,6 @@
 /** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
 
+import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { realNowMs } from '../../../server/io/natives.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -19,7 +20,6 @@ import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
-import { hasWaitingClient } from '../node-time.js';
 
 export interface ServerStart
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
