@@ -159,6 +159,18 @@ describe('the events of a socket', () => {
     return [...steps, outcome].join(' ');
   }
 
+  const lookup: LookupFunction = (...args) => process.nextTick(cached('127.0.0.1'), ...args);
+  it.each([{}, { host: 'localhost' }, { host: 'other.test', lookup }])(
+    'are those of a real socket for a name outside the table: %j',
+    async (options) => {
+      await using server = await start({ replicas: 0 });
+      const steps = () => stepsOf(net.connect({ port: server.port, family: 4, ...options }));
+      expect([await steps(), await server.inVirtualTime(steps)]).toEqual(
+        Array(2).fill('lookup attempt master'),
+      );
+    },
+  );
+
   it('include ready under TLS, when the attempted addresses are known', async () => {
     await using server = await start({ tls: true });
     server.pointHostname(host, server.nodes);

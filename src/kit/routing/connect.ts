@@ -34,7 +34,7 @@ import {
   type Rule,
   type TlsShortcut,
 } from './rule.js';
-import { emitFailedLookup, emitLastAttempt, emitLookup, forwardSteps } from './socket-events.js';
+import { emitFailedLookup, emitLastAttempt, emitStepsSoon, forwardSteps } from './socket-events.js';
 import { afterLookup, DECIDED, DIALED } from './socket-options.js';
 
 type Callable = (...args: unknown[]) => unknown;
@@ -214,11 +214,8 @@ function follow(
     isIP(name) === 0 &&
     isIP(node.address.host) !== 0 &&
     carrierFor(participants, optionsFor(options, node)) === null;
-  if (typeof outcome === 'object' && 'route' in outcome && isName(host) && !looksUp)
-    process.nextTick(() => {
-      emitLookup(socket, name, [outcome.address]);
-      emitLastAttempt(socket, outcome.address, port);
-    });
+  if (typeof outcome === 'object' && 'route' in outcome && !options['path'] && isIP(name) === 0 && !looksUp)
+    emitStepsSoon(socket, name || host, outcome.address, port);
   if (outcome === undefined) open(options, false);
   else if (outcome === 'hangs') fail(lookupError(name, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
   else if ('error' in outcome) fail(lookupError(name, outcome.error));

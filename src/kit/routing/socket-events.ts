@@ -37,6 +37,14 @@ export function emitLastAttempt(socket: Socket, ip: string, port: number): void 
   emitAttempt(socket, ip, port);
 }
 
+/** Reports a lookup with one answer and the attempt at that address, once the caller of connect() has added its listeners. */
+export function emitStepsSoon(socket: Socket, name: string, ip: string, port: number): void {
+  process.nextTick(() => {
+    emitLookup(socket, name, [ip]);
+    emitLastAttempt(socket, ip, port);
+  });
+}
+
 /** A TLS socket reports these steps itself when it makes its own connection. */
 export function forwardSteps(socket: Socket, secure: Socket): void {
   for (const event of EVENTS)

@@ -9,6 +9,7 @@ import type { Patches } from '../../runtime/patches.js';
 import { type Address, reaches } from '../routing/hosts.js';
 import type { Carrier, ConnectOptions, Participant } from '../routing/participant.js';
 import { joinRouter } from '../routing/router.js';
+import { emitFailedLookup, emitStepsSoon } from '../routing/socket-events.js';
 import { DIALED } from '../routing/socket-options.js';
 import type { Destination } from './connections.js';
 import {
@@ -126,16 +127,26 @@ function connectByName(
 ): void {
   const name = String(options['host'] || 'localhost');
   if (reaches(name, destination.host)) {
-    application.connections.connect(socket, destination, Reflect.get(options, DIALED) as Address | undefined);
+    const dialed = Reflect.get(options, DIALED) as Address | undefined;
+    // The router reports the steps of a connection that a rule has led here.
+    if (name === 'localhost' && dialed === undefined)
+      emitStepsSoon(socket, name, destination.host === '::1' ? '::1' : '127.0.0.1', destination.port);
+    application.connections.connect(socket, destination, dialed);
     return;
   }
   const resume = keepWaiting(socket);
   const lookup = (options['lookup'] ?? builtin('node:dns').lookup) as LookupFunction;
   lookup(name, { all: true }, (error, found: string | LookupAddress[]) => {
     const addresses = typeof found === 'string' ? [found] : (found ?? []).map(({ address }) => address);
-    if (error) process.nextTick(() => socket.destroy(error));
-    else if (addresses.some((address) => reaches(address, destination.host)))
+    const ip = addresses.find((address) => reaches(address, destination.host));
+    if (error)
+      process.nextTick(() => {
+        emitFailedLookup(socket, name, error);
+        socket.destroy(error);
+      });
+    else if (ip !== undefined) {
+      emitStepsSoon(socket, name, ip, destination.port);
       resume(() => application.connections.connect(socket, destination));
-    else resume(connectReally);
+    } else resume(connectReally);
   });
 }
