@@ -112,6 +112,18 @@ describe('pointHostname()', () => {
 });
 
 describe('followPrimary()', () => {
+  it('keeps the delay of each reschedule() that comes while its move is pending', async () => {
+    await using server = await start();
+    server.followPrimary(host, { delay: '5s' });
+    await server.inVirtualTime(async () => {
+      await server.failover();
+      await server.reschedule(server.primary, { delay: '10s' });
+      await server.reschedule(server.primary, { delay: '15s' });
+      const seen = await Promise.all([0, 6000, 11_000, 16_000].map((ms) => sleep(ms).then(() => lookUp())));
+      expect(seen).toEqual(['127.76.0.1', '127.76.0.2', '127.76.0.3', '127.76.0.4']);
+    });
+  });
+
   it('leaves new connections with the old primary for the delay, and ends with reset()', async () => {
     await using server = await start();
     server.followPrimary(host, { delay: '30s' });

@@ -31,6 +31,8 @@ interface Entry {
   ips: readonly string[];
   /** Where it leads, or will after its delays. */
   nodes: readonly TestNode[];
+  /** The addresses that rescheduled nodes have left, until the delay of that move has passed. Oldest first. */
+  outdated: readonly string[];
   /** It stays in the table without an address. */
   isReserved: boolean;
   follows: { readonly primary: () => TestNode; readonly delayMs: number } | null;
@@ -102,9 +104,10 @@ export class Hostnames implements Resolver {
   async reschedule(node: TestNode, { delay = 0, ...restart }: RescheduleOptions): Promise<void> {
     const delayMs = toMilliseconds(delay, 'delay');
     this.#kit.pump.input(() => {
+      const formerIp = this.addresses.of(node);
       this.addresses.retire(node);
       this.relocations.add(node, delayMs);
-      this.#followNode(node, delayMs);
+      this.#followNode(node, delayMs, formerIp);
     });
     if (this.addresses.areOwn) this.certificates.issue();
     // They belong to the machine that the node leaves.
@@ -214,6 +217,7 @@ export class Hostnames implements Resolver {
       name,
       ips: [],
       nodes: [],
+      outdated: [],
       isReserved: false,
       follows: null,
       failures: new Map(),
@@ -245,27 +249,38 @@ export class Hostnames implements Resolver {
   #move(entry: Entry, nodes: readonly TestNode[], delayMs: number): void {
     entry.nodes = nodes;
     this.#afterDelay(entry, delayMs, () => {
-      entry.ips = nodes.map((node) => this.addresses.of(node));
+      entry.ips = nodes.map((node) => this.#publishedIp(entry, node));
       for (const node of nodes) this.#onMoved(entry, node);
     });
   }
 
   /** The names of a node follow it to its new address. Their other addresses stay. */
-  #followNode(node: TestNode, delayMs: number): void {
+  #followNode(node: TestNode, delayMs: number, formerIp?: string): void {
     const isIts = (ip: string): boolean => this.ownerOf(ip) === node;
     for (const entry of this.#entries.values()) {
-      if (!entry.nodes.includes(node) || !entry.ips.some(isIts)) continue;
+      if (!entry.nodes.includes(node)) continue;
+      if (formerIp !== undefined) entry.outdated = [...entry.outdated, formerIp];
+      const left = entry.outdated.filter(isIts);
       this.#afterDelay(entry, delayMs, () => {
+        entry.outdated = entry.outdated.filter((ip) => !left.includes(ip));
         if (!entry.ips.some(isIts)) return;
-        entry.ips = entry.ips.map((ip) => (isIts(ip) ? this.addresses.of(node) : ip));
+        entry.ips = entry.ips.map((ip) => (isIts(ip) ? this.#publishedIp(entry, node) : ip));
         this.#onMoved(entry, node);
       });
     }
   }
 
-  #onMoved({ name }: Entry, node: TestNode): void {
+  #publishedIp({ outdated }: Entry, node: TestNode): string {
+    return outdated.find((ip) => this.ownerOf(ip) === node) ?? this.addresses.of(node);
+  }
+
+  #onMoved(entry: Entry, node: TestNode): void {
     this.#kit.network.onChanged();
-    this.#kit.record(node.name, { kind: 'hostname', hostname: name, ip: this.addresses.of(node) });
+    this.#kit.record(node.name, {
+      kind: 'hostname',
+      hostname: entry.name,
+      ip: this.#publishedIp(entry, node),
+    });
   }
 
   #afterDelay(entry: Entry, delayMs: number, apply: () => void): void {
@@ -292,5 +307,6 @@ export class Hostnames implements Resolver {
     for (const [timer, moved] of this.#moves)
       if (moved.entry === entry && this.#moves.delete(timer)) timer.cancel();
     entry.follows = null;
+    entry.outdated = [];
   }
 }
