@@ -221,6 +221,19 @@ describe('a connection whose packets are lost', () => {
     );
   });
 
+  it('counts each lost probe in full when the delay changes', async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 2000 });
+      server.primary.blackhole();
+      const end = endOf(socket, 20_000);
+      await sleep(5100);
+      socket.setKeepAlive(true, 9000);
+      // As on Linux, four probes are lost before the change, and six from 9 s on.
+      expect(await end).toBe('read ETIMEDOUT after 15 s');
+    });
+  });
+
   it('survives a loss that ends between the probes', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

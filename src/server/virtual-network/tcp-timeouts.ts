@@ -72,7 +72,9 @@ export class TcpTimeouts {
     const settings = ['idleMs', 'intervalMs', 'count'] as const;
     if (settings.every((name) => keepAlive?.[name] === this.#keepAlive?.[name])) return;
     this.#countAnsweredProbes();
-    if (this.#isLost) this.#probedMs += Math.max(0, this.#path.clock.steadyMs() - this.#nextProbeMs());
+    // Linux counts probes, so the interval that has begun counts in full.
+    const reprobeMs = this.#isLost ? this.#nextReprobeMs() : null;
+    if (reprobeMs !== null) this.#probedMs += reprobeMs - this.#nextProbeMs();
     this.#keepAlive = keepAlive;
     this.#reprobeAtMs = null;
     this.#keepAliveSetAtMs = this.#path.clock.steadyMs();
