@@ -1,6 +1,6 @@
 /** failover() and the other topology changes neither wait a fault away nor reach through it. */
 import { describe, expect, it } from 'vitest';
-import { type Server, startCluster, startServer, type TestNode } from '../../src/index.js';
+import { type Server, startCluster, startSentinel, startServer, type TestNode } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 
 const STILL = { clock: 'manual', seed: 1 } as const;
@@ -104,6 +104,50 @@ describe('a failover in a cluster', () => {
     await master.command('SET', 'lock', 'mine');
     await cluster.failover(master);
     expect(await replica.command('GET', 'lock')).toBe('mine');
+  });
+});
+
+describe('a graceful failover of a master that is cut off', () => {
+  it.each([
+    { options: { mode: 'graceful' }, command: 'INCR', outcome: 'COMMAND_FAILED' },
+    { options: { mode: 'graceful' }, command: 'GET', outcome: 'resolved' },
+    { options: {}, command: 'INCR', outcome: 'resolved' },
+  ] as const)('with $options after $command gives $outcome', async ({ options, command, outcome }) => {
+    await using shard = await startShard();
+    const { cluster, master, replica } = shard;
+    await master.command('SET', 'lock', 1);
+    cluster.isolate(master);
+    await master.command(command, 'lock');
+    expect(
+      await cluster.failover(master, options).then(
+        () => 'resolved',
+        ({ code }) => code,
+      ),
+    ).toBe(outcome);
+    expect(replica.role).toBe('master');
+  });
+
+  it('fails in a Sentinel group', async () => {
+    await using group = await startSentinel({
+      ...STILL,
+      version: 'valkey-9.1',
+      downAfter: '2s',
+      failoverTimeout: '5s',
+    });
+    group.isolate(group.primary);
+    await group.primary.command('SET', 'lock', 'mine');
+    await expect(group.failover({ mode: 'graceful' })).rejects.toThrow('lacks some writes');
+  });
+});
+
+describe('a failover that a Sentinel aborts', () => {
+  it('fails at the abort if the primary is healthy', async () => {
+    await using group = await startSentinel({ ...STILL, replicas: 1, failoverTimeout: '5s' });
+    await group.nodes[1]!.command('ACL', 'SETUSER', 'default', '-slaveof', '-replicaof');
+    await expect(group.failover()).rejects.toMatchObject({
+      code: 'TIMEOUT',
+      message: expect.stringMatching(/waited 5\d{3} ms .*\n.*-failover-abort-slave-timeout/),
+    });
   });
 });
 

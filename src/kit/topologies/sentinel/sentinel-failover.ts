@@ -10,7 +10,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
-import { isHeldBack, priorityOf, syncProblem } from '../replication.js';
+import { assertHandedOver, isHeldBack, priorityOf, syncProblem } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
@@ -43,6 +43,13 @@ export function electionLimitMs(downAfterMs: number, failoverTimeoutMs: number):
   return downAfterMs + TIMEOUTS_TO_WAIT * failoverTimeoutMs;
 }
 
+/** The same with the settings that the Sentinels have now, and with time for TILT mode. */
+export function promotionLimitMs(topology: SentinelTopology): number {
+  const running = topology.sentinels.filter(({ state }) => state === 'running');
+  const downAfterMs = Math.max(...running.map((node) => topology.viewOf(node)?.downAfterMs ?? 0));
+  return TILT_MS + electionLimitMs(downAfterMs, topology.shape.failoverTimeoutMs);
+}
+
 export async function failOver(
   kit: GroupKit,
   options: SentinelFailoverOptions,
@@ -59,15 +66,13 @@ export async function failOver(
     if (oldMaster === 'partitioned') partition = links.partition(CALL, [demoted], undefined, {});
     else if (mode === 'crash' || (mode === 'force' && oldMaster === 'dead')) await demoted.kill();
     if (mode !== 'crash') await request(kit, plan, mode === 'graceful' ? ['COORDINATED'] : []);
-    await time.waitFor(() => topology.primary !== demoted, {
-      timeout: plan.limitMs,
-      what: 'the Sentinels to promote a replica',
-    });
+    await untilPromoted(kit, plan);
   };
   const rivals = candidates.filter((node) => node !== to);
   if (to === undefined || rivals.length === 0) await replacePrimary();
   else await whilePreferring(kit, to, rivals, replacePrimary);
   const promoted = topology.primary;
+  if (mode === 'graceful') assertHandedOver(links, demoted, promoted);
   if (to !== undefined && promoted !== to)
     throw new RedisTestClusterError(
       'COMMAND_FAILED',
@@ -132,9 +137,7 @@ function planOf(
       'COMMAND_FAILED',
       `${CALL}: the Sentinels would find no suitable replica to promote (NOGOODSLAVE): ${unknown}`,
     );
-  const downAfterMs = Math.max(...views.map((view) => view.downAfterMs));
-  const limitMs = TILT_MS + electionLimitMs(downAfterMs, shape.failoverTimeoutMs);
-  return { demoted, candidates, watching, limitMs };
+  return { demoted, candidates, watching, limitMs: promotionLimitMs(topology) };
 }
 
 async function request(
@@ -162,6 +165,37 @@ async function request(
   if (!choosesWell() && !candidates.every(isSilent))
     await time.runUntil(choosesWell, { timeout: SILENCE_MS });
   await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags);
+}
+
+/** After an abort the Sentinels try again only if they find the primary down, so with a healthy primary the wait ends there. */
+async function untilPromoted(
+  { topology, links, time, log, events }: GroupKit,
+  { demoted, limitMs }: Plan,
+): Promise<void> {
+  const what = 'the Sentinels to promote a replica';
+  let abort: string | undefined;
+  const stopWatching = log.onEvent(({ node, event }) => {
+    if (event.kind === 'sentinel' && event.event.startsWith('-failover-abort'))
+      abort = `the Sentinel ${node} has aborted the failover (${event.event})`;
+  });
+  const isIdle = (sentinel: TestNode): boolean =>
+    !sentinel.isRunning ||
+    (topology.viewOf(sentinel)?.isFailingOver === false &&
+      topology.reaches(sentinel, demoted) &&
+      !links.disturbs('replication', sentinel, demoted));
+  const isGivenUp = (): boolean =>
+    abort !== undefined &&
+    demoted.state === 'running' &&
+    demoted.role === 'master' &&
+    topology.sentinels.every(isIdle);
+  const ms = await time
+    .waitFor(() => topology.primary !== demoted || isGivenUp(), { timeout: limitMs, what })
+    .finally(stopWatching);
+  if (topology.primary !== demoted) return;
+  throw events.timeout(
+    `waited ${ms} ms of ${demoted.instance.builtIn === null ? 'real' : 'virtual'} time for ${what}`,
+    `${abort}. Check the faults on the replicas, and the permissions of the Sentinels' user.`,
+  );
 }
 
 async function untilFollowed(
