@@ -17,6 +17,31 @@ describe('the members of a Sentinel group', () => {
     expect([group.nodes.length, group.sentinels.length]).toEqual([2, 1]);
   });
 
+  it.each([
+    ['addNode', 'slaves=3,sentinels=3'],
+    ['addSentinel', 'slaves=2,sentinels=4'],
+    ['removeNode', 'slaves=2,sentinels=3'],
+  ] as const)('replaces a blackholed primary in spite of %s()', async (method, counts) => {
+    await using group = await start();
+    const old = group.primary;
+    old.blackhole();
+    await (method === 'removeNode' ? group.removeNode(group.nodes[2]!) : group[method]());
+    await group.waitFor('ok');
+    expect(await group.sentinels[0]!.command('INFO', 'sentinel')).toContain(counts);
+    group.heal();
+    await group.waitFor('ok');
+    expect(old.master).toBe(group.primary);
+  });
+
+  it('adds a replica to a blackholed primary that cannot be replaced', async () => {
+    await using group = await start({ replicas: 0, sentinels: 1 });
+    group.primary.blackhole();
+    const added = await group.addNode();
+    group.heal();
+    await group.waitFor('ok');
+    expect(group.primary.replicas).toEqual([added]);
+  });
+
   it('adds a Sentinel although the replaced primary runs at an unknown address', async () => {
     await using group = await start({ ownAddresses: true });
     await group.reschedule(group.primary);

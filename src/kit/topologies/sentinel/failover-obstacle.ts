@@ -23,8 +23,15 @@ export function unknownReplicas(group: Group, replicas: readonly TestNode[]): st
   return problems.includes(null) ? null : (problems[0] ?? null);
 }
 
-/** @returns null if every running Sentinel reaches the primary, or if nothing is in the way. */
-export function failoverObstacle({ links }: Kit, topology: Group): string | null {
+/**
+ * @param which 'lasting' leaves out the obstacles that end by themselves.
+ * @returns null if every running Sentinel reaches the primary, or if nothing is in the way.
+ */
+export function failoverObstacle(
+  { links }: Kit,
+  topology: Group,
+  which: 'any' | 'lasting' = 'any',
+): string | null {
   const { primary, sentinels, dataNodes } = topology;
   const reaches = (one: TestNode, other: TestNode): boolean =>
     other.state === 'running' && (one === other || !links.separates('replication', one, other));
@@ -51,7 +58,7 @@ export function failoverObstacle({ links }: Kit, topology: Group): string | null
   const misannounced = sentinels.flatMap((one) => topology.roster.announcementProblem(one) ?? []);
   const hidden = needed > 1 && misannounced.length === sentinels.length ? misannounced[0] : undefined;
   const unknown = hidden ?? unknownReplicas(topology, eligible);
-  if (unknown !== null) return unknown;
+  if (unknown !== null || which === 'lasting') return unknown;
   const tilted = views.filter(({ isTilted }) => isTilted).length;
   if (views.length - tilted < quorum)
     return `TILT mode, after a pause or a clock jump, holds back ${counted(tilted, 'Sentinel')}`;

@@ -10,6 +10,8 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { createInstance, planNewNode } from '../cluster/new-node.js';
 import { followsOldAddress, isStarting, syncProblem } from '../replication.js';
+import { failoverObstacle } from './failover-obstacle.js';
+import { promotionLimitMs } from './sentinel-failover.js';
 import type { SentinelNode } from './sentinel-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -21,7 +23,7 @@ type GroupKit = Kit<SentinelTopology>;
 export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Promise<TestNode> {
   const call = 'addNode()';
   const { topology } = kit;
-  const master = await runningPrimary(kit, call);
+  const master = await primaryToJoin(kit, call);
   if (topology.dataNodes.length > MAX_REPLICAS) invalid(call, `a group has at most ${MAX_REPLICAS} replicas`);
   const version = readVersion(options.version) ?? kit.backend.version;
   const release = planNewNode({ version, master, zone: undefined }, [], []);
@@ -29,7 +31,7 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
   await start(kit, call, node);
   const isFound = (): boolean =>
     node.master !== null &&
-    syncProblem([node]) === null &&
+    (syncProblem([node]) === null || kit.links.separates('replication', node, master)) &&
     topology.sentinels.every((sentinel) => hasFound(kit, sentinel, node));
   await kit.time.waitFor(isFound, { timeout: DISCOVERY_MS, what: `${node.name} to sync and be discovered` });
   return node;
@@ -38,7 +40,7 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
 export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {
   const call = 'addSentinel()';
   const { topology, members } = kit;
-  await runningPrimary(kit, call);
+  await primaryToJoin(kit, call);
   if (topology.sentinels.length >= MAX_SENTINELS)
     invalid(call, `a group has at most ${MAX_SENTINELS} Sentinels`);
   const node = await topology.roster.add('sentinel', (plan) => createInstance(kit, plan));
@@ -67,12 +69,30 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   // One at a time: a Sentinel that knows no others could elect itself.
   for (const sentinel of topology.sentinels) {
     if (sentinel.state !== 'running') continue;
+    // The Sentinel would forget all replicas just when it needs one for the failover.
+    const { primary } = topology;
+    if (isFailoverAhead(kit) && kit.links.separates('replication', sentinel, primary)) continue;
     await runOn(sentinel, kit.pump, 'SENTINEL', 'RESET', topology.shape.name);
     await time.settle();
     await time.runUntil(() => members.every((other) => hasFound(kit, sentinel, other)), {
       timeout: DISCOVERY_MS,
     });
   }
+}
+
+/** A partition has cut the primary off, and the Sentinels will replace it unless that partition heals. */
+function isFailoverAhead(kit: GroupKit): boolean {
+  const { topology } = kit;
+  return topology.isCutOff(topology.primary) && failoverObstacle(kit, topology, 'lasting') === null;
+}
+
+/** Waits for the successor of an isolated primary. A new member could not reach that primary, so it would never hear of the failover. */
+async function primaryToJoin(kit: GroupKit, call: string): Promise<TestNode> {
+  const { topology, time, links } = kit;
+  const primary = await runningPrimary(kit, call);
+  if (!links.isolates('replication', primary) || !isFailoverAhead(kit)) return primary;
+  await time.runUntil(() => !isFailoverAhead(kit), { timeout: promotionLimitMs(topology) });
+  return await runningPrimary(kit, call);
 }
 
 /** Sentinels discover replicas and each other through the primary. */

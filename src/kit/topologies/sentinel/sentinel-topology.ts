@@ -102,7 +102,7 @@ export class SentinelTopology implements Topology {
     const { primary } = this;
     const { members } = this.#kit;
     const counted =
-      condition === 'ok' ? withoutReplacedSide(this.#kit, primary, (node) => this.#isCutOff(node)) : members;
+      condition === 'ok' ? withoutReplacedSide(this.#kit, primary, (node) => this.isCutOff(node)) : members;
     const counts = (node: TestNode): boolean =>
       node.state === 'running' && (counted === members || counted.includes(node));
     const watching = this.sentinels.filter(counts);
@@ -132,13 +132,13 @@ export class SentinelTopology implements Topology {
       if (!this.#kit.hostnames.addresses.areOwn && this.#kit.network.hasLostConnection(sentinel.name))
         return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
-    if (this.#isCutOff(primary))
+    if (this.isCutOff(primary))
       return `the primary ${primary.name} is cut off from the Sentinels, which have not replaced it`;
     return syncProblem(replicas.filter((node) => !mayLag?.(node)));
   }
 
   /** Partitions separate the node from enough Sentinels to declare it down, or from all that run. */
-  #isCutOff(node: TestNode): boolean {
+  isCutOff(node: TestNode): boolean {
     const { links } = this.#kit;
     if (!links.isCutting) return false;
     const running = this.sentinels.filter(({ state }) => state === 'running');
