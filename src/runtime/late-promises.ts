@@ -9,6 +9,8 @@ type Handler = ((outcome: unknown) => unknown) | null | undefined;
 const { then: plainThen } = Promise.prototype;
 /** What the handlers of a promise have to wait for. */
 const gates = new WeakMap<object, Promise<void>>();
+/** These have settled without a gate. */
+const passed = new WeakSet<object>();
 
 class Watched<Value> extends Promise<Value> {
   static override get [Symbol.species](): PromiseConstructor {
@@ -16,14 +18,19 @@ class Watched<Value> extends Promise<Value> {
   }
 }
 
+/** The gate is a step of its own, because V8 cannot follow a wrapped handler to the `at async` frames of a stack. */
 function then(this: Promise<unknown>, onValue: Handler, onError: Handler): Promise<unknown> {
-  const gated = (handler: (outcome: unknown) => unknown) => (outcome: unknown) =>
-    gates.get(this)?.then(() => handler(outcome)) ?? handler(outcome);
-  return plainThen.call(
+  if (passed.has(this)) return plainThen.call(this, onValue, onError);
+  const gated = (pass: (outcome: unknown) => unknown) => (outcome: unknown) =>
+    gates.get(this)?.then(() => pass(outcome)) ?? pass(outcome);
+  const behindGate = plainThen.call(
     this,
-    gated(typeof onValue === 'function' ? onValue : (value) => value),
-    gated(typeof onError === 'function' ? onError : (error) => Promise.reject(error)),
+    gated((value) => value),
+    gated((error) => {
+      throw error;
+    }),
   );
+  return plainThen.call(behindGate, onValue, onError);
 }
 
 const OWN_PROPERTIES: PropertyDescriptorMap = {
@@ -47,7 +54,9 @@ export class LatePromises {
     };
     const settled = (promise: object): void => {
       const number = this.#numbers.get(promise);
-      if (number !== undefined) this.#onSettled?.(promise, number);
+      if (number === undefined) return;
+      this.#onSettled?.(promise, number);
+      if (!gates.has(promise)) passed.add(promise);
     };
     this.#stop = promiseHooks.createHook({ init, settled }) as () => void;
   }

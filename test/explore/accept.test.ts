@@ -135,3 +135,20 @@ describe('an entry of release 0.3', SLOW, () => {
     expect(accepted).toMatchObject([{ cause: 'unknown', schedules: 2 }]);
   });
 });
+
+it('tells two callers of an async helper apart when an await is delayed', SLOW, async () => {
+  const scenario = async (context: ExploreServerContext) => {
+    const redis = await connect(context);
+    const add = async (field: string) =>
+      redis.hset('user', field, Number(await redis.hget('user', field)) + 1);
+    const expectTwo = async (field: string) => assert.equal(await redis.hget('user', field), '2');
+    await context.withFaults(async () => {
+      for (const field of ['credit', 'views'])
+        await Promise.all([add(field), sleep(20).then(() => add(field))]);
+    });
+    await expectTwo('credit');
+    await expectTwo('views');
+  };
+  const { findings } = await failureOf(explore(virtual('slow-task'), scenario));
+  expect(new Set(findings.map(({ accept }) => accept[0]?.failure)).size).toBe(2);
+});

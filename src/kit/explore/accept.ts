@@ -9,7 +9,7 @@ import { commandGroupOf, type Difference, evidenceOf } from './diagnosis/evidenc
 import { History, historyOf } from './diagnosis/history.js';
 import { guessesOf, proposalsOf } from './diagnosis/proposals.js';
 import { releasedCauseOf } from './diagnosis/released-causes.js';
-import { failureIdOf, isWordedByNode, releasedFailureIdOf } from './failure-id.js';
+import { failureIdOf, isWordedByNode, releasedFailureIdsOf } from './failure-id.js';
 import { FAULT_NAMES, kindOf, kindsIn } from './faults.js';
 import { messageOf } from './report/error-text.js';
 import { familyOf } from './run/command-facts.js';
@@ -87,7 +87,7 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   if (id !== undefined) {
     // A replay proves nothing, so it cannot tell which proposal the search has named.
     const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
-    const released = isOld && id === releasedFailureIdOf(failure) ? guessesOfRelease3(run) : [];
+    const released = isOld && releasedFailureIdsOf(run).includes(id) ? guessesOfRelease3(run) : [];
     return [...(id === failureIdOf(failure) ? current : []), ...released];
   }
   if (!isOld) return causes.slice(0, 1);

@@ -38,9 +38,13 @@ export function failureIdOf(failure: RunFailure): string {
   return id;
 }
 
-/** The id that release 0.3 printed, from the whole message. */
-export function releasedFailureIdOf(failure: RunFailure): string {
-  return hashOf(partsOf(failure, messageOf(failure.error)));
+/** The ids that release 0.3 can have printed, from the whole message. Its stacks lacked the async callers if an `await` was delayed. */
+export function releasedFailureIdsOf(run: Run): string[] {
+  const failure = run.failure as RunFailure;
+  const wasCut = run.triggered.some(({ fault }) => fault.kind === 'slow-task' && fault.at.name !== 'TIMER');
+  return [ASSERTION_FRAMES, ...(wasCut ? [1, 0] : [])].map((depth) =>
+    hashOf(partsOf(failure, messageOf(failure.error), depth)),
+  );
 }
 
 export function failsAlike({ failure: one }: Run, { failure: other }: Run): boolean {
@@ -81,7 +85,7 @@ function entriesOf(value: unknown): [string, unknown][] {
   return Object.entries(types.isSet(value) || types.isMap(value) ? [...value] : Object(value));
 }
 
-function partsOf({ source, error }: RunFailure, text: string): string[] {
+function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_FRAMES): string[] {
   const message = text.slice(0, MAX_MESSAGE_LENGTH);
   // The rest lists whatever happened to be pending.
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
@@ -89,12 +93,17 @@ function partsOf({ source, error }: RunFailure, text: string): string[] {
   const frames = callersIn(stack);
   // Which of its commands a client rejects says nothing about the failure.
   const sites = isAssertion(error)
-    ? frames.filter(({ library }) => library === null).slice(0, ASSERTION_FRAMES)
+    ? frames.filter(({ library }) => library === null)
     : frames.slice(0, 1).filter(({ library }) => library === null);
   const kind = message
     .replace(/(?<![\w:/])(?:file:\/\/|[A-Z]:)?(?:[\\/][\w.@-]+){2,}/g, '/')
     .replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word));
-  return [source.startsWith('un') ? 'unhandled' : '', String(name), kind, ...sites.map(codeAt)];
+  return [
+    source.startsWith('un') ? 'unhandled' : '',
+    String(name),
+    kind,
+    ...sites.slice(0, depth).map(codeAt),
+  ];
 }
 
 /** The error of `--exec` has the output of the program. Its last stack trace with code of the user locates the assertion. */

@@ -16,6 +16,8 @@ export class SlowTasks {
   readonly #planned: readonly PlannedFault[];
   readonly #onTriggered: (hit: TriggeredFault) => void;
   #promises: LatePromises | null = null;
+  /** How many replies are yet to have their code delayed. */
+  #repliesLeft: number;
 
   constructor(
     tools: FaultTools,
@@ -24,6 +26,7 @@ export class SlowTasks {
   ) {
     this.#tools = tools;
     this.#planned = faults.filter(({ kind }) => kind === 'slow-task');
+    this.#repliesLeft = this.#planned.filter(({ at }) => at.name !== 'TIMER').length;
     this.#onTriggered = onTriggered;
   }
 
@@ -34,7 +37,7 @@ export class SlowTasks {
    */
   watch(timers: Timers, owner: CodeOwner, isOwn: () => boolean): () => void {
     const { recorder, clock } = this.#tools;
-    if (this.#planned.some(({ at }) => at.name !== 'TIMER')) this.#promises = new LatePromises(isOwn);
+    if (this.#repliesLeft > 0) this.#promises = new LatePromises(isOwn);
     timers.delayer = ({ resource, delayMs, site }, fire) => {
       const exchange = isOwnTimer(resource)
         ? null
@@ -65,6 +68,8 @@ export class SlowTasks {
         release();
         await clock.settle?.();
       });
+      // A watched promise is linked to its `await` one microtask late, and an error before that lacks its callers.
+      if (--this.#repliesLeft === 0) this.#promises?.stop();
       if (resume == null) onUnable();
       else this.#hold(hit, resume);
     });
