@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore, startServer } from '../../src/index.js';
@@ -66,4 +67,34 @@ it('explores a module-level client that each run connects', SLOW, async () => {
     }),
   );
   expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
+});
+
+it('answers a blocking command at its timeout, although another command waits behind it', async () => {
+  const scenario = scenarioOf(set, async (redis) => {
+    const startMs = Date.now();
+    assert.deepEqual(await Promise.all([redis.blpop('jobs', 0.2), set(redis)]), [null, 'OK']);
+    // Redis 7.0 took 300 ms, because it notices the timeout at its next tick.
+    assert.ok(Date.now() - startMs <= 300);
+  });
+  await explore(virtual('lost-request'), scenario);
+});
+
+it('ends a false recovery beside a client that reconnects without a pause', SLOW, async () => {
+  const { coverage } = await explore({ ...virtual('false-recovery'), outageFor: '1s' }, async (context) => {
+    const open = () => connect(context.server.port, context.server.host).on('close', reopen).resume();
+    const reopen = (): void => {
+      socket = open();
+    };
+    let socket = open();
+    context.defer(() => socket.off('close', reopen).destroy());
+    await scenarioOf(set, undefined, BACKOFF)(context);
+  });
+  expect(coverage.complete).toBe(true);
+});
+
+it('lets a lock expire beside a client that polls for it without sleeping', SLOW, async () => {
+  const scenario = scenarioOf(async (redis) => {
+    while ((await redis.set('lock', 1, 'PX', 300, 'NX')) === null);
+  });
+  expect((await explore(virtual('lost-reply'), scenario)).coverage.complete).toBe(true);
 });

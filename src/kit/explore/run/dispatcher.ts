@@ -5,6 +5,7 @@ import type { Deployment } from '../../topologies/deployment.js';
 import type { Schedule } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import type { CommandFacts, Exchange } from '../trace.js';
+import { BusyPolls } from './busy-polls.js';
 import { type ConnectionOwner, InterceptedConnection, type Request } from './intercepted-connection.js';
 import type { Recorder } from './recorder.js';
 import type { RunClock } from './run-clock.js';
@@ -42,12 +43,13 @@ export class Dispatcher {
   readonly interrupted = new Set<TestNode>();
   /** New connections to these carry no data. */
   readonly frozen = new Set<TestNode>();
-  /** New connections are accepted and then closed. */
-  closesNewConnections = false;
+  /** If it is set, new connections are accepted and then closed by it. */
+  closeNewConnection: ((connection: InterceptedConnection) => void) | null = null;
   readonly #handle: Deployment;
   readonly #recorder: Recorder;
   readonly #hooks: DispatchHooks;
   readonly #clock: RunClock;
+  readonly #polls: BusyPolls;
   /** Called after each step. */
   readonly #waiters = new Set<() => void>();
   readonly #isSerial: boolean;
@@ -75,6 +77,7 @@ export class Dispatcher {
     this.#recorder = recorder;
     this.#hooks = hooks;
     this.#clock = clock;
+    this.#polls = new BusyPolls(clock, () => this.wake());
     this.#isSerial = schedule.isSerial;
     this.#plannedOrder = schedule.order;
     const owner: ConnectionOwner = {
@@ -99,7 +102,7 @@ export class Dispatcher {
       this.connections.add(connection);
       recorder.onOpened(connection);
       if (this.frozen.has(node)) connection.silence();
-      if (this.closesNewConnections) this.disconnect(connection);
+      this.closeNewConnection?.(connection);
       this.#activity++;
       if (this.#waiters.size > 0) this.wake();
       return connection;
@@ -222,6 +225,7 @@ export class Dispatcher {
     this.#epoch++;
     this.#hooks.onTarget(connection, request);
     this.#lastRun = request.exchange ?? null;
+    if (this.#lastRun !== null) this.#polls.afterCommand(connection, this.#lastRun);
     return null;
   }
 
@@ -265,7 +269,9 @@ export class Dispatcher {
   }
 
   #isReady(connection: InterceptedConnection | null): boolean {
-    return connection?.head !== undefined && !this.held.has(connection);
+    return (
+      connection?.head !== undefined && !this.held.has(connection) && !this.#polls.resting.has(connection)
+    );
   }
 
   get #ready(): InterceptedConnection[] {

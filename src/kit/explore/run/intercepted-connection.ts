@@ -258,7 +258,7 @@ export class InterceptedConnection implements ClientInput {
   end(how: 'end' | 'destroy' | 'reset'): void {
     this.#ending ??= how;
     this.closedBy ??= 'node';
-    this.#owner.onActivity(this);
+    this.#onNodeActivity();
   }
 
   /** Tells both sides. @returns the commands that never ran. */
@@ -355,6 +355,12 @@ export class InterceptedConnection implements ClientInput {
       }
     this.#replacement = null;
     if (this.#first === undefined) this.flush();
+    this.#onNodeActivity();
+  }
+
+  /** It counts as traffic even if the client has got nothing yet, so that a jump of the clock ends here. */
+  #onNodeActivity(): void {
+    this.#owner.pump.traffic++;
     this.#owner.onActivity(this);
   }
 }

@@ -10,6 +10,10 @@ import type { Stage } from './stage.js';
 
 /** How often the nodes are checked for the end of an election. */
 const ELECTION_POLL_MS = 100;
+/** This many new connections in one virtual instant come from a client that reconnects without a pause. */
+const RESTLESS_CONNECTIONS = 200;
+/** Such a client would stop the clock, so from then on a connection lasts this long. */
+const SLOW_CLOSE_MS = 100;
 
 export interface FaultTools {
   readonly stage: Stage;
@@ -31,7 +35,7 @@ export function startOutage(
   const { stage, recorder, dispatcher, active, clock } = tools;
   const admitClients = how === 'refused' ? stage.refuseClients() : null;
   const expired = stage.watchExpiry();
-  dispatcher.closesNewConnections = how === 'closed';
+  const stopClosing = how === 'closed' ? closeNewConnections(tools) : null;
   for (const connection of dispatcher.connections) dispatcher.disconnect(connection);
   const fate = how === 'refused' ? 'refused' : 'accepted and closed again';
   recorder.note(
@@ -45,12 +49,39 @@ export function startOutage(
     endsWhenIdle: () => timer.isDue,
     end: async () => {
       timer.cancel();
-      dispatcher.closesNewConnections = false;
+      stopClosing?.();
       recorder.disruptedAtMs = clock.nowMs();
       await admitClients?.();
       recorder.note(node, `the outage ends${expired()}`);
     },
   });
+}
+
+/** @returns a function that ends it. */
+function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
+  const closers = new Set<() => void>();
+  let burst = { atMs: clock.nowMs(), count: 0 };
+  dispatcher.closeNewConnection = (connection) => {
+    if (clock.settle === null || burst.count < RESTLESS_CONNECTIONS) {
+      const atMs = clock.nowMs();
+      burst = { atMs, count: atMs === burst.atMs ? burst.count + 1 : 1 };
+      dispatcher.disconnect(connection);
+      return;
+    }
+    const close = (): void => {
+      timer.cancel();
+      closers.delete(close);
+      dispatcher.held.delete(connection);
+      dispatcher.disconnect(connection);
+    };
+    const timer = clock.after(SLOW_CLOSE_MS, close);
+    closers.add(close);
+    dispatcher.held.add(connection);
+  };
+  return () => {
+    dispatcher.closeNewConnection = null;
+    for (const close of closers) close();
+  };
 }
 
 /** Call it before the reply is passed on. Later commands of the connection still run, and their replies wait too. */
