@@ -118,7 +118,7 @@ describe('a lost reply', () => {
 
   it('is a finding if the repeat fails the command, with story, output, proof, remedy, replay and accept entry', async () => {
     const { text, runs } = await exploreSuite(charge);
-    expect(runs).toBe(4);
+    expect(runs).toBe(5);
     for (const part of [
       '1. INCR charged:1 ran twice (lost-reply)',
       '! INCR charged:1 -> 1, but the reply is lost: the connection closes\n     the client sends it again -> 2',
@@ -189,6 +189,19 @@ describe('a lost reply', () => {
     ],
   ])('of %s is named %s', async (_, cause, suite) => {
     expect((await exploreSuite(suite)).causes).toEqual([cause]);
+  });
+
+  it.each([
+    ['in the runs of a proof', [2, 4], '1 place'],
+    ['once more, and also at another place', [2, 4, 5, 6], '2 places'],
+  ])('is not blamed for a flaky test that fails %s', async (_, failing, places) => {
+    let run = 0;
+    const { text } = await exploreSuite(async (redis) => {
+      await redis.incr('views');
+      await redis.rpush('log', 'a');
+      assert.ok(!failing.includes(++run));
+    });
+    expect(text).toContain(`found no problems. It could not decide ${places}.`);
   });
 
   it('is found on a cluster', SLOW, async () => {

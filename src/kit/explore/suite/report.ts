@@ -15,6 +15,7 @@ import type { Trial } from './trials.js';
 import type { Write } from './wire.js';
 
 const MOST_LISTED = 20;
+const UNDECIDED: readonly Trial['result'][] = ['not-resent', 'recoverable', 'other-cause', 'unconfirmed'];
 
 const REMARKS: readonly (readonly [Trial['result'], string])[] = [
   ['unnoticed', 'A retry changed data again or lost its result, and no test noticed'],
@@ -48,7 +49,7 @@ export function reportOf(
   });
   const known = accepted.map((one) => `${withSource(detailsOf(one, output, secrets).title, one.place)}`);
   return [
-    `run --explore found ${findings.length === 0 ? 'no problems' : counted(findings.length, 'problem')}.`,
+    headlineOf(result),
     ...sections,
     [
       ...summaryOf(result),
@@ -60,6 +61,12 @@ export function reportOf(
           ]),
     ].join('\n'),
   ].join('\n\n');
+}
+
+function headlineOf({ findings, trials }: SuiteResult): string {
+  if (findings.length > 0) return `run --explore found ${counted(findings.length, 'problem')}.`;
+  const open = [...trials.values()].filter(({ result }) => UNDECIDED.includes(result)).length;
+  return `run --explore found no problems.${open === 0 ? '' : ` It could not decide ${counted(open, 'place')}.`}`;
 }
 
 function causeOf(finding: SuiteFinding) {

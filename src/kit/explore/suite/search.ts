@@ -25,6 +25,8 @@ import { Wire } from './wire.js';
 const FIRST_RUN_MS = 600_000;
 /** A later run counts as hung after twice the time of the first, plus this. */
 const SPARE_MS = 10_000;
+/** Once a failure has not repeated, each finding has to fail in this many more runs. */
+const RECHECKS = 3;
 const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(first|one-way|part\d))?$/;
 
 export interface SuitePlan {
@@ -39,7 +41,7 @@ export interface SuitePlan {
 }
 
 export type SuiteFinding = { readonly place: Place; readonly replay: string } & (
-  | ({ readonly fault: 'lost-reply' } & FailedRun)
+  | ({ readonly fault: 'lost-reply'; readonly choice: Choice } & FailedRun)
   | { readonly fault: 'app-crash'; readonly gap: TtlGap; readonly later: Place }
 );
 
@@ -154,7 +156,18 @@ export class SuiteSearch {
       const trial = await trials.try(place, part, false);
       if ('repeat' in trial) this.#note(place, trial, part);
     }
+    if ([...this.#trials.values()].some(({ result }) => result === 'unconfirmed'))
+      await this.#recheck(trials);
     return 'complete';
+  }
+
+  async #recheck(trials: Trials): Promise<void> {
+    for (const finding of [...this.#findings]) {
+      if (finding.fault !== 'lost-reply' || this.#isLate) continue;
+      if (await trials.keepsFailing(finding.place, finding.choice, RECHECKS)) continue;
+      this.#findings.splice(this.#findings.indexOf(finding), 1);
+      this.#trials.set(finding.place, { result: 'unconfirmed' });
+    }
   }
 
   async #repeat(places: Places, trials: Trials): Promise<SuiteResult['ending']> {
@@ -174,6 +187,7 @@ export class SuiteSearch {
       ...trial,
       fault: 'lost-reply',
       place,
+      choice,
       replay: `lost-reply@${place.id}${choice === 'all' ? '' : `:${choice}`}`,
     } as const;
     (trial.result === 'finding' ? this.#findings : this.#accepted).push(finding);

@@ -114,6 +114,15 @@ export class Trials {
     return new Map(trials.filter(([, { result }]) => !undecided.includes(result)));
   }
 
+  /** A flaky test can fail and pass in just the runs of a proof, but seldom goes on failing. */
+  async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
+    for (let run = 0; run < runs; run++) {
+      const { outcome } = await this.#run([place], { choice, undoes: 'none' }, false, false);
+      if (outcome.code === 0) return false;
+    }
+    return true;
+  }
+
   async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
     // The connections close and the retries come as before, so only the repeat is gone.
     const experiment = await this.#run([place], { choice, undoes: 'all' }, false, false);
@@ -133,6 +142,7 @@ export class Trials {
     };
     if (outcome.code === 0 || repeats.length === 0 || repeats.some(isElsewhere))
       return { result: 'unconfirmed' };
+    if (!(await this.keepsFailing(place, choice, 1))) return { result: 'unconfirmed' };
     return { result: 'finding', ...failed, passing: experiment.outcome.output };
   }
 
