@@ -96,3 +96,17 @@ it('covers a read that waits for a whole pipeline', async () => {
   );
   expect((await explore(virtual('reorder', 'late-reply'), scenario)).coverage.complete).toBe(true);
 });
+
+it('names the claim that lost a race, and not the release of the winner', async () => {
+  const work = async (redis: Redis) => {
+    while ((await redis.ttl('lock')) > 0) await sleep(1000);
+    if ((await redis.set('lock', 1, 'EX', 30, 'NX')) === null) return 0;
+    await sleep(50);
+    return redis.del('lock');
+  };
+  const scenario = returns('1,1', async (one, other) =>
+    String(await Promise.all([work(one), sleep(10).then(() => work(other))])),
+  );
+  const { findings } = await failureOf(explore(virtual('reorder'), scenario));
+  expect(findings).toMatchObject([{ title: 'Another connection got ahead of SET lock 1 EX 30 NX' }]);
+});

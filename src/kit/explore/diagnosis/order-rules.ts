@@ -98,13 +98,16 @@ export function inversionsOf(evidence: Evidence): Inversion[] {
 
 /** A client read the key, somebody else wrote it, and then the client wrote it without having looked again. */
 export function lostUpdates(evidence: Evidence): Difference[] {
-  const { run, history } = evidence;
+  const { run, history, asReleased } = evidence;
   const hasSlowTask = run.triggered.some(({ fault }) => fault.kind === 'slow-task');
   return [...accessesOf(evidence).values()].flatMap((accesses) => {
     if (history.baseline !== null && inversionIn(history, accesses) === null) return [];
     // Tasks that share a connection cannot be told apart, except that they have changed their order.
     const mayShare = history.baseline !== null || hasSlowTask;
     const writesSinceRead = new Map<number, Access[]>();
+    /** For a conditional write that had no effect, the write that got ahead of it. */
+    const winners = new Map<Access, Access>();
+    let refused: Difference | undefined;
     for (const access of accesses) {
       const client = history.clientOf(access.one);
       const isBlind = access.writes && !access.reads && access.one.wrote;
@@ -113,7 +116,12 @@ export function lostUpdates(evidence: Evidence): Difference[] {
         ?.findLast(({ one }) =>
           history.clientOf(one) !== client ? true : mayShare && isShared(history, one, access.one),
         );
-      if (isBlind && rival !== undefined)
+      if (!asReleased && isDeclined(access) && rival?.one.wrote) winners.set(access, rival);
+      const winner = rival && winners.get(rival);
+      // The winner goes on, as by releasing its lock. That overwrites nothing, so the race was at the other write.
+      if (isBlind && rival !== undefined && winner !== undefined && history.clientOf(winner.one) === client)
+        refused ??= race(evidence, rival, winner, REMEDIES.atomicUpdate);
+      else if (isBlind && rival !== undefined)
         return race(
           evidence,
           access,
@@ -123,8 +131,13 @@ export function lostUpdates(evidence: Evidence): Difference[] {
       if (access.writes) for (const writes of writesSinceRead.values()) writes.push(access);
       if (access.reads) writesSinceRead.set(client, []);
     }
-    return [];
+    return refused ?? [];
   });
+}
+
+/** A write such as SET NX whose condition did not hold. */
+function isDeclined({ one, writes }: Access): boolean {
+  return writes && !one.wrote && !DELETES.test(one.name);
 }
 
 /** Two writes on one connection come from different tasks if they are the same step of the code, or have changed places. */
@@ -140,7 +153,7 @@ function isShared(history: History, first: Exchange, second: Exchange): boolean 
 
 export function raceOf(evidence: Evidence, { overtaken, by }: Inversion): Difference {
   if (isAborted(overtaken.one)) return race(evidence, overtaken, by, REMEDIES.retryAborted);
-  const isBlind = [overtaken, by].every(({ reads, writes }) => writes && !reads);
+  const isBlind = [overtaken, by].every((access) => access.writes && !access.reads && !isDeclined(access));
   return race(
     evidence,
     overtaken,
