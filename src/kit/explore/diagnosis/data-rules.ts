@@ -3,7 +3,7 @@
 import { counted } from '../../../base/words.js';
 import { isAssertion } from '../failure-id.js';
 import { canMiss } from '../lagging-reads.js';
-import { type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
+import { type Call, type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
 import { patternsFor } from '../unnamed-keys.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
@@ -24,6 +24,7 @@ export const DATA_RULES: readonly Rule[] = [
   lostWrites,
   staleReads,
   lostMessages,
+  skippedEntries,
   lostResults,
   ranTwice,
   movedKeys,
@@ -165,6 +166,21 @@ function lostMessages(evidence: Evidence): Difference[] {
     }
   }
   return found.map((one) => testedBy(withMessage(one.subject), one));
+}
+
+/** An entry was added between an XREAD with `$` that got no answer and the next one. */
+function skippedEntries({ history: { sent }, asReleased }: Evidence): Difference[] {
+  if (asReleased) return [];
+  return sent.flatMap((read, index) => {
+    if (read.lost === null || !/^XREAD .* \$(?: |$)/.test(read.text)) return [];
+    const later = sent.slice(index + 1);
+    const next = later.findIndex(({ fingerprint }) => fingerprint === read.fingerprint);
+    const adds = ({ name, keys: [key = ''], hasChanged }: Call): boolean =>
+      name === 'XADD' && hasChanged && read.keys.includes(key);
+    if (next < 0 || !later.slice(0, next).some(({ calls }) => calls.some(adds))) return [];
+    const title = `${read.text} was sent again, and skipped an entry that had been added meanwhile`;
+    return weak(difference('lost-message', read, title, REMEDIES.readFromLastId, keyPatternOf(read)));
+  });
 }
 
 const ENDS_WATCH = /^(?:EXEC|UNWATCH|DISCARD)$/;

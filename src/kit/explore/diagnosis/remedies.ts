@@ -32,6 +32,8 @@ export const REMEDIES = {
     'Any EXEC ends every WATCH of its connection. Give each transaction a connection of its own, or compare and write in one script.',
   useStream:
     'Pub/Sub drops messages while a subscriber reconnects. Use a stream, or reload the state after resubscribing.',
+  readFromLastId:
+    'Each XREAD with $ skips the entries that are already in the stream. Begin with a fixed id, and then pass the id of the last entry that you have read.',
   emptyCache: 'Invalidations are not sent again. Empty the client-side cache whenever its connection closes.',
   wait: 'Replication is asynchronous. Follow the write with WAIT on the same connection and repeat it if that fails, or keep the source of truth elsewhere.',
   waitForAll:

@@ -2,7 +2,7 @@
  * Tells which commands of a run are retries. Another client can send the very same command, so a retry needs a connection that
  * can belong to the same client, and the command must have been sent more often than without faults.
  */
-import { type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
+import { BLOCKS, type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
 
 /** The command did not run, for a reason that a fault can cause. */
 const REFUSALS =
@@ -50,7 +50,7 @@ class Series {
 }
 
 /**
- * A write that the action has not awaited is sent again when withFaults() has already settled.
+ * A command that the action has not awaited is sent again when withFaults() has already settled.
  * @param open the commands inside withFaults() that have no retry there.
  */
 export function lateRetriesIn(
@@ -62,7 +62,9 @@ export function lateRetriesIn(
     one?.entries.filter(isExchange).filter(({ phase, role }) => phase === 'after' && role !== 'queued') ?? [];
   const [late, usual] = [lateIn(run), lateIn(run.baseline)];
   return open.flatMap((first) => {
-    if (first.lost === null || !first.mayWrite) return [];
+    // Only the run without faults tells the retry of a read from the read of an assertion.
+    const mayBeCheck = run.baseline === null && !first.mayWrite && !BLOCKS.test(first.name);
+    if (first.lost === null || mayBeCheck) return [];
     const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && !isRefused(one);
     const isOnNew = (one: Exchange): boolean =>
       run.connections.some(
