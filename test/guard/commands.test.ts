@@ -163,6 +163,12 @@ it.each([
   [true, 'make clean'],
   [true, '$CLI ping'],
   [false, 'redis-cli ping'],
+  [true, 'env -i redis-cli ping'],
+  [true, 'sudo sh seed'],
+  [true, 'test -x /usr/bin/redis-cli && /usr/bin/redis-cli ping'],
+  [false, 'test -x /usr/bin/redis-cli && redis-cli ping'],
+  [false, 'redis-cli ping && env -i true'],
+  [false, 'env -i PATH="$PATH" redis-cli ping'],
   [false, 'sh seed'],
   [false, 'PATH=/usr/bin ls'],
 ])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {

@@ -75,6 +75,12 @@ export const cliProjects: readonly Runner[] = [
       assert.equal(await shell('sh seed.sh ' + PORT), 'OK\\n1\\n2\\n3\\n4');
       assert.deepEqual(await ask(6379, 'MGET', 'owner', 'text'), ['4', 'a "b" $c']);
     });
+    it('reaches the nodes behind env -i, and keeps a URL that is a value', async () => {
+      const url = process.env.REDIS_URL;
+      await shell('env -i PATH="$PATH" redis-cli -p ' + PORT + ' SET cleared 1');
+      await shell('redis-cli -u ' + url + ' SET url ' + url);
+      assert.deepEqual(await ask(6379, 'MGET', 'cleared', 'url'), ['1', url]);
+    });
     it('leads redis-benchmark to the nodes too', async () => {
       await shell('redis-benchmark -c 1 -n 5 -p ' + PORT + ' INCR requests');
       assert.equal(await ask(6379, 'GET', 'requests'), '5');
@@ -97,7 +103,7 @@ export const cliProjects: readonly Runner[] = [
     it('leaves the PATH of Node.js below a shell as it was', async () => {
       assert.equal(await shell('true; "' + process.execPath + '" -p process.env.PATH'), process.env.PATH);
     });`,
-    /# pass 6\n# fail 0/,
+    /# pass 7\n# fail 0/,
     {
       'seed.sh': `redis-cli SET text 'a "b" $c'; redis-cli -p $1 INCR owner; redis-cli -n 0 -h 127.0.0.1 -p $1 INCR owner
         redis-cli -u redis://localhost:$1 INCR owner; echo INCR owner | redis-cli --tls -h cache.test`,

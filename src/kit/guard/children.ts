@@ -8,7 +8,7 @@ import { withRealFiles } from '../../runtime/real-files.js';
 import { keyOf } from './address-book.js';
 import { withAssignmentsReplaced } from './assignments.js';
 import type { Boundary } from './boundary.js';
-import { addCliWrappers } from './cli-wrappers.js';
+import { addCliWrappers, isWrapped } from './cli-wrappers.js';
 import { commandOf, nameOfProgram, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
 import { optionsInEnvFiles, withOptionsOfEnvFiles } from './env-files.js';
 import { type Variables, withAddressesReplaced } from './environment.js';
@@ -127,9 +127,13 @@ function guarded(
   const launcher = link && isKept ? { ...link, variables: {} } : link;
   const variables = isKept ? given : { ...withAddressesReplaced(given, replace), ...launcher?.variables };
   const text = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
-  let args = options.args.map((arg) =>
-    isKept || typeof arg !== 'string' ? arg : withUrlsReplaced(arg, replace),
-  );
+  // For redis-cli, a URL that does not follow -u is data.
+  const isCli = command.steps.every((words) => isWrapped(String(words[0])) && !/[$`]/.test(words.join()));
+  let args = options.args.map((arg, index) => {
+    if (isKept || typeof arg !== 'string') return arg;
+    if (!isCli || options.args[index - 1] === '-u') return withUrlsReplaced(arg, replace);
+    return arg.replace(/-u["']?\s+\S+/g, (flag) => withUrlsReplaced(flag, replace));
+  });
   if (!isKept && command.script !== undefined)
     args[command.scriptAt] = withAssignmentsReplaced(
       args[command.scriptAt] as string,
@@ -143,7 +147,7 @@ function guarded(
     variables['NODE_OPTIONS'] = withPreload(nodeOptions);
     if (!isKept && addCliWrappers(variables, options.file) && missesCliWrapper(command, options.args, given))
       warnOnce(
-        `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or give it -u "$REDIS_URL".`,
+        `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
       );
     const { scriptAt } = command;
     if (scriptAt >= 0 && nodeOptions === undefined)

@@ -23,9 +23,16 @@ const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
 /** A URL in its arguments or variables has been rewritten. */
 const CLI = /\b(redis|valkey)-(cli|benchmark)\b(?!.* -u )/;
 const CLI_PATH = /^[^:]*\/(redis|valkey)-(cli|benchmark)( |$)/;
-/** A full path, a PATH that begins with a folder of the system, a login shell, and programs that reset the environment. */
+/** A full path, a PATH that begins with a folder of the system, and a login shell. */
 const PAST_WRAPPER =
-  /\/(redis|valkey)-(cli|benchmark)(?![\w./-])|\bPATH\s*:?=\s*["']?\/(usr|s?bin|opt|snap|home\/linuxbrew)\b|\b(ba|z|da)?sh +(-[a-z]*l|--login)|\bsudo\s|\bcommand +-p\s|\benv +(-i?|--ignore-environment)\s/;
+  /\/(redis|valkey)-(cli|benchmark)(?![\w./-])|\bPATH\s*:?=\s*["']?\/(usr|s?bin|opt|snap|home\/linuxbrew)\b|\b(ba|z|da)?sh +(-[a-z]*l|--login)/;
+/** A program that resets the environment, in a step that names redis-cli or may lead to it. */
+const RESETTING =
+  /\b(sudo|command +-p|env +(-i?|--ignore-environment))\s[^;&|\n]*(-(cli|benchmark)\b|sh\b|\bmake\b|[$/\\"'<])/;
+/** A step that only looks for a file. */
+const FILE_TEST = /(?<![\w./-])(test|\[\[?) +(! +)?-[efsx] +[^\s;&|]+/g;
+/** Behind `env -i`, such a call still finds the wrapper, which needs the guard. */
+const CLI_WITH_PATH = /(?: +PATH="?\$\{?PATH\b\S*)(?: +\w+=\S*)* +(?:redis|valkey)-(?:cli|benchmark)\b/;
 /** How much of a file is searched, and how many words of a command are taken for files. */
 const MAX_FILE_BYTES = 65_536;
 const MAX_WORDS = 50;
@@ -39,8 +46,9 @@ export function withGuardInScript(script: string, inheritance: string): string {
   return script
     .replace(ASSIGNMENT, (start) => start + flags)
     .replace(UNSET, () => `export NODE_OPTIONS=${flags}`)
-    .replace(CLEARING_ENV, (env) =>
-      /\s(-i?|--ignore-environment)(\s|$)|NODE_OPTIONS/.test(env) && startsNode(script)
+    .replace(CLEARING_ENV, (env, at) =>
+      /\s(-i?|--ignore-environment)(\s|$)|NODE_OPTIONS/.test(env) &&
+      (startsNode(script) || script.slice(at + env.length).search(CLI_WITH_PATH) === 0)
         ? `${env} ${restored}`
         : env,
     );
@@ -76,20 +84,23 @@ export function fileThatRemovesGuard({ steps, folder }: Command): string | undef
 
 /** Whether the command, or a script or Makefile that it names, calls redis-cli or redis-benchmark in a way that passes its wrapper on the PATH. */
 export function missesCliWrapper(
-  { steps, folder }: Command,
+  { steps, folder, script }: Command,
   args: readonly string[],
   variables: Variables,
 ): boolean {
   const texts = filesNamedBy(steps.flat().map(String)).flatMap((word) =>
     NO_SCRIPT.test(word) ? [] : startOf(resolve(folder, word), MAX_FILE_BYTES),
   );
-  const text = [args.join(' '), ...texts]
+  // withGuardInScript() covers these calls.
+  const rest = script?.replace(new RegExp(CLEARING_ENV.source + CLI_WITH_PATH.source, 'g'), 'redis-cli');
+  const text = [args.map((arg) => (arg === script ? rest : arg)).join(' '), ...texts]
     .join('\n')
     .replace(/^\s*#(?!!).*/gm, '')
     .replace(/\$[{(]?(\w+)/g, (all, name) =>
       CLI_PATH.test(variables[name] ?? '') ? `${variables[name]}` : all,
-    );
-  return CLI.test(text) && PAST_WRAPPER.test(text);
+    )
+    .replace(FILE_TEST, '');
+  return CLI.test(text) && (PAST_WRAPPER.test(text) || RESETTING.test(text));
 }
 
 /** The words that may be files, and the files that make reads by itself. */
