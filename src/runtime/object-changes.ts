@@ -94,6 +94,11 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'The file system of mock-fs is set aside, and then put back.',
   },
   {
+    object: 'The global object and `process`, while the setup entry starts for a further test file',
+    properties: 'setTimeout Date performance Intl hrtime nextTick',
+    purpose: 'Fake timers that an earlier file has left on are set aside, and then put back.',
+  },
+  {
     object: 'A performance entry',
     properties: 'startTime duration',
     purpose: 'Its times are those of the virtual clock.',

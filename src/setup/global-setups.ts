@@ -1,17 +1,22 @@
 /** Warns of a global setup or an earlier setup file that may use Redis. They run before the entry, and most runners do not tell a test file about them. */
-import { join, relative, resolve } from 'node:path';
+
+import { isAbsolute, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import type { AddressBook } from '../kit/guard/address-book.js';
 import { isLocalPortInUse } from '../kit/guard/own-servers.js';
 import { REDIS_PORT } from '../kit/guard/urls.js';
 import { USE_RUN, warnOnce } from '../kit/guard/warnings.js';
 import type { Runner } from '../runners/adapter.js';
 import { threadGlobals } from '../runtime/thread.js';
 import { namesIn } from '../server/io/files-like.js';
+import { isPassedThrough, useBeforeEntryIn, useOfRedisIn } from './early-code.js';
 import type { Installation } from './installation.js';
 import { requiredByMocha } from './mocha-requires.js';
 import { ENTRY } from './options.js';
 import {
   codeOf,
+  codesFrom,
   fileAt,
   mentions,
   pathOf,
@@ -29,21 +34,28 @@ const SETUP_SETTINGS = [
   ['setupFilesAfterEnv', /^--setup-?files-?after-?env$/i],
 ] as const;
 const MENTION = /redis(?!.?test.?cluster)|valkey|\bbull(mq)?\b/i;
-/** Many setup files only set variables or mocks. */
-const CLIENT_IMPORT =
-  /(\bfrom|\b(require|import)\s*\(?)\s*["'`](ioredis|iovalkey|redis|@redis\/client|bull(mq)?)["'`]/;
+/** The built entries, also where the package is linked. */
+const ENTRY_FILE = /[\\/]dist[\\/]src[\\/]setup(\.js|-jest\.cjs)$/;
+/** Yarn, tsx, debuggers and the launcher add their loaders by an absolute path. They are too large to search. */
+const OF_TOOL = /[\\/](node_modules[\\/]|\.yarn[\\/]|\.pnp\.|setup-child\.cjs$)|js-debug/;
 const OTHER_CONFIG = /^(?!jest)(vitest|.*config).*\.[cm]?[jt]s$/;
 
-export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Installation): void {
-  // Whoever has listed a real server knows of it.
-  if (options.passThrough !== undefined) return;
+/** @param caller the file that has called setUpTests(), as a path or a URL. */
+export function warnOfGlobalSetup(
+  runner: Runner,
+  { options, boundary: { book } }: Installation,
+  caller = '',
+): void {
   const words = commandLineOfRunner(runner.configFiles !== undefined);
   const { flagged, configs } = settingsOf(runner, words);
-  warnOfEarlyClient(runner, words, configs);
-  const files = [...flagged, ...configs.flatMap(globalSetupsIn)];
+  warnOfEarlyClient(runner, words, configs, book, pathAt(caller));
+  const files = [...flagged, ...configs.flatMap(globalSetupsIn)].filter(
+    (file) => options.passThrough === undefined || !isPassedThrough([...codesFrom(file)], book),
+  );
   const hasRealServer = (): boolean =>
-    [{ host: 'localhost', port: REDIS_PORT }, ...boundary.book.named].some(
-      ({ host, port }) => host === 'localhost' && isLocalPortInUse(port),
+    [{ host: 'localhost', port: REDIS_PORT }, ...book.named].some(
+      ({ host, port }) =>
+        host === 'localhost' && !book.isMeantAsReal({ host, port }) && isLocalPortInUse(port),
     );
   const suspect =
     files.find((file) => mentions(file, MENTION)) ??
@@ -54,13 +66,20 @@ export function warnOfGlobalSetup(runner: Runner, { options, boundary }: Install
     );
 }
 
-function warnOfEarlyClient(runner: Runner, words: readonly string[], configs: readonly string[]): void {
+function warnOfEarlyClient(
+  runner: Runner,
+  words: readonly string[],
+  configs: readonly string[],
+  book: AddressBook,
+  caller: string,
+): void {
+  warnOfOwnFile(caller, book);
   const manifest = join(process.cwd(), 'package.json');
   const isMocha = words.some((word) => /\bmocha\b/.test(word)) && runner.configFiles === undefined;
   const setupFiles =
     runner.setupFiles === undefined
       ? configs.flatMap((config) => filesBeforeEntry(setupTextsOf(config, words), config))
-      : filesBeforeEntry(runner.setupFiles, manifest);
+      : filesBeforeEntry(runner.setupFiles.map(pathAt), manifest);
   for (const [files, remedy] of [
     [
       filesBeforeEntry([...preloadedByNode(), ENTRY], manifest),
@@ -68,25 +87,47 @@ function warnOfEarlyClient(runner: Runner, words: readonly string[], configs: re
     ],
     [setupFiles, 'Make the entry the first of setupFiles.'],
     [
-      isMocha ? filesBeforeEntry(requiredByMocha(words), manifest) : [],
+      isMocha ? filesBeforeEntry(requiredByMocha(words).map(pathAt), manifest) : [],
       "Make the entry the first of Mocha's option require.",
     ],
   ] as const) {
-    const early = files.find((file) => mentions(file, CLIENT_IMPORT));
-    if (early === undefined) continue;
-    warnOnce(
-      `${relative(process.cwd(), early)} imports a Redis client and runs before the setup entry, so its commands reach the real server. ${remedy} ${USE_RUN}`,
-    );
-    return;
+    for (const { file, hasEntry } of files) {
+      if (hasEntry && file !== caller) warnOfOwnFile(file, book);
+      const use = hasEntry ? undefined : useOfRedisIn(file, book);
+      if (use === undefined) continue;
+      warnOnce(
+        `${relative(process.cwd(), file)} ${use} and runs before the setup entry, so its commands reach the real server. ${remedy} ${USE_RUN}`,
+      );
+      return;
+    }
   }
 }
 
-/** In the order of loading. Absolute paths are left out, because tools such as Yarn and tsx add their large loaders that way. */
+function warnOfOwnFile(file: string, book: AddressBook): void {
+  const use = isAbsolute(file) && !OF_TOOL.test(file) ? useBeforeEntryIn(file, book) : undefined;
+  if (use !== undefined)
+    warnOnce(
+      `${relative(process.cwd(), file)} ${use} before it starts the setup entry, by itself or through its imports. Any command that is sent by then reaches the real server. Move that code to a later setup file. ${USE_RUN}`,
+    );
+}
+
+/** Turns a file URL into a path, and the path of the entry into its name. */
+function pathAt(text: string): string {
+  const path = text.startsWith('file:') ? fileURLToPath(text) : text;
+  const isEntry = ENTRY_FILE.test(path) && (OF_TOOL.test(path) || codeOf(path).includes('of-setup.cjs'));
+  return isEntry ? ENTRY : path;
+}
+
+/** In the order of loading. */
 function preloadedByNode(): string[] {
   const { env, execArgv } = threadGlobals.process;
   const words = [...wordsIn(env['NODE_OPTIONS'] ?? ''), ...execArgv];
   const texts = [...valuesOfFlag(/^(-r|--require)$/, words), ...valuesOfFlag(/^--import$/, words)];
-  return texts.filter((text) => text.startsWith('.') || text.startsWith(ENTRY));
+  return texts
+    .map(pathAt)
+    .filter((text) =>
+      isAbsolute(text) ? !OF_TOOL.test(text) : text.startsWith('.') || text.startsWith(ENTRY),
+    );
 }
 
 /** The setup files that the runner's configuration and flags name. */
@@ -143,14 +184,17 @@ function setupTextsOf(config: string, words: readonly string[]): string[] {
   });
 }
 
-function filesBeforeEntry(texts: readonly string[], config: string): string[] {
+/** The last one may be the user's own file that loads the entry. */
+function filesBeforeEntry(texts: readonly string[], config: string): { file: string; hasEntry: boolean }[] {
   const named = texts.findIndex((text) => text.startsWith(ENTRY));
   const files = (named < 0 ? texts : texts.slice(0, named)).map((text) => fileAt(pathOf(text, config)));
   const entry = texts.findIndex(
     (text, index) =>
       text.startsWith(ENTRY) || /\bsetUpTests\b|-cluster\/setup\b/.test(codeOf(files[index] ?? '')),
   );
-  return files.slice(0, Math.max(0, entry)).filter((file) => file !== undefined);
+  return files
+    .slice(0, entry + 1)
+    .flatMap((file, index) => (file === undefined ? [] : { file, hasEntry: index === entry }));
 }
 
 /** The words from each use of a flag up to the next flag. */

@@ -7,6 +7,9 @@ const VALUE = String.raw`["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,
 const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
 /** The usual path aliases, which stand for the project's folder or for its src. */
 const ALIASED_PATH = /["'`](?:[@~#]|@?src)\/([^"'`]+)["'`]/g;
+const SHELL_SCRIPT = /(?<=[\s"'`])[\w./-]+\.sh\b/g;
+/** These name a module without running it. */
+const NOT_LOADED = /(^import type\b[^"']*|\b(vi|jest)\.mock\(\s*)["'][^"']*["']/gm;
 const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', '/index.js'];
 /** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
 const MAX_FILES = 50;
@@ -44,12 +47,20 @@ export function upToPackage(folder: string): string[] {
 
 /** Also in the files of the project that it names. */
 export function mentions(start: string, pattern: RegExp): boolean {
+  for (const code of codesFrom(start)) if (pattern.test(code)) return true;
+  return false;
+}
+
+/** The code of a file, and of the files of the project that it names. @param part stands for the code of the first. */
+export function* codesFrom(start: string, part?: string): Generator<string> {
   const files = new Set([start]);
   for (const file of files) {
     const path = fileAt(file);
     if (path === undefined) continue;
-    const code = codeOf(path);
-    if (pattern.test(code)) return true;
+    const code = ((path === start ? part : undefined) ?? codeOf(path)).replace(NOT_LOADED, '');
+    yield code;
+    for (const [script] of code.matchAll(SHELL_SCRIPT))
+      if (files.size < MAX_FILES) files.add(resolve(process.cwd(), script));
     for (const [, imported = ''] of code.matchAll(RELATIVE_PATH))
       if (files.size < MAX_FILES) files.add(resolve(dirname(path), imported));
     for (const [, imported = ''] of code.matchAll(ALIASED_PATH))
@@ -58,7 +69,6 @@ export function mentions(start: string, pattern: RegExp): boolean {
         if (found !== undefined) files.add(found);
       }
   }
-  return false;
 }
 
 /** Without the lines that are comments; '' if it cannot be read. */

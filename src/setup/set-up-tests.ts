@@ -1,6 +1,7 @@
 /** setUpTests(): the setup entry as a function. Everything behind it is loaded by the call, which guards the addresses before it returns. */
 
 import type { MochaHooks } from '../runners/adapter.js';
+import { captureCallSites } from '../runtime/call-sites.js';
 import type { TestHooks } from '../session/test-hooks.js';
 import type { SetupOptions } from './options.js';
 import { guardUncalledExport, guardUntilCalled, setUp } from './set-up.js';
@@ -23,7 +24,8 @@ export async function setUpTests(
   options: SetupOptions = {},
   hooks?: TestHooks,
 ): Promise<{ readonly mochaHooks: MochaHooks }> {
-  return { mochaHooks: await setUp(options, hooks) };
+  const caller = captureCallSites(setUpTests, 1)[0]?.getFileName() ?? undefined;
+  return { mochaHooks: await setUp(options, hooks, caller) };
 }
 
 /** For the Jest entry, which is text in scripts/build/setup-entries.js. @internal @public */

@@ -7,6 +7,7 @@ import { warnOnce } from '../kit/guard/warnings.js';
 import type { MochaHooks, Runner } from '../runners/adapter.js';
 import { whenJestHasHooks } from '../runners/jest.js';
 import { findRunner } from '../runners/runners.js';
+import { setFakesAside } from '../runtime/clocks/left-fakes.js';
 import { perThread } from '../runtime/thread.js';
 import { hooksOf, type TestHooks } from '../session/test-hooks.js';
 import { fileWithUncalledExport } from './default-exports.js';
@@ -27,7 +28,12 @@ let installed: Installed | null = null;
 let hasRun = false;
 
 /** Everything up to the first `await` comes before the code that is imported after the entry. */
-export async function setUp(given: unknown, hooks: TestHooks | undefined): Promise<MochaHooks> {
+export async function setUp(
+  given: unknown,
+  hooks: TestHooks | undefined,
+  caller?: string,
+): Promise<MochaHooks> {
+  const isLaterFile = hasRun;
   hasRun = true;
   const mochaHooks: MochaHooks = { beforeAll: [], beforeEach: [], afterAll: [] };
   const runner = findRunner(hooks, mochaHooks, isChild);
@@ -48,8 +54,9 @@ export async function setUp(given: unknown, hooks: TestHooks | undefined): Promi
     isKept && installed !== null ? installed : { installation: new Installation(options), pending: null };
   own.pending = { file };
   if (own !== installed) {
-    if (runner !== null) warnOfGlobalSetup(runner, own.installation);
-    await install(own);
+    if (runner !== null) warnOfGlobalSetup(runner, own.installation, caller);
+    const bringFakesBack = isLaterFile ? setFakesAside() : undefined;
+    await install(own).finally(bringFakesBack);
   }
   if (runner === null) return mochaHooks;
   const { folders } = runner;

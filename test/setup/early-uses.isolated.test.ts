@@ -4,7 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { REAL } from '../../src/kit/guard/address-book.js';
 import { Boundary } from '../../src/kit/guard/boundary.js';
 import { refuseOrWarn } from '../../src/kit/guard/unlisted.js';
 import { warnOfWrongTopology } from '../../src/kit/guard/wrong-topology.js';
@@ -22,6 +24,12 @@ const lastWarning = () => vi.mocked(process.emitWarning).mock.lastCall?.[0];
 const probe = createServer().listen(0);
 const { port } = probe.address() as AddressInfo;
 await once(probe.close(), 'close');
+
+function installationWith(passThrough?: string[]): Installation {
+  const boundary = new Boundary({ env: {} });
+  boundary.book.list(passThrough, REAL);
+  return { options: { passThrough }, boundary } as unknown as Installation;
+}
 
 function folderWith(files: Record<string, string>): string {
   const folder = mkdtempSync(join(tmpdir(), 'early-uses-'));
@@ -65,14 +73,19 @@ it.each([
     cwd.mockRestore();
     process.argv.pop();
   });
-  warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as Runner, { options: {} } as Installation);
+  warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as Runner, installationWith());
   expect(lastWarning()).toMatch(new RegExp(`^early.mjs imports a Redis client.*${setting}`));
 });
 
-function warningFor(folder: string, runner: Partial<Runner>): unknown {
+function warningFor(
+  folder: string,
+  runner: Partial<Runner>,
+  passThrough?: string[],
+  caller?: string,
+): unknown {
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder);
   onTestFinished(() => cwd.mockRestore());
-  warnOfGlobalSetup({ folders: [folder], ...runner } as Runner, { options: {} } as Installation);
+  warnOfGlobalSetup({ folders: [folder], ...runner } as Runner, installationWith(passThrough), caller);
   return lastWarning();
 }
 
@@ -106,6 +119,59 @@ it.each([
   expect(warningFor(folderWith({ 'a.js': "import 'redis'", 'b.js': "require('redis')" }), {})).toEqual(
     warning,
   );
+});
+
+it.each([
+  ['absolute.js', String, true],
+  ['url.js', pathToFileURL, true],
+  ['.pnp.cjs', String, false],
+])('searches the preload %s, unless it belongs to a tool', (name, form, warns) => {
+  const folder = folderWith({ [name]: "require('redis')" });
+  vi.stubEnv('NODE_OPTIONS', `--import "${form(join(folder, name))}"`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(warningFor(folder, {}) !== undefined).toBe(warns);
+});
+
+/** Each message is given only once, so each case needs a file name of its own. */
+let cases = 0;
+
+it.each([
+  [true, "import './seed.js';\nawait setUpTests();"],
+  [true, "await setUpTests();\nimport './seed.js';"],
+  [true, "module.exports = () => setUpTests();\nrequire('./seed.js');"],
+  [true, "import Redis from 'ioredis';\nawait new Redis().quit();\nawait setUpTests();"],
+  [true, "execSync('sh seed.sh');\nawait setUpTests();"],
+  [true, "import './seed.js';\nimport 'redis-test-cluster/setup';"],
+  [false, "import 'redis-test-cluster/setup';\nimport './seed.js';"],
+  [false, "import Redis from 'ioredis';\nawait setUpTests();\nnew Redis();\nawait import('./seed.js');"],
+  [false, "import type { A } from './seed.js';\nvi.mock('./seed.js');\nawait setUpTests();"],
+  [false, "import './package.json';\nawait setUpTests();"],
+])('warns (%s) of the own setup file %j', (warns, code) => {
+  const name = `own${cases++}.js`;
+  const folder = folderWith({
+    [name]: code,
+    'seed.js': "import 'redis'",
+    'seed.sh': 'redis-cli flushall',
+    'package.json': JSON.stringify({ scripts: { flush: 'redis-cli flushall' } }, null, 2),
+  });
+  expect(warningFor(folder, {}, undefined, join(folder, name))).toEqual(
+    warns ? expect.stringMatching(/before it starts the setup entry.*cluster run/) : undefined,
+  );
+});
+
+it.each([
+  [true, 'other:6380', "import 'redis'"],
+  [false, 'localhost:6379', "import 'redis'"],
+  [false, 'other:6380', "require('redis').createClient({ url: 'redis://other:6380' })"],
+  [true, 'other:6380', "import 'ioredis'; new Redis('redis://other:6380'); new Redis()"],
+  [true, 'localhost:6379', "execSync('redis-cli -p 6380 flushall')"],
+  [false, '*:6380', "execSync('redis-cli -h other -p 6380 flushall')"],
+])('warns (%s) with passThrough %s of %j', (warns, address, code) => {
+  const name = `./early${cases++}.js`;
+  const jest = { globalSetup: name, setupFiles: [name, 'redis-test-cluster/setup/jest'] };
+  const folder = folderWith({ [name]: code, 'package.json': JSON.stringify({ jest }) });
+  warningFor(folder, { configFiles: /^package/ }, [address]);
+  expect(process.emitWarning).toHaveBeenCalledTimes(warns ? 2 : 0);
 });
 
 it('names the option for the name of a Sentinel group', () => {

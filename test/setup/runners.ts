@@ -354,7 +354,24 @@ export const setupEntry: readonly Runner[] = [
   ),
 ];
 
+const LEAVES_FAKES = `it('finds the fakes of the file before, and has virtual time after them', async () => {
+  if (vi.isFakeTimers()) expect(Date.now()).toBe(5);
+  vi.useRealTimers();
+  const read = () => [Date.now(), performance.now(), Number(process.hrtime.bigint()) / 1e6, process.hrtime()[0] * 1e3];
+  const before = read();
+  await new Promise((resolve) => setTimeout(resolve, 20_000));
+  expect(read().map((ms, index) => Math.round((ms - before[index]) / 1e3))).toEqual([20, 20, 20, 20]);
+  vi.useFakeTimers({ now: 5 });
+});`;
+const leftFakes: Project = {
+  name: 'fake timers that a file leaves on',
+  files: { 'a.mjs': LEAVES_FAKES, 'b.mjs': LEAVES_FAKES, 'c.mjs': LEAVES_FAKES },
+  tests: ['a.mjs', 'b.mjs', 'c.mjs'],
+  passes: 3,
+};
+
 export const setupEntryInOtherModes: readonly Runner[] = [
+  vitest(leftFakes, '--pool=vmThreads', '--maxWorkers=1'),
   vitest(twoFiles, '--pool=threads'),
   vitest(twoFiles, '--pool=vmThreads', '--maxWorkers=1'),
   vitest(defaults, '--pool=threads'),
