@@ -15,6 +15,7 @@ import type { Boundary } from '../kit/guard/boundary.js';
 import { addressesIn, type Variables } from '../kit/guard/environment.js';
 import { NOWHERE_ADDRESS } from '../kit/guard/inheritance.js';
 import type { Nodes, NodesData } from '../kit/guard/nodes.js';
+import { warnOnce } from '../kit/guard/warnings.js';
 import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
 import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
 import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
@@ -26,6 +27,8 @@ import type { SetupAddresses, SetupOptions } from './options.js';
 import { StandIns } from './stand-ins.js';
 
 const ANNOUNCED = 'announced';
+const MIGRATING_SCRIPT =
+  'A Lua script on an engine may call MIGRATE. That call is not redirected, not even under "redis-test-cluster run", and reaches whatever really listens at its address. Send MIGRATE from a client, or use built-in nodes.';
 
 /** With the nodes of its list, and those for port 6379. */
 type Started = readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]];
@@ -105,6 +108,7 @@ export class Deployments implements Nodes {
     handle.parts.network.surroundings = {
       redirect: (host, port) =>
         this.#targetFor(handle, { host: this.#book.nameOf(canonicalHost(host)), port }),
+      onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
       onErrorReply: warnOfWrongTopology,
     };
     this.startOptions.set(handle, one.options);
@@ -139,6 +143,20 @@ export class Deployments implements Nodes {
       this.#isInTest = false;
       this.#knownLogins?.withdraw(process.env, false);
     };
+  }
+
+  /** A client may take its login from a URL, and reach the same nodes at another address. */
+  expectLogins(variables: Variables): void {
+    for (const { login, isOfSentinel, ...address } of addressesIn(variables)) {
+      if (login === null || isOfSentinel || this.#book.isMeantAsReal(address)) continue;
+      // Asking for the node of an address would give it a place in the book before its first connection.
+      const list = this.#book.listOf(address) ?? USUAL;
+      const [only, other] = this.#planned.filter((one) =>
+        list === USUAL ? this.#usual.includes(one) : [one.list, replicasOf(one.list)].includes(list),
+      );
+      const handle = only && this.handles[this.#planned.indexOf(only)];
+      if (handle !== undefined && other === undefined) this.#logins.expect(handle, login);
+    }
   }
 
   // Nodes
@@ -178,6 +196,7 @@ export class Deployments implements Nodes {
     if (route !== 'refused') {
       this.#allow(route, address, variables);
       this.#allowBehindSentinel(route, variables);
+      this.expectLogins(variables);
     }
     if (route !== 'refused' && isName(address.host)) {
       const relocations = this.#relocationsOf(route);
@@ -225,10 +244,14 @@ export class Deployments implements Nodes {
     };
   }
 
-  #allow(node: TestNode, address: Address, variables: Variables): void {
+  get #logins(): Logins {
     // Its code is loaded with that of the nodes.
     this.#knownLogins ??= new Logins();
-    this.#knownLogins.allow(this.#handleOf(node), address, variables, this.#isInTest);
+    return this.#knownLogins;
+  }
+
+  #allow(node: TestNode, address: Address, variables: Variables): void {
+    this.#logins.allow(this.#handleOf(node), address, variables, this.#isInTest);
   }
 
   /** The client of a Sentinel may take its login from a URL such as `redis://app:secret@mymaster`, and never connects to that address. */

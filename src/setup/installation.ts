@@ -85,7 +85,10 @@ export class Installation {
     }
     setUpDeployments.push(...handles);
     setUpFile.lender = this.#lender;
-    setUpFile.startNodes = () => deployments.onFirstUse?.();
+    setUpFile.startNodes = () => {
+      deployments.onFirstUse?.();
+      deployments.expectLogins(process.env);
+    };
     setUpFile.onStarted = ({ parts }) => this.#time.scope?.lead(parts);
     this.boundary.serve(deployments);
   }

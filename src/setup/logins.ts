@@ -34,6 +34,7 @@ export class Logins {
   readonly #added = new WeakMap<object, Map<string, Added>>();
   /** The logins that each process has got for each address. */
   readonly #given = new WeakMap<object, Map<string, readonly [Address, readonly Wanted[]]>>();
+  readonly #expected = new WeakMap<object, Map<string, Login>>();
   readonly #watched = new WeakSet<object>();
   /** Those of the latest test. */
   #grants: Grant[] = [];
@@ -56,11 +57,21 @@ export class Logins {
     else this.#give(parts, address, logins, isInTest);
   }
 
+  /** Accepts a login without requiring it. Its user is created only when it logs in, so that a test can still set that user up. */
+  expect({ parts }: Pick<Deployment, 'parts'>, login: Login): void {
+    if (parts.isStopped || login.password === '') return;
+    this.#watchStarts(parts);
+    this.#expected.set(parts, (this.#expected.get(parts) ?? new Map()).set(login.username, login));
+    for (const node of parts.nodes.nodes)
+      serverOf(node)?.acl.expectLogin(toByteString(login.username), toByteString(login.password));
+  }
+
   /** A restarted or added node needs the logins of the others before any client connects, or it cannot replicate. */
   #watchStarts(parts: Deployment['parts']): void {
     if (this.#watched.has(parts)) return;
     this.#watched.add(parts);
     const share = (): void => {
+      for (const login of this.#expected.get(parts)?.values() ?? []) this.expect({ parts }, login);
       const servers = parts.isStopped ? [] : parts.members.flatMap((node) => serverOf(node) ?? []);
       const given = new Map(servers.flatMap((server) => [...(this.#given.get(server) ?? [])]));
       for (const [address, logins] of given.values()) {

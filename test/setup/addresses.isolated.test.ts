@@ -3,8 +3,11 @@ import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import dns from 'node:dns';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 import net from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import tls from 'node:tls';
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -58,6 +61,21 @@ it('redirects the target of MIGRATE on an engine', needs(redisServer()), async (
   await source.set('moved', 'value');
   expect(await source.call('MIGRATE', '127.0.0.1', outside.port, 'moved', 0, 5000)).toBe('OK');
   expect(await outside.primary.command('EXISTS', 'moved')).toBe(0);
+  const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warning.mockRestore());
+  await source.script('LOAD', 'return 1 -- migrate later');
+  expect(warning).not.toHaveBeenCalled();
+  await source.script('LOAD', "return redis.call('MIGRATE', unpack(ARGV))");
+  expect(warning.mock.lastCall?.[0]).toContain('may call MIGRATE');
+});
+
+it('ignores replicaof in a file that an engine includes', needs(redisServer()), async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'included-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const include = join(folder, 'redis.conf');
+  writeFileSync(include, `replicaof 127.0.0.1 ${outside.port}\n`);
+  await using own = await startServer({ engine: redisServer().path, config: { include } });
+  expect(await own.primary.command('ROLE')).toContain('master');
 });
 
 for (const virtualTime of [true, false])
@@ -104,6 +122,28 @@ for (const virtualTime of [true, false])
       vi.stubEnv('REDIS_URL', url);
       expect(await ioredis(url).ping()).toBe('PONG');
       await expect(ioredis(url.replace(/\?.*|.*@/, '')).ping()).rejects.toThrow('NOAUTH');
+    });
+
+    it("accepts a URL's login at the handle's address, also after a restart", async () => {
+      await install();
+      vi.stubEnv('REDIS_URL', 'redis://app:secret@cache.test');
+      const { url, primary } = currentDeployment('server');
+      await primary.restart();
+      const redis = ioredis(url);
+      await expect(redis.auth('app', 'wrong')).rejects.toThrow('WRONGPASS');
+      expect(await redis.auth('app', 'secret')).toBe('OK');
+    });
+
+    it("accepts a URL's login at another address, and leaves a test its own users", async () => {
+      await install({ unreachable: ['gone.test:6379'] });
+      for (const name of ['app', 'reader', 'gone']) vi.stubEnv(name, `redis://${name}:secret@${name}.test`);
+      const redis = ioredis('redis://app:secret@other.test');
+      expect(await redis.acl('WHOAMI')).toBe('app');
+      await redis.acl('SETUSER', 'reader', 'on', '>secret', '+get');
+      expect(await redis.acl('GETUSER', 'reader')).toContain('-@all +get');
+      await redis.acl('DELUSER', 'reader');
+      for (const name of ['reader', 'gone'])
+        await expect(redis.auth(name, 'secret')).rejects.toThrow('WRONGPASS');
     });
 
     it('keeps its own password when a child gets a wrong one before any connection', async () => {

@@ -82,6 +82,11 @@ export class AddressBook {
     return this.#add(address, isOfSentinel ? SENTINELS : USUAL, `$${found.variable}`);
   }
 
+  /** Undefined until the address has a place. */
+  listOf(address: Address): string | undefined {
+    return this.#known(address)?.[0];
+  }
+
   /** Keeps the addresses of an environment that is about to end, or that a child does not get. */
   remember(named: readonly NamedAddress[]): void {
     for (const address of named) this.placeOf(address, [address]);

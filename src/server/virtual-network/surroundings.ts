@@ -2,6 +2,8 @@
 export interface Surroundings {
   /** Where a node has to connect for an address that a command gives it; undefined if that address is not redirected. */
   redirect(host: string, port: number): { readonly host: string; readonly port: number } | undefined;
+  /** A real server has got a script that may call MIGRATE. It connects for that without asking redirect(). */
+  onMigratingScript(): void;
   /** @param command its full name, such as `cluster|slots`. */
   onErrorReply(command: string, error: string): void;
 }

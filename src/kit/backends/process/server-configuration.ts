@@ -49,6 +49,8 @@ export function configurationOf(options: ConfigurationOptions): string {
           'cluster-announce-tls-port': announced.port,
         }),
     bind,
+    // An included file must not make the server a replica of one outside the deployment.
+    ...('include' in options.config ? { replicaof: 'no one' } : {}),
     ...(options.master === null ? {} : { replicaof: `${options.master.ip} ${options.master.port}` }),
     'protected-mode': 'no',
     dir: directory,

@@ -20,6 +20,9 @@ const PLACEHOLDER = 'refused-by-redis-test-cluster';
 const ROUTING_ERRORS = new Set(['MOVED', 'ASK', 'TRYAGAIN', 'CROSSSLOT', 'CLUSTERDOWN']);
 /** Their first two arguments are a host and a port to which the server connects. */
 const CONNECTING = new Set(['migrate', 'replicaof', 'slaveof']);
+const SCRIPTING = new Set(['eval', 'evalsha', 'fcall', 'script', 'function']);
+/** The command's name as a string in Lua, or as an argument that a script may pass on. */
+const MIGRATE = /(^|["'[])migrate($|["'\]])/i;
 /** The relay stops reading from the server while a client has this much unread output. */
 const UNREAD_BYTES = 4 * 1024 * 1024;
 const UNREAD_POLL_MS = 5;
@@ -186,12 +189,15 @@ export class RelayedConnection {
   }
 
   #redirected(name: string, argv: readonly ByteString[]): readonly ByteString[] {
-    if (!CONNECTING.has(name)) return argv;
-    const [command = '', host = '', port = '', ...rest] = argv;
-    const to = /^\d+$/.test(port)
-      ? this.#context.host.network.surroundings?.redirect(host, Number(port))
-      : undefined;
-    return to === undefined ? argv : [command, to.host, String(to.port), ...rest];
+    const { surroundings } = this.#context.host.network;
+    if (surroundings === null) return argv;
+    if (SCRIPTING.has(name) && argv.some((word) => MIGRATE.test(word))) surroundings.onMigratingScript();
+    const isMonitor = name === 'sentinel' && argv[1]?.toLowerCase() === 'monitor';
+    if (!isMonitor && !CONNECTING.has(name)) return argv;
+    const at = isMonitor ? 3 : 1;
+    const [host = '', port = '', ...rest] = argv.slice(at);
+    const to = /^\d+$/.test(port) ? surroundings.redirect(host, Number(port)) : undefined;
+    return to === undefined ? argv : [...argv.slice(0, at), to.host, String(to.port), ...rest];
   }
 
   #answer(argv: readonly ByteString[], reply: Reply): void {

@@ -45,6 +45,8 @@ export class AccessControl {
   readonly optionalPasswords = new Set<ByteString>();
   /** The rules of the users that the test kit has added for the application. Their clients stay logged in through reset(). */
   readonly providedUsers = new Map<ByteString, readonly ByteString[]>();
+  /** The passwords of the users that are added at their first login. Null for one that has been deleted. */
+  readonly #expected = new Map<ByteString, ByteString | null>();
   readonly #host: AccessControlHost;
   readonly #rules: RuleContext;
   #users = new Map<ByteString, User>();
@@ -83,6 +85,21 @@ export class AccessControl {
     return this.#users.get(name);
   }
 
+  /** For the test kit. The first password of a named user counts. */
+  expectLogin(name: ByteString, password: ByteString): void {
+    if (name === DEFAULT_USER) this.optionalPasswords.add(password);
+    else if (!this.#expected.has(name)) this.#expected.set(name, password);
+  }
+
+  /** Call it before a login is checked. */
+  addIfExpected(name: ByteString, password: ByteString): void {
+    if (this.#expected.get(name) !== password || this.#users.has(name) || this.providedUsers.has(name))
+      return;
+    const rules = ['on', `>${password}`, '~*', '&*', '+@all'];
+    this.setUser(name, rules);
+    this.providedUsers.set(name, rules);
+  }
+
   describe(user: User): ByteString {
     return `${user.name} ${describeUser(this.#host.commands, user)}`;
   }
@@ -113,6 +130,7 @@ export class AccessControl {
     const user = this.#users.get(name);
     if (user === undefined) return false;
     this.#users.delete(name);
+    if (this.#expected.has(name)) this.#expected.set(name, null);
     this.#host.disconnect(user);
     return true;
   }

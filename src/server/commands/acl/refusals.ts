@@ -59,6 +59,7 @@ export function logIn(
   userName: ByteString,
   password: ByteString,
 ): ErrorReply | NoReply | null {
+  node.acl.addIfExpected(userName, password);
   const user: User | undefined = node.acl.userOf(userName);
   if (user?.accepts(password)) {
     session.user = user;
