@@ -47,6 +47,7 @@ export class ClusterHarness {
     const context = {
       node: { cluster, version: this.#version },
       session: this.session,
+      preventPropagation: () => undefined,
       db: {
         countInSlot: (slot: number) => keys.countKeysInSlot(slot),
         keysInSlot: (slot: number, count: number) => keys.keysInSlot(slot, count),
