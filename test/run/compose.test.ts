@@ -206,6 +206,13 @@ describe('a service', () => {
     expect((await read(`${service('')}\n  ${all}`)).report).toContain(line);
   });
 
+  it('keeps its cluster beside a skipped grokzen/redis-cluster', async () => {
+    const all = 'all: { image: grokzen/redis-cluster, environment: [STANDALONE=1] }';
+    const nodes = [...'abcdef'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
+    const { options } = await read(`services: { ${all}, ${nodes.join(', ')} }`);
+    expect(options.cluster).toMatchObject({ masters: 6, replicas: 0 });
+  });
+
   it('is not at the usual address if it is published at another', async () => {
     const composition = await read(service('ports: [6380:6379]'));
     const unreachable = () => optionsOf(parseRunArguments(['--', 'npm']), composition).unreachable;

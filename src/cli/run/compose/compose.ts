@@ -133,7 +133,9 @@ class Reading {
       assertSpelling(service.keys, SERVICE_KEYS);
       service.assertForms();
       const creation = creationIn(service, image);
-      if (creation !== null) this.creations.push(creation);
+      // This image joins only its own nodes, so it creates nothing if it is skipped.
+      const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
+      if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
       if (service.has('build')) throw new Lacking('it is built from a Dockerfile');
       if (reference === '') throw new Lacking('it names no image');
@@ -146,6 +148,7 @@ class Reading {
           throw new Lacking(`${escaped(other.service.name)} has published port ${port} already`);
       }
       this.servers.push(...servers);
+      if (joinsOwnNodes) this.creations.push(creation);
     } catch (error) {
       if (!(error instanceof Lacking)) throw error;
       this.skip(service ?? declared, error.message);
