@@ -128,7 +128,11 @@ describe('startCluster()', () => {
       { config: { port: 7000 } },
       'config may not set port. Use the options port, host and tls.',
     ],
-    ['config.cluster-enabled', { config: { 'cluster-enabled': 'no' } }, 'config may not set cluster-enabled'],
+    [
+      'config.cluster-enabled',
+      { config: { 'cluster-enabled': 'no' } },
+      'config may not set cluster-enabled. Start a cluster',
+    ],
     ['config.bind', { config: { BIND: '0.0.0.0' } }, 'config may not set BIND'],
   ])('says what to do about a wrong %s', async (_name, options, words) => {
     const start = startCluster(options as ClusterOptions);

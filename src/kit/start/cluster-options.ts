@@ -266,6 +266,10 @@ function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigVa
       fail(
         `config: ${show(directive)} must be a string, a number, a boolean, or an array of strings and numbers`,
       );
+    if (directive.toLowerCase() === 'cluster-enabled')
+      fail(
+        `config may not set ${directive}. Start a cluster for cluster mode, or a standalone server without it.`,
+      );
     if (OWN_DIRECTIVES.has(directive.toLowerCase()))
       fail(`config may not set ${directive}. Use the options port, host and tls.`);
   }
