@@ -25,3 +25,15 @@ it.each([
   new Summary((text) => printed.push(text)).noteUnannouncedSeed(options);
   expect(/"port": (\d+)/.exec(printed.join())?.[1]).toBe(port);
 });
+
+it.each([
+  ['redis-server', 'a PATH that lacks the real program'],
+  ['valkey-sentinel', 'a PATH that lacks the real program'],
+  ['ruby', 'Start it outside the command'],
+])('names the remedy for the time that %s has run', (what, remedy) => {
+  const printed: string[] = [];
+  const summary = new Summary((text) => printed.push(text));
+  summary.addRealTime({ kind: 'child', what }, 5000);
+  summary.print(5000, false);
+  expect(printed.join()).toContain(remedy);
+});

@@ -18,7 +18,9 @@ const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
   starting: () => 'the start or end of a process or thread',
   work: (what) => `waiting for ${what}`,
   child: (what) =>
-    `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
+    /^(redis|valkey)-(server|sentinel)/.test(what)
+      ? `${what} was running, and has a clock of its own. To get a stand-in that skips time, spawn it by name, with a PATH that lacks the real program`
+      : `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
   unseen: (what) =>
     `${what} may have left a program in the background, whose end cannot be seen on this system. Start that program outside the command`,
   peer: (what) =>
