@@ -78,6 +78,11 @@ describe('the nodes', LONG, () => {
     expect((await project.run('nodes.cjs', 'blockingCommand')).result).toEqual([null, 'jobs,one', 120]);
   });
 
+  it('leave an expired key to the next expiry cycle as Redis does, except during advance()', async () => {
+    const { result } = await project.run('nodes.cjs', 'expiryCycle');
+    expect(result).toEqual({ afterAdvance: false, afterCycle: false, beforeCycle: true });
+  });
+
   it('skip to the end of CLIENT PAUSE and WAIT, and to an expiry that a subscriber waits for', async () => {
     expect((await project.run('nodes.cjs', 'serverWaits')).result).toEqual([0, 'session']);
   });

@@ -4,6 +4,7 @@ import type { Kit } from '../../kit/testkit/kit.js';
 import { clockOwners } from '../../kit/testkit/time/time-control.js';
 import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
 import type { Waits } from '../../kit/virtual-time/waits.js';
+import { CRON_PERIOD_MS } from '../../server/cluster/constants.js';
 import { type RealTimer, startRealTimer } from '../../server/io/natives.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
@@ -30,12 +31,13 @@ export class NodeTime {
   readonly #guests: Guests;
   #timer: RealTimer | null = null;
   #endedWaits = 0;
+  #advances = 0;
 
   constructor(kits: readonly [Kit, ...Kit[]], guests: Guests) {
     this.#guests = guests;
     this.#kits = kits;
     this.#clocks = new NodeClocks(kits);
-    for (const [index, { pump, time, log }] of kits.entries()) {
+    for (const [index, { pump, log }] of kits.entries()) {
       const waits = this.#clocks.waits[index] as Waits;
       const begin = (start: () => Promise<void>): Promise<void> => {
         // The clock of an idle node still shows its last input or timer.
@@ -44,9 +46,9 @@ export class NodeTime {
         this.#arm();
         return wait;
       };
-      time.idle.expireOnTime(true);
       clockOwners.set(pump, {
-        sleep: (durationMs, skipsIdle) => begin(() => waits.sleep(durationMs, skipsIdle)),
+        sleep: (durationMs, skipsIdle) =>
+          begin(() => this.#withExactExpiry(waits.sleep(durationMs, skipsIdle))),
         nextInstant: (limitMs) => begin(() => waits.nextInstant(limitMs)),
         isCommon: true,
         assertCanPause: refusePause,
@@ -104,6 +106,7 @@ export class NodeTime {
     const guests = this.#guests.pump;
     if (guests === undefined) this.#clocks.advance(durationMs, { activity: 0 });
     else this.#advanceWith(guests, durationMs);
+    this.#expireOverdue();
     const skippedMs = Math.round(this.#clocks.steadyMs - startMs);
     for (const [index, { pump }] of this.#kits.entries())
       pump.creditRealTime(skippedMs, leads[index] as number);
@@ -118,6 +121,26 @@ export class NodeTime {
     this.#timer?.cancel();
     for (const { pump } of this.#kits) clockOwners.delete(pump);
     for (const waits of this.#clocks.waits) waits.endDue(true);
+  }
+
+  /** During advance(), keys expire at their deadlines. At other times the expiry cycle finds them, as in Redis. */
+  #withExactExpiry(advance: Promise<void>): Promise<void> {
+    const count = (change: number): void => {
+      this.#advances += change;
+      for (const { time } of this.#kits) time.idle.expireOnTime(this.#advances > 0);
+    };
+    count(1);
+    return advance.finally(() => count(-1));
+  }
+
+  /** Idle nodes leave out the expiry cycles of a jump, if no client listens for them. */
+  #expireOverdue(): void {
+    if (this.#advances > 0 || this.#clocks.msToNextExpiry > -CRON_PERIOD_MS) return;
+    for (const { pump, time } of this.#kits) {
+      time.idle.expireOnTime(true);
+      pump.jump(() => pump.clock.runDue(), true);
+      time.idle.expireOnTime(false);
+    }
   }
 
   /** No clock can go back, so each step ends at the next timer of the guests. */

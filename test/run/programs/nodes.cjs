@@ -58,6 +58,26 @@ const scenarios = {
     return [replicas, (await once(redis, 'message'))[1]];
   },
 
+  /** DBSIZE counts an expired key until the expiry cycle has found it. */
+  async expiryCycle() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const redis = connect();
+    await redis.config('SET', 'save', '');
+    const isEverCounted = async (ttlMs, wait) => {
+      for (let round = 0; round < 10; round++) {
+        await redis.set('session', 'a', 'PX', ttlMs);
+        await wait();
+        if ((await redis.dbsize()) > 0) return true;
+      }
+      return false;
+    };
+    return {
+      afterAdvance: await isEverCounted(1030, () => shared.advance(1030)),
+      afterCycle: await isEverCounted(60_000, () => sleep(60_250)),
+      beforeCycle: await isEverCounted(1, () => sleep(5)),
+    };
+  },
+
   /** As with nock and MSW, the handle only pretends to connect. */
   async mockedPeer() {
     const socket = net.connect(1, '127.0.0.1');

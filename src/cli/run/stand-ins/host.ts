@@ -52,7 +52,6 @@ export class Host {
   /** @param skippedMs how far the common clock is ahead of real time. */
   constructor(skippedMs: number) {
     const clock = new VirtualClock(realNowMs() + skippedMs);
-    clock.expiresOnTime = true;
     this.pump = new RealTimePump(clock, 'flowing');
     this.pump.creditRealTime(skippedMs, 0);
     this.network = new Network(clock);
