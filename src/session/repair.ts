@@ -21,6 +21,7 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
   const down = new Set(parts.members.filter(({ state }) => state !== 'running'));
   const members = new Set(parts.members);
   const wasHealthy = !parts.isStopped && isHealthy(parts);
+  const wasConverged = wasHealthy && parts.topology.problem('converged') === null;
   const events = parts.log.total;
   const moves = (): number => parts.builtIn.reduce((count, { machine }) => count + machine, 0);
   const movesBefore = moves();
@@ -45,7 +46,12 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
     if (wasHealthy) {
       const options = { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' } as const;
       if (isBusy()) await parts.time.runUntil(() => !isBusy(), options);
-      await parts.time.runUntil('ok', options);
+      const isOk = await parts.time.runUntil('ok', options);
+      // A cluster is 'ok' while some nodes still flag a replica as failed, and leave it out of CLUSTER SLOTS.
+      if (isOk && wasConverged && parts.topology.problem('converged') !== null) {
+        await parts.time.runUntil('converged', options);
+        await parts.time.runUntil('ok', options);
+      }
     }
     // The application's Date has not taken part in that fast-forward.
     if (leadMs !== null) parts.pump.shift(Math.min(0, leadMs - (leadOf(parts) ?? leadMs)));

@@ -11,6 +11,17 @@ it('does not put the nodes ahead of the wall clock', async () => {
   expect(cluster.problem('ok')).toBeNull();
 });
 
+it('waits until no node flags a restarted replica as failed', async () => {
+  await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
+  for (const downMs of [30_000, 30_130, 30_260]) {
+    const repair = repairerOf(cluster);
+    await cluster.nodeForKey('cart').replicas[0]?.kill();
+    await cluster.advance(downMs);
+    await repair();
+    for (const node of cluster.nodes) expect(await node.command('CLUSTER', 'NODES')).not.toContain('fail');
+  }
+});
+
 it('restarts the clock only if the test has paused it', async () => {
   await using server = await startServer();
   const repair = repairerOf(server);
