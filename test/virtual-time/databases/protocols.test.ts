@@ -174,6 +174,8 @@ describe('the search in statements', () => {
     'WHERE due < (CURRENT_TIMESTAMP(3))',
     'WHERE now()::date > day',
     'WHERE now() BETWEEN a AND b',
+    'WHERE now() NOT BETWEEN a AND b',
+    'WHERE a BETWEEN SYMMETRIC now() AND b',
     'SELECT TIMESTAMPDIFF(SECOND, created, NOW())',
     'SELECT extract(epoch from clock_timestamp())',
     '$$NOW',
