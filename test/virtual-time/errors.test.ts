@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectCluster, shareCluster } from '../../src/index.js';
@@ -19,6 +20,15 @@ describe('inVirtualTime() fails', () => {
     await expect(waiting).rejects.toMatchObject({ code: 'TIMEOUT' });
     await expect(waiting).rejects.toThrow(
       /^inVirtualTime\(\): still waiting after 60000 ms of virtual time.*\npending timers:\n {2}in 3000 ms \(interval of 7000 ms, unref\), set at pollForever .*errors\.test\.ts:\d+:\d+\)\nblocked commands:\n {2}BLPOP jobs on .*\nreal work: none\nlast events \(seed 1\)/,
+    );
+  });
+
+  it('does not name a replaced function as the place of a timer', async () => {
+    const http = createServer();
+    onTestFinished(() => void http.close());
+    const hangs = () => once(http.listen(0, '127.0.0.1'), 'never');
+    await expect((await server()).inVirtualTime(hangs, { timeout: '1m', ...PATIENT })).rejects.toThrow(
+      '(interval of 30000 ms, unref), set by Node.js',
     );
   });
 

@@ -7,6 +7,8 @@ import type { PendingTimer } from './timers.js';
 
 /** Frames of Node.js and of the hooks in this folder, which come before the one that set the timer. */
 const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?wrapped\b|runInAsyncScope/;
+/** The callers of a server's listener, which begin with our replacement of emit(). */
+const SERVER_EMIT = /at \w*Server\.emit \(node:events.*/s;
 
 export function describePending(kits: readonly Kit[], application: Application): string {
   const { work, peers } = application.sockets.inspect();
@@ -29,6 +31,7 @@ export function describePending(kits: readonly Kit[], application: Application):
 /** Names the frame that set it, and the first one in the user's own code if that is another. */
 function describeTimer({ remainingMs, delayMs, repeats, hasRef, stack }: PendingTimer): string {
   const frames = stack
+    .replace(SERVER_EMIT, '')
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line.startsWith('at ') && !INTERNAL_FRAME.test(line));
