@@ -58,7 +58,12 @@ const idleWorker = project(
   it('is told why its clock is slow', async () => {
     const [warning] = await require('node:events').once(process, 'warning');
     assert.match(warning.message, /at real speed because of a worker thread/);
+    process.on('warning', assert.ifError);
+    const child = require('node:child_process').spawn(process.execPath, ['-e', 'process.stdin.resume()']);
     await worker.terminate();
+    // This short wait for the child gets no warning of its own.
+    await sleep(20);
+    child.kill();
   });`,
   1,
 );

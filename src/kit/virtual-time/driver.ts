@@ -23,6 +23,7 @@ import {
   SlowReplies,
   SlowSleeps,
   USED_UP_TIMEOUT,
+  WARN_AFTER_MS,
   WORK_LOOP,
 } from './real-speed.js';
 import { CHILD_PROCESS, OPEN_PIPE, type Work } from './real-work.js';
@@ -330,7 +331,11 @@ export class Driver {
     this.#flow ??= { realMs: realNowMs(), steadyMs: this.#nodes.steadyMs };
     if (this.#host.options.isWholeFile) clock.followRealTime();
     this.#slowSinceMs = reason === undefined ? null : (this.#slowSinceMs ?? realNowMs());
-    if (reason !== undefined) this.#host.onRealSpeed(reason, realNowMs() - (this.#slowSinceMs ?? 0));
+    if (reason === undefined) return;
+    const slowMs = realNowMs() - (this.#slowSinceMs ?? 0);
+    this.#host.onRealSpeed(reason, slowMs);
+    // The next cause must not be blamed for this stretch. In a worker thread, printing the warning is itself such a cause.
+    if (slowMs >= WARN_AFTER_MS) this.#slowSinceMs = null;
   }
 
   #endFlow(): void {

@@ -12,6 +12,9 @@ export const SELF_ADVANCING_TIMERS = 'fake timers that advance by themselves';
 export const LONG_SCRIPT = 'a Lua script that is still running';
 export const USED_UP_TIMEOUT = 'a test that has used up the option timeout';
 
+/** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
+export const WARN_AFTER_MS = 2500;
+
 /** A loop counts as restless if fewer than one in this many of its rounds exchange bytes with the nodes. Otherwise it is a busy client. */
 const ROUNDS_PER_EXCHANGE = 10;
 

@@ -17,7 +17,7 @@ import { Driver, type DriverHost } from './driver.js';
 import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
 import { NodeClocks } from './node-clocks.js';
-import { describeRealSpeed, kindOfReason } from './real-speed.js';
+import { describeRealSpeed, kindOfReason, WARN_AFTER_MS } from './real-speed.js';
 import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
 import { UnsentCommands } from './unsent-commands.js';
 
@@ -26,8 +26,6 @@ const GLIDE =
   'valkey-glide keeps its sockets and timers in native code, so they cannot run in virtual time. Use it with advance() and waitFor(), and close it before this call.';
 /** The default timeout, in addition to the longest timer and to all advances. */
 export const SPARE_MS = 3_600_000;
-/** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
-const WARN_AFTER_MS = 2500;
 
 /** Decides about the clock of a whole file while no action and no wait of a handle is running. */
 export interface FileClockPolicy {
