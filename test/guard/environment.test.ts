@@ -167,6 +167,7 @@ describe('addresses in the environment', () => {
   it.each([
     { socket: { host: 'cache', port: 6380 }, username: 'app', password: 'one' },
     { url: 'redis://cache', username: 'app', password: 'one' },
+    { port: 7000, user: 'app', auth_pass: 'one' },
     { nodes: [{ port: 7000 }], redisOptions: { username: 'app', password: 'one' } },
     { sentinels: [{ port: 5000 }], sentinelUsername: 'app', sentinelPassword: 'one' },
   ])('include the login in the options %j', (options) => {
@@ -221,6 +222,13 @@ it('decodes the escapes of a URL only inside JSON', () => {
 it('takes neither the path of a password file nor a switch for a password', () => {
   expect(separateLoginsIn({ REDIS_PASSWORD_FILE: '/run/secret', redisAuthEnabled: 'true' })).toEqual([]);
 });
+
+it.each(['REDIS_REQUIREPASS', 'REDIS_PASSPHRASE', 'VALKEY_MASTERAUTH'])(
+  'accepts the password in %s',
+  (name) => {
+    expect(separateLoginsIn({ [name]: 'one' })).toEqual([{ username: 'default', password: 'one' }]);
+  },
+);
 
 it('accepts the password in a connection string of Azure', () => {
   expect(separateLoginsIn({ REDIS_CONNECTION_STRING: 'cache:6380,password=c=,ssl=False' })).toContainEqual({

@@ -16,7 +16,9 @@ export function addressesInJson(text: string): WrittenAddress[] {
 export function separateLoginsInJson(text: string): Login[] {
   return objectsIn(text).flatMap((object) => {
     const { port, sentinelUsername: username, sentinelPassword: password } = object;
-    return [Number(port) > 0 ? null : loginOf(object), loginOf({ username, password })].filter(
+    // node-redis 3 and connect-redis 3 have other names for the password.
+    const older = loginOf({ username: object['user'], password: object['auth_pass'] ?? object['pass'] });
+    return [Number(port) > 0 ? null : loginOf(object), loginOf({ username, password }), older].filter(
       (login) => login !== null,
     );
   });

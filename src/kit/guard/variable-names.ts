@@ -13,8 +13,8 @@ export interface Meaning {
 const PRODUCT = /REDIS(?!TRI[BC])|VALKEY/;
 /** At the end of a name, these words say that the value is no address. */
 const NO_ADDRESS = /^(IMAGE|VERSION|TAG|PREFIX|TOKEN|SECRET)$/;
-/** Hosted services give these names to a password. */
-const SECRET = /(TOKEN|SECRET|KEY)$/i;
+/** Hosted services and redis.conf give these names to a password. */
+const SECRET = /(TOKEN|SECRET|KEY|PASSPHRASE|CREDENTIALS?|(REQUIRE|AUTH)PASS|MASTERAUTH)$/i;
 /** At the end of a name such as REDIS_PASSWORD_FILE, these words say that the value is not the password itself. */
 const ABOUT_PASSWORD = /(FILE|PATH|ENABLED?|DISABLED?|REQUIRED|TYPE|MODE|METHOD|TTL|TIMEOUT)$/;
 /** Behind the product and before the role, these words name a program that speaks HTTP. */
