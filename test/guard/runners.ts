@@ -213,11 +213,12 @@ export const guardedProjects: readonly Runner[] = [
     });
     it('keeps the guard in commands that clear or replace NODE_OPTIONS', async () => {
       const probe = "node -p 'Object.keys(require.cache).length>0'";
-      const commands = ['env -i PATH=$PATH', 'env -u NODE_OPTIONS', 'unset NODE_OPTIONS;', 'true && NODE_OPTIONS=--no-warnings']
+      const commands = ['env -i PATH=$PATH', 'env -u NODE_OPTIONS', 'unset NODE_OPTIONS;', 'true && NODE_OPTIONS=--no-warnings',
+        'env NODE_OPTIONS=$NODE_OPTIONS']
         .map((start) => start + ' ' + probe);
       const env = { PATH: require('node:path').dirname(process.execPath) + ':' + process.env.PATH };
-      const script = [...commands, 'sh -c "NODE_OPTIONS= ' + probe + '"'].join(';');
-      assert.equal((await promisify(children.exec)(script, { env })).stdout, 'true\\n'.repeat(5));
+      const script = [probe.replace('node', 'node $NODE_OPTIONS'), ...commands, 'sh -c "NODE_OPTIONS= ' + probe + '"'].join(';');
+      assert.equal((await promisify(children.exec)(script, { env })).stdout, 'true\\n'.repeat(7));
     });
     it('starts a child under the permission model', async () => {
       assert.equal(await node(['${PERMISSION}', '-p', '1 + 1'], { env: {} }), '2');

@@ -6,7 +6,7 @@ import { type Variables, withAddressesReplaced } from './environment.js';
 import type { Replacement } from './urls.js';
 import { meaningOf } from './variable-names.js';
 
-const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'[^']*'|\\.`;
+export const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'[^']*'|\\.`;
 const VALUE = String.raw`(?:${QUOTED}|[^\s;&|()<>\x60"'\\])*`;
 const PAIR = new RegExp(String.raw`(\w+)=(${VALUE})`, 'gs');
 /** The assignments at the start of a command. Quoted text and here-documents match too, so that they are passed over. */

@@ -8,7 +8,11 @@ export const PRELOAD = ((): string | null => {
   return file !== null && existsSync(file) ? file : null;
 })();
 
-export const PRELOAD_FLAG = PRELOAD === null ? '' : `--require ${JSON.stringify(PRELOAD)}`;
+const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~./-]+$/u;
+
+/** If the path allows it, this is one word without quotes, which also works in `node $NODE_OPTIONS app.js`. */
+export const PRELOAD_FLAG =
+  PRELOAD === null ? '' : `--require=${PLAIN_PATH.test(PRELOAD) ? PRELOAD : JSON.stringify(PRELOAD)}`;
 
 /** Under Yarn's Plug'n'Play, only Node.js can read the package's files. */
 export const IS_ZIPPED = /\.zip[\\/]|__virtual__/.test(PRELOAD ?? '');
@@ -38,7 +42,7 @@ export function withPreload(given = ''): string {
 
 export function withoutPreload(options: string): string {
   if (PRELOAD === null) return options;
-  const rest = options.replaceAll(PRELOAD_FLAG, '').replaceAll(`--require ${PRELOAD}`, '');
+  const rest = options.replaceAll(PRELOAD_FLAG, '');
   return rest === options ? options : rest.trim();
 }
 

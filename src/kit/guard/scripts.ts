@@ -1,5 +1,6 @@
 /** Keeps the guard in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do. */
 import { join, resolve } from 'node:path';
+import { QUOTED } from './assignments.js';
 import { type Command, nameOfProgram, REPLACING_SHEBANG, startOf } from './commands.js';
 import type { Variables } from './environment.js';
 import { INHERITED } from './inheritance.js';
@@ -9,6 +10,8 @@ const CLEARING_ENV =
   /(?<![\w./-])(?:\/usr\/bin\/)?env(?:\s+(?:-i|-|--ignore-environment|-u\s*\w+|--unset=\w+)(?=\s))+/g;
 /** Not behind a program that only prints or searches it. */
 const ASSIGNMENT = /(?<=^|[\s;&|("'])(?<!\b(?:echo|printf|grep|sed)\b[^;&|\n]{0,200})NODE_OPTIONS=/g;
+/** As in `env "NODE_OPTIONS=-a -b"`, where no nested shell reads the quoted text. */
+const QUOTED_NAME = /(?<=\b(?:env|export) +)(["'])NODE_OPTIONS=/g;
 const UNSET = /\bunset NODE_OPTIONS(?=\s*($|[;&|\n)"']))/g;
 /** An assignment in a file that does not keep the present value. */
 const REPLACING = /^[^#\n]{0,200}?\b(NODE_OPTIONS=(?!.*\$[{(]?NODE_OPTIONS)|unset NODE_OPTIONS)/m;
@@ -42,19 +45,30 @@ export function withGuardInScript(script: string, inheritance: string): string {
   if (PRELOAD === null || process.platform === 'win32' || !/NODE_OPTIONS|env\s+-/.test(script)) return script;
   // Backslashes also work inside the quotes of a nested shell, and a plain path needs no quotes for Node.js.
   const flags = `${withPreload().replace(/"([\w@+./-]+)"/g, '$1')} `.replace(/[^\w@+./=-]/g, '\\$&');
-  const restored = `NODE_OPTIONS=${flags} ${INHERITED}=${Buffer.from(inheritance).toString('base64url')}`;
+  const inherited = `${INHERITED}=${Buffer.from(inheritance).toString('base64url')}`;
   return script
-    .replace(ASSIGNMENT, (start) => start + flags)
-    .replace(UNSET, () => `export NODE_OPTIONS=${flags}`)
-    .replace(CLEARING_ENV, (env, at) =>
+    .replace(QUOTED_NAME, 'NODE_OPTIONS=$1')
+    .replace(ASSIGNMENT, (start, at, text) => start + escapedAt(at, text, flags))
+    .replace(UNSET, (_unset, _end, at, text) => `export NODE_OPTIONS=${escapedAt(at, text, flags)}`)
+    .replace(CLEARING_ENV, (env, at, text) =>
       /\s(-i?|--ignore-environment)(\s|$)|NODE_OPTIONS/.test(env) &&
-      (startsNode(script) || script.slice(at + env.length).search(CLI_WITH_PATH) === 0)
-        ? `${env} ${restored}`
+      (startsNode(script) || text.slice(at + env.length).search(CLI_WITH_PATH) === 0)
+        ? `${env} NODE_OPTIONS=${escapedAt(at, text, flags)} ${inherited}`
         : env,
     );
 }
 
-/** The same for the program `env`, and for a shell behind it, when no shell starts it. */
+/** Inside double quotes, the outer shell removes the backslash before a quote, which the nested shell needs too. */
+function escapedAt(at: number, script: string, word: string): string {
+  const quoted = [...script.matchAll(new RegExp(QUOTED, 'gs'))].find(
+    ({ 0: text, index }) => index < at && at < index + text.length,
+  );
+  const before = script.slice(quoted?.index ?? at, at);
+  const isNested = before.startsWith('"') && !/\$\([^)]*$/.test(before);
+  return isNested ? word.replace(/\\["$`\\]/g, '\\\\$&') : word;
+}
+
+/** The same as withGuardInScript() for the program `env`, and for a shell behind it, when no shell starts it. */
 export function withGuardInArguments(args: readonly string[], inheritance: string): string[] {
   const at = args.findIndex((arg) => nameOfProgram(String(arg)) === 'env');
   if (PRELOAD === null || at < 0 || !startsNode(args.join(' '))) return [...args];
