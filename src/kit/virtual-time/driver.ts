@@ -171,7 +171,10 @@ export class Driver {
           application.connections.hasSetAside ||
           nodes.script === 'busy';
         // tickAsync() fires a fake timer in each turn, so timeouts would overtake a reply that waits for more turns.
-        const isUrgent = application.connections.hasPending && areTimeoutsFaked();
+        // So would a whole HTTP request, which must not happen where the test has asked for real time.
+        const isUrgent =
+          application.connections.hasPending &&
+          (this.#host.options.outsidePeers === 'always-real-time' || areTimeoutsFaked());
         if (quiet === 0 && ++turns < MAX_TURNS && !isLong && !isUrgent && !this.#isRefusedInLoop()) {
           awaitTurn();
           return;

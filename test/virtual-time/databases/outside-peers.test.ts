@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { OutsidePeers } from '../../../src/index.js';
 import { realNowMs } from '../../../src/server/io/natives.js';
-import { listening, PATIENT, server, sleep } from '../helpers.js';
+import { client, listening, PATIENT, server, sleep } from '../helpers.js';
 import { ask, databaseServer, pausingDatabase, session } from './fake-database.js';
 import { postgres } from './messages.js';
 
@@ -139,6 +139,21 @@ describe('the other values of outsidePeers', () => {
         await hold(sleep(10));
         const [realMs, virtualMs] = [Math.floor(realNowMs()), Date.now()];
         expect(virtualMs).toBeGreaterThanOrEqual(realMs);
+      },
+      { ...PATIENT, outsidePeers: 'always-real-time' },
+    );
+  });
+
+  it("delivers a reply within a few turns with 'always-real-time'", async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const connection = client(redis);
+        await connection.ping();
+        const onReply = vi.fn();
+        void connection.ping().then(onReply);
+        for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
+        expect(onReply).toHaveBeenCalled();
       },
       { ...PATIENT, outsidePeers: 'always-real-time' },
     );
