@@ -20,13 +20,28 @@ describe('a cluster with ownAddresses', () => {
     expect(await listedBy(other)).toEqual(FIRST_SIX);
     await master.command('CONFIG', 'REWRITE');
     await cluster.reschedule(master, { data: 'kept' });
-    expect(await listedBy(other)).toEqual(FIRST_SIX);
+    // Real peers log the new address 0 to 13 ms after the node is ready.
+    expect(await listedBy(other)).toEqual(currentOf(cluster));
     await cluster.waitFor('ok');
     for (const node of cluster.nodes)
       expect(await listedBy(node)).toEqual([...FIRST_SIX.slice(1), '127.76.0.7']);
     expect(await master.replicas[0]?.command('ROLE')).toContain('127.76.0.7');
     await cluster.reset();
     for (const node of cluster.nodes) expect(await listedBy(node)).toEqual(FIRST_SIX);
+  });
+
+  it('lets ioredis use up its redirections on a master that has just been rescheduled, as real servers do', async () => {
+    await using cluster = await startCluster(OPTIONS);
+    await cluster.inVirtualTime(async () => {
+      const redis = new Cluster(cluster.seeds).on('error', ignore);
+      await redis.set('b', 1);
+      const master = cluster.nodeForKey('b');
+      await master.kill();
+      await sleep(100);
+      await cluster.reschedule(master);
+      await expect(redis.set('b', 2)).rejects.toThrow('Too many Cluster redirections');
+      redis.disconnect();
+    });
   });
 
   // https://github.com/redis/redis/issues/15136

@@ -60,7 +60,7 @@ interface Frame {
 }
 
 /** Connecting takes time even without latency. Otherwise a node that reconnects in a loop would stop virtual time. */
-const MIN_CONNECT_MS = 1;
+export const MIN_CONNECT_MS = 1;
 
 const CONNECT: Frame = { step: 'connect', payload: undefined, bytes: 0 };
 const ACCEPT: Frame = { step: 'accept', payload: undefined, bytes: 0 };

@@ -1,4 +1,5 @@
 /** The hostnames of a test: it keeps their records in the name table, and answers the lookups of nodes from the same table. */
+import { TOPOLOGIES } from '../../../api/topologies.js';
 import type {
   FailedLookup,
   FailHostnameOptions,
@@ -7,6 +8,7 @@ import type {
 } from '../../../api/types/hostnames.js';
 import { toMilliseconds } from '../../../base/duration.js';
 import type { Timer } from '../../../server/time/clock.js';
+import { MIN_CONNECT_MS } from '../../../server/virtual-network/connection.js';
 import type { Resolver } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost } from '../../routing/hosts.js';
 import type { NameTable } from '../../routing/name-table.js';
@@ -23,6 +25,7 @@ type Parts = Core & {
   readonly faults: FaultRegistry;
   readonly links: LinkFaults;
   readonly nameTable: NameTable;
+  readonly time: { advance(durationMs: number): Promise<void> };
 };
 
 interface Entry {
@@ -114,6 +117,14 @@ export class Hostnames implements Resolver {
     const blackholes = this.addresses.areOwn ? this.#kit.links.blackholesOf(node) : [];
     await node.restart(restart);
     for (const blackhole of blackholes) blackhole.dispose();
+    if (this.addresses.areOwn && TOPOLOGIES[this.#kit.topology.kind].hasClusterMode)
+      await this.#pingPeers(node);
+  }
+
+  /** A real node pings its peers as soon as it has started, so they no longer redirect clients to its old address. */
+  async #pingPeers({ process }: TestNode): Promise<void> {
+    this.#kit.pump.input(() => process.node.cron.skipPhase());
+    await this.#kit.time.advance(MIN_CONNECT_MS);
   }
 
   /** The node is new, or has moved to another instance. */

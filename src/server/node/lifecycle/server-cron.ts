@@ -65,6 +65,13 @@ export class ServerCron {
     this.#arm(0);
   }
 
+  /** Makes the first tick due now instead of at a random phase, if the cron is running. */
+  skipPhase(): void {
+    if (this.#timer === null) return;
+    this.#nextTickMs = this.#clock.steadyMs();
+    this.#arm(0);
+  }
+
   /** Starts over with a new phase, if the cron is running. */
   restart(): void {
     this.clients.restart();
