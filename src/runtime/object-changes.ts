@@ -11,7 +11,7 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   {
     object: 'A socket that is connected in memory',
     properties:
-      '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _pendingData _getsockname _peername _handle connecting',
+      '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _pendingData _getsockname _getpeername _peername _handle connecting',
     purpose: 'It works without a socket of the operating system.',
   },
   {

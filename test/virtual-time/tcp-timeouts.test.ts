@@ -70,6 +70,47 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
+  // Linux gives ECONNRESET or EPIPE, depending on which end retransmits first.
+  it.each(SILENCES)(
+    'fails a write that waits for room if the node is killed during %s',
+    async (_, silence) => {
+      await using server = await start();
+      await server.inVirtualTime(async () => {
+        using socket = await open(server);
+        const events = eventsOf(socket);
+        silence(server);
+        socket.on('drain', () => events.push('drain')).write(Buffer.alloc(6e6));
+        await sleep(100);
+        await server.primary.kill();
+        server.heal();
+        await sleep(100);
+        expect(events).toEqual(['ECONNRESET']);
+      });
+    },
+  );
+
+  it('does not show the peer of an earlier connection or attempt', async () => {
+    await using server = await start({ replicas: 1 });
+    for (const [index, node] of server.nodes.entries()) server.pointHostname(`redis-${index}.test`, node);
+    await server.inVirtualTime(async () => {
+      using socket = await open(server);
+      await once(socket.destroy(), 'close');
+      expect(socket.remotePort).toBeUndefined();
+      server.primary.blackhole();
+      for (const port of [7001, 7002]) {
+        socket.connect(7000, 'redis-0.test');
+        await sleep(100);
+        expect(socket.remotePort).toBeUndefined();
+        await once(socket.destroy(), 'close');
+        await once(socket.connect(port, 'redis-1.test'), 'connect');
+        expect(socket.remotePort).toBe(port);
+        await once(socket.destroy(), 'close');
+        // Node.js keeps an address that was read.
+        expect(socket.remotePort).toBe(port);
+      }
+    });
+  });
+
   // On Linux, keep-alive ended the connection after a write of 120 kB, but not of 130 kB unless a larger one had passed before.
   // The window probes then took 1073 s. A probe more or less before the loss changes that by 120 s.
   it.each([

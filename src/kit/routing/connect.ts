@@ -6,6 +6,7 @@ import { debug } from '../../runtime/debug.js';
 import { serveOnread } from '../../runtime/internals/onread.js';
 import {
   connectArguments,
+  type Endpoint,
   failTogether,
   handOverToTls,
   isIntercepted,
@@ -51,11 +52,14 @@ const CHECKED_BY_TLS =
 const nodesOfSockets = new WeakMap<Socket, Address>();
 /** The hostname that a routed socket was given. TLS around that socket checks the certificate against it. */
 const namesOfSockets = new WeakMap<Socket, string>();
+/** The peer of each socket's latest attempt to connect, if a rule has led that attempt to a node. */
+const peersOfSockets = new WeakMap<Socket, Endpoint>();
 
 export function patchConnections(patches: Patches, participants: readonly Participant[]): void {
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
     const socket = self as Socket;
     const [options, onConnect] = connectArguments(args);
+    peersOfSockets.delete(socket);
     if (Reflect.get(options, DECIDED) === 'unrouted') return real.apply(socket, args);
     const route = (): Decision =>
       decide(participants, rulesOf(participants, [options, onConnect]), options, false);
@@ -303,10 +307,12 @@ function trustIn({ ca, checksName }: Exclude<TlsShortcut, 'plain'>): ConnectOpti
 
 /** A socket in memory has the peer that the client asked for. */
 function showPeer(socket: Socket, address: string, port: number): void {
+  peersOfSockets.set(socket, { address, family: isIPv6(address) ? 'IPv6' : 'IPv4', port });
   socket.prependOnceListener('connect', () => {
     const local = socket.address();
-    if (wireStateOf(socket) === null && 'port' in local)
-      markConnected(socket, local, { address, family: isIPv6(address) ? 'IPv6' : 'IPv4', port });
+    const peer = peersOfSockets.get(socket);
+    if (peer !== undefined && wireStateOf(socket) === null && 'port' in local)
+      markConnected(socket, local, peer);
   });
 }
 

@@ -369,7 +369,12 @@ class End implements SocketDriver {
   /** Goes on with a write that a frozen or dark node has held up. If the socket was closed meanwhile, the rest is lost. */
   #writeRest(rest: Buffer, done: () => void): void {
     this.#wake();
-    this.#scheduler.later(this.#context, () => (this.#isClosed ? done() : this.#send(rest, done)));
+    this.#scheduler.later(this.#context, () => {
+      // A node that has closed the connection acknowledges nothing, so the rest never fits.
+      if (!this.#isClosed && this.#hasEnded) readerOf(this.socket).destroy(systemError('read', 'ECONNRESET'));
+      if (this.#isClosed || this.#hasEnded) done();
+      else this.#send(rest, done);
+    });
   }
 
   end(done: () => void): void {

@@ -97,7 +97,7 @@ export interface SocketDriver {
 }
 
 const DRIVEN =
-  '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _getsockname';
+  '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _getsockname _getpeername';
 
 /** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed: lib/net.js, 20 to 26. */
 export function driveSocket(socket: Socket, driver: SocketDriver): void {
@@ -240,12 +240,13 @@ export function wasUnreferenced(socket: Socket): boolean {
 }
 
 export function markConnecting(socket: Socket): void {
-  Object.assign(socket, { connecting: true });
+  Object.assign(socket, { connecting: true, _peername: null });
 }
 
-/** `localPort` asks `_getsockname()`, and `remotePort` reads `_peername`: lib/net.js, 20 to 26. */
+/** `localPort` asks `_getsockname()`, and `remotePort` asks `_getpeername()`. After the close, only an answer cached in `_peername` is left: lib/net.js, 20 to 26. */
 export function markConnected(socket: Socket, local: Endpoint, remote: Endpoint): void {
-  Object.assign(socket, { connecting: false, _getsockname: () => local, _peername: remote });
+  const _getpeername = (): Endpoint => Object.assign(socket, { _peername: remote })._peername;
+  Object.assign(socket, { connecting: false, _getsockname: () => local, _getpeername });
   restartIdleTimeout(socket);
 }
 
