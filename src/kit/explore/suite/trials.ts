@@ -136,8 +136,11 @@ export class Trials {
     // It must fail again, and without the help of other writes in the same pipeline.
     const { outcome, losses } = await this.#run([place], { choice, undoes: 'others' }, place.isShared, false);
     const repeats = suspectsIn(losses);
-    const isElsewhere = ({ again }: Repeat): boolean => {
-      const sender = outcome.senders?.of(again.position) ?? null;
+    const isElsewhere = ({ first, again }: Repeat): boolean => {
+      const resender = outcome.senders?.of(again.position) ?? null;
+      // ioredis 2 and 3 send a write again from a callback of their promise library.
+      const sender =
+        resender?.frame.library === 'bluebird' ? (outcome.senders?.of(first.position) ?? null) : resender;
       return sender !== null && this.#tools.places.at(again, sender) !== place;
     };
     if (outcome.code === 0 || repeats.length === 0 || repeats.some(isElsewhere))
