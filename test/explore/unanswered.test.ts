@@ -55,3 +55,29 @@ it.each(['inside', 'after'])(
     expect(findings[0]?.story.join()).toMatch(/the client sends .* again/);
   },
 );
+
+it('does not blame an unanswered command for a write in the wrong database', SLOW, async () => {
+  const scenario = scenarioOf(
+    async (redis) => {
+      await redis.select(2);
+      await redis.set('a', 1).catch(() => redis.select(0));
+      await redis.set('b', 1).catch(() => undefined);
+    },
+    async (redis) => {
+      await redis.select(0);
+      assert.equal(await redis.dbsize(), 0);
+    },
+    { maxRetriesPerRequest: 0 },
+  );
+  const { message } = await failureOf(explore(virtual('lost-request'), scenario));
+  expect(message).toContain('SET b 1 ran in database 0, and without faults in database 2');
+});
+
+it('blames an empty restart for a missing function', SLOW, async () => {
+  const scenario = scenarioOf(async (redis) => {
+    await redis.function('LOAD', "#!lua name=l\nredis.register_function('f', function() return 1 end)");
+    await redis.fcall('f', 0);
+  });
+  const { findings } = await failureOf(explore(virtual('empty-restart'), scenario));
+  expect(findings).toMatchObject([{ cause: 'lost-data' }]);
+});

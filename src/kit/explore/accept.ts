@@ -93,7 +93,7 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   if (!isOld) return causes.slice(0, 1);
   const released: Blame[] = guessesOfRelease3(run).slice(0, 1);
   if (run.triggered.every(({ fault }) => kindsIn('all').includes(fault.kind))) {
-    const [cause, subject] = releasedCauseOf(run);
+    const [cause, subject] = releasedCauseOf(asReleased(run));
     released.push({ cause, subject });
   }
   // Such an entry is not tied to a failure. A command that has proved harmless must not hide the bug beside it.
@@ -105,8 +105,14 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   return [causes[0], ...released.filter((guess) => !isHarmless(guess))];
 }
 
+/** Releases before 0.4 took a reply for delivered even if its node died before the end of the pipeline. */
+function asReleased(run: Run): Run {
+  return { ...run, entries: run.entries.map((one) => ('isUnsent' in one ? { ...one, lost: null } : one)) };
+}
+
 /** That release took every message for the words of a client. */
-function guessesOfRelease3(run: Run): Difference[] {
+function guessesOfRelease3(recorded: Run): Difference[] {
+  const run = asReleased(recorded);
   const { error } = run.failure as RunFailure;
   return guessesOf({
     ...evidenceOf(run),

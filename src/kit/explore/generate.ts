@@ -37,6 +37,8 @@ export interface FaultChoice {
   readonly crashesLater: boolean;
   /** A `silent-connection` also begins while a client waits for a message or in a blocking command. */
   readonly silencesWaits: boolean;
+  /** A `lost-request` also hits each command of a transaction that is sent step by step. */
+  readonly splitsTransactions: boolean;
   /** A `stale-read` also hits a single replica, and outlasts a WAIT. */
   readonly lagsOneReplica: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
@@ -97,12 +99,26 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
       for (const variant of variants)
         if (isEquivalent && variant.stage !== 'after') equivalent++;
         else extensions.push({ target, fault: { kind, at: target.id, ...variant } });
+      if (kind === 'lost-request' && choice.splitsTransactions)
+        for (let nthQueued = 1, steps = stepsAfter(target, run); nthQueued <= steps; nthQueued++)
+          extensions.push({ target, fault: { kind, at: target.id, nthQueued } });
       const isCutShort = [race, unnamed].some(
         (one) => one?.hasMore && !polls.has(one.rivals.at(-1) as Exchange),
       );
       if (!isEquivalent && isCutShort) dropped++;
     }
   return { extensions, equivalent, dropped };
+}
+
+/** How many commands were queued after a MULTI whose reply the client has awaited. They have no ids of their own. */
+function stepsAfter(multi: Exchange, { entries }: Run): number {
+  if (multi.name !== 'MULTI' || multi.isPipelined) return 0;
+  const later = entries
+    .slice(entries.indexOf(multi) + 1)
+    .filter(isExchange)
+    .filter(({ connection, phase }) => connection === multi.connection && phase === 'during');
+  const end = later.findIndex(({ role }) => role !== 'queued');
+  return end < 0 ? later.length : end;
 }
 
 /** Faults are added in the order in which they start, so no set of faults is generated twice. */

@@ -162,6 +162,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
     addsMasters: faults !== undefined,
     movesUnnamed: faults !== undefined && faults !== 'all',
     crashesLater: faults !== 'all',
+    splitsTransactions: faults !== undefined && faults !== 'all',
     silencesWaits: faults !== 'all',
     lagsOneReplica: faults !== undefined && faults !== 'all',
     depth: given.depth ?? 1,

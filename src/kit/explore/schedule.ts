@@ -109,6 +109,8 @@ export interface PlannedFault {
   readonly earliest?: number;
   /** With `earliest`: the date moves past the last of those deadlines. */
   readonly movesDate?: true;
+  /** For `lost-request` at a MULTI: which of the commands after it is lost instead, counted from 1. */
+  readonly nthQueued?: number;
   /** For `stale-read`: only the node with this number falls behind. */
   readonly replica?: number;
   /** For `reorder` and `stall`: the command waits for this many conflicting commands, but at most `ms`. For `slow-task` any command counts. */
@@ -151,11 +153,13 @@ export function idText({ name, signature, nth }: CommandId): string {
 
 function faultsText(faults: readonly PlannedFault[]): string {
   return faults
-    .map(({ kind, at, stage, nthKey, earliest, movesDate, replica, wait }) => {
+    .map(({ kind, at, stage, nthKey, earliest, movesDate, replica, nthQueued, wait }) => {
       const keys = earliest === undefined ? nthKey : `${movesDate ? 'date' : 'first'}${earliest}`;
       const companions = wait?.companions === undefined ? '' : `with${wait.companions}`;
       const detail =
-        wait === undefined ? (stage ?? keys ?? replica) : `${wait.commands}x${wait.ms}${companions}`;
+        wait === undefined
+          ? (stage ?? keys ?? replica ?? nthQueued)
+          : `${wait.commands}x${wait.ms}${companions}`;
       return `${[kind, detail, wait?.signature].filter((part) => part !== undefined).join('.')}@${idText(at)}`;
     })
     .join('+');
@@ -172,6 +176,12 @@ export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: S
 const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(?::([\w.]*))?(?::([\w.]+))?$/;
 const FAULT =
   /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels|later|unnamed|after)|\.(\d{1,6})x(\d{1,9})(?:with([1-9]\d{0,5}))?(?:\.(\w+))?|\.(first|date)?([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
+
+/** What the optional number after the name of a fault stands for. */
+const NUMBERED = new Map<string | undefined, keyof PlannedFault>([
+  ['stale-read', 'replica'],
+  ['lost-request', 'nthQueued'],
+]);
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function fromReplay(replay: string): Schedule {
@@ -191,8 +201,8 @@ export function fromReplay(replay: string): Schedule {
     if (stage === 'after' && word !== 'app-crash' && word !== 'empty-restart' && word !== 'silent-connection')
       refuse();
     if ((rival ?? companions) !== undefined && word !== 'reorder') refuse();
-    const isReplica = word === 'stale-read' && first === undefined;
-    if (!isReplica && (word === 'key-expiry') !== (keys !== undefined)) refuse();
+    const numbered = first === undefined ? NUMBERED.get(word) : undefined;
+    if (numbered === undefined && (word === 'key-expiry') !== (keys !== undefined)) refuse();
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
       refuse();
     return {
@@ -200,9 +210,7 @@ export function fromReplay(replay: string): Schedule {
       at: { name, signature, nth: Number(nth) },
       ...(stage !== undefined && { stage: stage as NonNullable<PlannedFault['stage']> }),
       ...(keys !== undefined &&
-        (first === undefined
-          ? { [isReplica ? 'replica' : 'nthKey']: Number(keys) }
-          : { earliest: Number(keys) })),
+        (first === undefined ? { [numbered ?? 'nthKey']: Number(keys) } : { earliest: Number(keys) })),
       ...(first === 'date' && { movesDate: true }),
       ...(commands !== undefined && {
         wait: {

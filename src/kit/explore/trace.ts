@@ -117,6 +117,8 @@ export interface Exchange extends CommandFacts {
   database: number | null;
   wrote: boolean;
   lost: 'request' | 'reply' | null;
+  /** Its reply was lost with a node that died at a later command of its pipeline. */
+  isUnsent?: true;
   readonly calls: Call[];
   /** The keys and channels that its calls have used, and those that an EXEC has watched, other than `keys`. */
   readonly derivedKeys: Set<ByteString>;

@@ -3,11 +3,20 @@
 import { counted } from '../../../base/words.js';
 import { isAssertion } from '../failure-id.js';
 import { canMiss } from '../lagging-reads.js';
-import { type Call, type Exchange, keyPatternOf, sharesKey, signatureOf, subjectOf } from '../trace.js';
+import {
+  type Call,
+  type Exchange,
+  isExchange,
+  keyPatternOf,
+  sharesKey,
+  signatureOf,
+  subjectOf,
+} from '../trace.js';
 import { patternsFor } from '../unnamed-keys.js';
 import { abandonedWaitOf, closedByFaults, errorReply } from './client-rules.js';
 import { type Difference, difference, type Evidence, isUnfinished, testedBy, weak } from './evidence.js';
 import { withMessage, withoutEffect, withScripts } from './experiments.js';
+import { hasChangedDatabase } from './first-difference.js';
 import { hasRun } from './history.js';
 import { missingKeys } from './missing-keys.js';
 import { REMEDIES } from './remedies.js';
@@ -29,6 +38,8 @@ export const DATA_RULES: readonly Rule[] = [
   ranTwice,
   movedKeys,
   lostWatches,
+  splitTransactions,
+  lostFunctions,
   missingKeys,
   interrupted,
   (evidence) => abandonedWaits(evidence).flatMap((one) => withFalseStart(evidence, one)),
@@ -340,6 +351,39 @@ function movedKeys({ run, history }: Evidence): Difference[] {
     );
 }
 
+/** The client has lost its MULTI with the connection, and has gone on with the rest of the transaction. */
+function splitTransactions({ run, history }: Evidence): Difference[] {
+  return run.triggered.flatMap(({ fault, exchange: multi }) => {
+    if (fault.nthQueued === undefined) return [];
+    const lost = run.entries
+      .filter(isExchange)
+      .find((one) => one.connection === multi.connection && one.lost !== null);
+    const again = history.effective.find(
+      (one) => one.fingerprint === lost?.fingerprint && history.positionOf(one) > history.positionOf(lost),
+    );
+    if (again === undefined) return [];
+    const title = `${again.text} was sent again without its MULTI`;
+    return difference('connection-error', again, title, REMEDIES.pipelineTransaction, 'without MULTI');
+  });
+}
+
+function lostFunctions({ run, history, clientText, asReleased }: Evidence): Difference[] {
+  const missing = 'ERR Function not found';
+  const hasRestarted = run.triggered.some(({ fault }) => fault.kind === 'empty-restart');
+  if (asReleased || !hasRestarted || !clientText.includes(missing)) return [];
+  return history.sent
+    .filter(({ reply }) => reply === missing)
+    .map((one) =>
+      difference(
+        'lost-data',
+        one,
+        `${one.text} found no function after a restart`,
+        REMEDIES.loadFunctions,
+        'function',
+      ),
+    );
+}
+
 function finalErrors(evidence: Evidence): Difference[] {
   if (isUnfinished(evidence)) return [];
   const usual = new Set(
@@ -407,6 +451,8 @@ function isCutShort(evidence: Evidence, one: Exchange): boolean {
 function unanswered(evidence: Evidence): Difference[] {
   const { failure, last } = evidence;
   if (last.fault.kind === 'app-crash') return [];
+  // No experiment tests this guess, so it must not hide a client that has come back in the wrong database.
+  if (failure.source !== 'hang' && hasChangedDatabase(evidence)) return [];
   return lastAttempts(evidence)
     .filter(
       ({ lost, role, isPassive, isOnSentinel }) =>

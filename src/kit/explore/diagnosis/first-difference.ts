@@ -18,6 +18,12 @@ function isInOtherDatabase({ database: one }: Exchange, { database: other }: Exc
   return one !== null && other !== null && one !== other;
 }
 
+export function hasChangedDatabase({ history, asReleased }: Evidence): boolean {
+  return (
+    !asReleased && history.effective.some((one) => isInOtherDatabase(one, history.counterpartOf(one) ?? one))
+  );
+}
+
 /** `isUsual`: the nodes ran the same commands with the same results, whatever reached the clients. */
 export function firstDifference(evidence: Evidence): {
   readonly isUsual: boolean;

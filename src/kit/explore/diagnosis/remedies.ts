@@ -76,6 +76,10 @@ export const REMEDIES = {
     'A pipeline is sent again as a whole, so its read can see its own write. Await the read before you write, or write a unique token and recognize it.',
   checkPcall:
     'The node is at its maxmemory, so the write did not run. redis.pcall() returns that error to the script: check its result, or use redis.call(), and handle the error.',
+  pipelineTransaction:
+    'A transaction ends with its connection. Send MULTI, the commands and EXEC as one pipeline, or use a script.',
+  loadFunctions:
+    'A node that loses its data loses its functions too. On "Function not found", send FUNCTION LOAD and call again.',
   sendScript:
     'The script cache is per node and can be emptied at any time. On NOSCRIPT, send the script with EVAL.',
   sendScriptInMulti:

@@ -88,7 +88,8 @@ export function stepsOf(run: Run, found: Difference | null, most: number): Step[
 }
 
 /** A transaction is shown as its EXEC. Redirects of a client that merely tried a random node are left out. */
-function withoutNoise({ entries }: Run, focus: readonly Exchange[]): (Exchange | Note)[] {
+function withoutNoise({ entries, triggered }: Run, focus: readonly Exchange[]): (Exchange | Note)[] {
+  const isSplit = triggered.some(({ fault }) => fault.nthQueued !== undefined);
   const misrouted = new Set<number>();
   return entries.filter((entry) => {
     if (!isExchange(entry)) return true;
@@ -100,6 +101,7 @@ function withoutNoise({ entries }: Run, focus: readonly Exchange[]): (Exchange |
     if (entry.isPassive && entry.reply === null && entry.lost === null) return false;
     if (entry.isOnSentinel) return PRIMARY_NEWS.test(entry.text) && entry.phase === 'during';
     if (name === 'MULTI' || role === 'housekeeping') return false;
+    if (role === 'queued' && entry.lost === 'request' && isSplit) return true;
     if (role === 'queued') return errorCode !== null && focus.some((one) => one.connection === connection);
     return !((misrouted.delete(connection) || errorCode === 'MOVED') && id === null);
   });

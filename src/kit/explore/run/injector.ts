@@ -56,6 +56,8 @@ export class Injector {
   readonly #dispatcher: Dispatcher;
   readonly #active: ActiveFaults;
   readonly #atReply = new Map<Exchange, () => void>();
+  /** The faults that wait inside a transaction, with the number of commands until theirs. */
+  readonly #atQueued = new Map<InterceptedConnection, { readonly hit: Hit; left: number }>();
   /** Whether the clients that a fault has disconnected are back. */
   readonly #reconnections: (() => boolean)[] = [];
 
@@ -121,6 +123,7 @@ export class Injector {
       this.appCrash.refuse(connection);
       return;
     }
+    if (this.#losesQueued(connection)) return;
     const onStart = (exchange: Exchange): void => this.remover.beforeRun(connection, exchange);
     this.#recorder.send(connection, onStart, (exchange) => {
       this.#atReply.get(exchange)?.();
@@ -142,6 +145,7 @@ export class Injector {
   /** Call it in a job of the dispatcher. */
   async heal(): Promise<void> {
     this.#atReply.clear();
+    this.#atQueued.clear();
     await this.#active.endNow('all');
   }
 
@@ -151,6 +155,14 @@ export class Injector {
     if (conditions.length === 0) return;
     await this.#dispatcher.until(() => conditions.every((holds) => holds()), this.#tools.clock.reconnectMs);
     await this.#dispatcher.settle();
+  }
+
+  #losesQueued(connection: InterceptedConnection): boolean {
+    const waiting = this.#atQueued.get(connection);
+    if (waiting === undefined || connection.head?.facts.role !== 'queued' || --waiting.left > 0) return false;
+    this.#trigger(waiting.hit);
+    this.#dispatcher.disconnect(connection);
+    return true;
   }
 
   #hitsOf(connection: InterceptedConnection, exchange: Exchange | null): Hit[] {
@@ -202,6 +214,10 @@ export class Injector {
     this.remover.look();
     switch (fault.kind) {
       case 'lost-request':
+        if (fault.nthQueued !== undefined) {
+          this.#atQueued.set(connection, { hit, left: fault.nthQueued });
+          return;
+        }
         this.#trigger(hit);
         if (exchange.isPassive) exchange.lost = 'request';
         return this.#dispatcher.disconnect(connection);
@@ -319,7 +335,11 @@ export class Injector {
 
   async #takeAway(hit: Hit, start: () => unknown): Promise<void> {
     await this.#active.endNow('on-nodes');
+    const { node, unsent } = hit.connection;
     await start();
+    // A node that dies in the middle of a pipeline takes the earlier replies with it.
+    if (!node.isRunning || hit.fault.kind === 'empty-restart')
+      for (const exchange of unsent) Object.assign(exchange, { lost: 'reply', isUnsent: true });
     if (hit.exchange.isPassive) hit.exchange.lost = 'request';
     this.#trigger(hit);
   }

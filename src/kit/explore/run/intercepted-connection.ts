@@ -67,6 +67,8 @@ export class InterceptedConnection implements ClientInput {
   readonly #resolve: (argv: readonly ByteString[]) => Parameters<typeof factsOf>[1];
   readonly #requests: RequestDecoder;
   readonly #replies = new ReplyDecoder((frame) => this.#onFrame(frame));
+  /** The commands whose replies wait for the rest of their pipeline. */
+  unsent: Exchange[] = [];
   /** Input that is not part of a queued request. */
   readonly #unread: Uint8Array[] = [];
   #first: Request | undefined;
@@ -221,6 +223,7 @@ export class InterceptedConnection implements ClientInput {
     if (this.#outputHolds > 0) return;
     const output = this.#output;
     this.#output = '';
+    this.unsent = [];
     if (output !== '' && !this.#hasClientLeft) this.#client.write(output);
   }
 

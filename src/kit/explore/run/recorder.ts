@@ -195,6 +195,7 @@ export class Recorder {
       exchange.wrote = exchange.mayWrite && this.#stage.changesOn(connection.node) > changes;
       onReply(exchange);
       if (connection.isMuted) exchange.lost = 'reply';
+      else connection.unsent.push(exchange);
     });
   }
 
