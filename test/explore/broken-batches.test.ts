@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expect, it } from 'vitest';
 import { explore } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { captureSummaries, failureOf, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, ioredis, scenarioOf, virtual } from './support.js';
 
 captureSummaries();
 
@@ -41,4 +41,15 @@ it('knows that a node that dies inside a pipeline loses the earlier replies', SL
   expect(findings).toMatchObject([{ title: 'INCR a ran twice', proof: expect.any(String) }]);
   // Release 0.3 named no cause.
   await explore({ ...virtual('rolling-restart'), accept: ['unknown'] }, scenario);
+});
+
+it('finds the repeat behind many refused retries', SLOW, async () => {
+  const options = { masters: 3, replicas: 1, virtualTime: true, faults: ['node-down'] } as const;
+  const exploration = explore(options, async (context) => {
+    const redis = ioredis(context, { maxRedirections: 2000 });
+    await redis.get('a');
+    const [count] = await context.withFaults(() => Promise.all([redis.incr('a'), redis.get('a')]));
+    assert.equal(count, 1);
+  });
+  expect((await failureOf(exploration)).findings).toMatchObject([{ cause: 'ran-twice' }]);
 });

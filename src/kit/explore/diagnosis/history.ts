@@ -2,7 +2,7 @@
 import { type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
 import { isRefused, lateRetriesIn, retriesIn } from './retries.js';
 
-/** A chain of retries is followed this far. */
+/** A chain of retries is followed this far, and then only its end counts. */
 const MAX_ATTEMPTS = 16;
 
 const histories = new WeakMap<Run, History>();
@@ -34,9 +34,11 @@ export class History {
   readonly #positions: Map<unknown, number>;
   /** For a connection that has replaced another one of its client, the first one. */
   readonly #clients = new Map<number, number>();
+  /** For each attempt that has a retry, the end of its chain. */
+  readonly #lastAttempts = new Map<Exchange, Exchange>();
   #counterparts: Map<Exchange, Exchange> | undefined;
 
-  /** @param seesLateRetries false: as in release 0.3, nothing after withFaults() is a retry. */
+  /** @param seesLateRetries false: as in release 0.3, nothing after withFaults() is a retry, and a long chain lacks its end. */
   constructor(run: Run, seesLateRetries = true) {
     this.#positions = new Map(run.entries.map((entry, position) => [entry, position]));
     this.baseline = run.baseline === null ? null : historyOf(run.baseline);
@@ -57,6 +59,10 @@ export class History {
       this.earlier.set(retry, first);
       this.retries.set(first, retry);
       if (isOnNewConnection) this.#clients.set(retry.connection, this.clientOf(first));
+    }
+    for (const one of seesLateRetries ? during.toReversed() : []) {
+      const retry = this.retries.get(one);
+      if (retry !== undefined) this.#lastAttempts.set(one, this.#lastAttempts.get(retry) ?? retry);
     }
     this.effective = [...during, ...late.map(({ retry }) => retry)].filter(
       (one) => hasRun(one) && !one.isOnSentinel && !one.isPassive && !this.attemptsAfter(one).some(hasRun),
@@ -81,7 +87,8 @@ export class History {
       next = this.retries.get(next)
     )
       later.push(next);
-    return later;
+    const last = this.#lastAttempts.get(one);
+    return last === undefined || last === later.at(-1) ? later : [...later, last];
   }
 
   /** The command of the run without faults that it stands for: one with the same arguments, or else with the same name and key. */
