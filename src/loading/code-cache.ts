@@ -51,7 +51,7 @@ export class CodeCache {
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #files = new Map<string, CompiledFile>();
-  readonly #unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
+  readonly #unstubbed = unstubbedFs(createRequire('/')('node:fs'));
   #uses = 0;
 
   /** @param sources a folder of CommonJS files. @param folder where their compiled code is kept. */

@@ -75,7 +75,7 @@ class PlainLoader implements Loader {
   readonly #sources: string;
   readonly #require: NodeJS.Require;
   readonly #modules = new Map<string, Module>();
-  readonly #unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
+  readonly #unstubbed = unstubbedFs(createRequire('/')('node:fs'));
 
   constructor(sources: string) {
     this.#sources = sources;

@@ -389,7 +389,7 @@ const ROOTS: Readonly<Record<string, () => unknown>> = {
 
 /** A child process may run on a Node.js that lacks process.getBuiltinModule(). */
 export const builtin = ((id: string) =>
-  process.getBuiltinModule?.(id) ?? createRequire(process.execPath)(id)) as typeof process.getBuiltinModule;
+  process.getBuiltinModule?.(id) ?? createRequire('/')(id)) as typeof process.getBuiltinModule;
 
 /**
  * The object that has a target, and the names of the properties that are meant. There are none if this runtime lacks the object.

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { binding } from './catalogue.js';
 import { unstubbedFs } from './unstubbed-fs.js';
 
-const unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
+const unstubbed = unstubbedFs(createRequire('/')('node:fs'));
 
 /** mock-fs 5 diverts the calls of this object while it has the property. */
 let files: { _mockedBinding?: unknown } | undefined;

@@ -34,6 +34,11 @@ describe('the nodes', LONG, () => {
     expect((await project.run('nodes.cjs', 'stubbedLookup')).result).toEqual(['PONG', []]);
   });
 
+  it('start where Node.js does not know its own path, as on Linux without /proc', async () => {
+    const env = { NODE_OPTIONS: `--import "data:text/javascript,process.execPath='node'"` };
+    expect((await project.run('nodes.cjs', 'dotenv', { env })).result).toEqual(['the child']);
+  });
+
   it('are one server of the newest Redis with modules for all processes and threads, which see no added address', async () => {
     const { result } = await project.run('nodes.cjs', 'shared');
     expect(result).toEqual({ visits: '4', version: '8.8', variables: ['REDIS_TEST_CLUSTER_CONTROL'] });

@@ -18,7 +18,7 @@ export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
 
 /** Saved, because the first script may run in a test that has stubbed fs.readFileSync(). */
 const readFile = readFileSync;
-const unstubbed = unstubbedFs(createRequire(process.execPath)('node:fs'));
+const unstubbed = unstubbedFs(createRequire('/')('node:fs'));
 
 let engine: LuaEngine | null = null;
 

@@ -29,7 +29,8 @@ export function writeProgram(place: string, identity: ProgramIdentity): string {
   const path = IS_WINDOWS ? `${script}.cmd` : script;
   if (existsSync(path)) return path;
   const code = join(dirname(PRELOAD as string), 'thread', 'program.cjs');
-  const node = /\s/.test(process.execPath) ? '/usr/bin/env node' : process.execPath;
+  // On Linux without /proc, the path is only the name by which Node.js was started.
+  const node = /^\/\S+$/.test(process.execPath) ? process.execPath : '/usr/bin/env node';
   const write = (file: string, text: string): void => {
     // Another process may be writing or starting the same file.
     const draft = `${file}.${process.pid}-${threadId}`;
