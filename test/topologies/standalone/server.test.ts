@@ -176,6 +176,14 @@ describe('server.failover()', () => {
     expect(server.primary).toBe(server.nodes[1]);
   });
 
+  it('keeps the roles of the command FAILOVER when the new primary restarts', async () => {
+    const server = await serverFor({ replicas: 1 });
+    await server.primary.command('FAILOVER');
+    await server.advance('2s');
+    await server.nodes[1]?.restart();
+    expect(server.nodes.map(({ role }) => role)).toEqual(['replica', 'master']);
+  });
+
   it('is refused before the crash when there is no replica', async () => {
     const server = await serverFor();
     await expect(server.failover({ mode: 'crash' })).rejects.toMatchObject(

@@ -28,6 +28,8 @@ export class StandaloneTopology implements Topology {
     this.#kit = kit;
     this.dataNodes = kit.members;
     kit.log.onEvent(({ event }) => {
+      // A role swap by commands can be seen only while both nodes run.
+      if (event.kind === 'in-sync') this.#primary = this.primary;
       if (this.#uninformed.size === 0 || !['fault', 'process', 'loaded'].includes(event.kind)) return;
       // A node that refuses stays as it is, and problem() names it.
       this.#informing = this.#informing.then(() => this.#inform()).catch(() => undefined);
