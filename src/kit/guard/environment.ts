@@ -119,7 +119,8 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
     if (role === 'host' || role === 'port' || role === 'location')
       result[name] = withHostsAndPortsReplaced(result[name] as string, replace);
   for (const { name, value } of named)
-    result[name] = withSocketReplaced(value, replace) ?? withJsonReplaced(result[name] as string, replace);
+    result[name] =
+      withSocketReplaced(name, value, replace) ?? withJsonReplaced(result[name] as string, replace);
   for (const { hosts, ports } of groupsOf(named)) {
     const [host, port] = [hosts.at(-1), ports.at(-1)];
     const [hostText, ...moreHosts] = host === undefined ? ['localhost'] : hostsIn(host);

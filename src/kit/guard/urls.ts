@@ -122,9 +122,12 @@ export function withHostsAndPortsReplaced(text: string, replace: Replacement): s
 }
 
 /** The nodes have no Unix socket, so a URL becomes one for TCP, and a path leads nowhere. @returns undefined for any other text. */
-export function withSocketReplaced(text: string, replace: Replacement): string | undefined {
+export function withSocketReplaced(variable: string, text: string, replace: Replacement): string | undefined {
   const [, scheme, credentials = ''] = /^((?:redis\+)?unix:\/\/)?([^/]*@)?\//.exec(text) ?? [];
-  const address = scheme !== undefined || /^[^:]+\.sock(et)?$/.test(text) ? addressOfClient(text) : undefined;
+  // Any other path, as in REDIS_PATH, may be that of a program or a folder.
+  const isPath =
+    /^[^:]+\.sock(et)?$/.test(text) || (text.startsWith('/') && /SOCK(ET)?(_?PATH)?$/i.test(variable));
+  const address = scheme !== undefined || isPath ? addressOfClient(text) : undefined;
   const real = address && replace(address);
   if (real === undefined) return undefined;
   if (scheme === undefined) return '/redis-test-cluster-has-no-unix-socket';
