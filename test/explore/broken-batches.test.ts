@@ -46,7 +46,11 @@ it('knows that a node that dies inside a pipeline loses the earlier replies', SL
 it('finds the repeat behind many refused retries', SLOW, async () => {
   const options = { masters: 3, replicas: 1, virtualTime: true, faults: ['node-down'] } as const;
   const exploration = explore(options, async (context) => {
-    const redis = ioredis(context, { maxRedirections: 2000 });
+    const redis = ioredis(context, {
+      maxRedirections: 2000,
+      retryDelayOnFailover: 400,
+      retryDelayOnClusterDown: 400,
+    });
     await redis.get('a');
     const [count] = await context.withFaults(() => Promise.all([redis.incr('a'), redis.get('a')]));
     assert.equal(count, 1);
