@@ -1,6 +1,8 @@
 import fc from 'fast-check';
+import { BSON } from 'mongodb';
 import { describe, expect, it } from 'vitest';
 import { Conversation, type Direction } from '../../../src/kit/virtual-time/databases/conversation.js';
+import { MongoDb } from '../../../src/kit/virtual-time/databases/mongodb.js';
 import { invitationIn, useOfClock } from '../../../src/kit/virtual-time/databases/statements.js';
 import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
 
@@ -165,6 +167,18 @@ describe('a conversation', () => {
     );
     fc.assert(property, { seed: 1, numRuns: 300 });
   });
+});
+
+it('passes on the name of a write to MongoDB, and no word of a document', () => {
+  const statements: string[] = [];
+  const { requests } = new MongoDb((statement) => statements.push(statement));
+  for (const name of ['find', 'insert', 'findAndModify']) {
+    const message = Buffer.concat([Buffer.alloc(21), BSON.serialize({ [name]: 'update' })]);
+    message.writeInt32LE(message.length, 0);
+    message.writeInt32LE(2013, 12);
+    requests.add(message);
+  }
+  expect(statements).toEqual(['insert', 'findAndModify']);
 });
 
 describe('the search in statements', () => {
