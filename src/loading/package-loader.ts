@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire, Module } from 'node:module';
 import { dirname, join, sep } from 'node:path';
+import { perRealm } from '../runtime/realm-state.js';
 import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 import { type CodeCache, codeCacheOf, openCodeCache } from './code-cache.js';
 import { isSandbox, SandboxLoader } from './sandbox-loader.js';
@@ -26,10 +27,7 @@ export function loadBuilt(entry: string | undefined, name: string): unknown {
   if (entry === undefined || 'bun' in process.versions || 'deno' in process.versions) return undefined;
   const entries = dirname(entry);
   // This file is evaluated again after a reset of the registry, so it cannot keep the loader itself.
-  const key = Symbol.for(`redis-test-cluster.loader ${entries}`);
-  if (!Object.hasOwn(globalThis, key))
-    Object.defineProperty(globalThis, key, { value: openLoader(entries), configurable: true });
-  return (Reflect.get(globalThis, key) as Loader | null)?.load(name);
+  return perRealm(globalThis, `loader ${entries}`, () => openLoader(entries))?.load(name);
 }
 
 /**

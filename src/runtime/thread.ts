@@ -1,5 +1,6 @@
 /** State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file. */
 import { runInThisContext } from 'node:vm';
+import { perRealm } from './realm-state.js';
 
 type Realm = typeof globalThis;
 
@@ -11,10 +12,7 @@ export const threadGlobals = runInThisContext('globalThis') as Realm;
  *   uses only the constructors that it is given.
  */
 export function perThread<State>(name: string, create: (realm: Realm) => State): State {
-  const key = Symbol.for(`redis-test-cluster.${name}`);
-  if (!Object.hasOwn(threadGlobals, key))
-    Object.defineProperty(threadGlobals, key, { value: create(threadGlobals), configurable: true });
-  return Reflect.get(threadGlobals, key) as State;
+  return perRealm(threadGlobals, name, () => create(threadGlobals));
 }
 
 /** For each wrapper of the registry, the function that it has replaced. */

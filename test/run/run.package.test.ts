@@ -64,6 +64,14 @@ describe('the nodes', LONG, () => {
     expect(stderr).toContain('Test files in nodes.cjs have started nodes of their own');
   });
 
+  it('and their handle add no global, which the runner lab would report as a leak', async () => {
+    const script = `require('redis-test-cluster').connectServer().then(async (server) => {
+      await server.close();
+      console.log(Reflect.ownKeys(globalThis).filter((key) => String(key).includes('redis')));
+    })`;
+    expect((await project.start([node, '-e', script]).outcome).stdout).toBe('[]\n');
+  });
+
   it('fail over while a test waits on the common clock', async () => {
     const options = { cluster: { masters: 3, replicas: 1 } };
     const { result } = await project.run('nodes.cjs', 'failover', { options });
