@@ -3,6 +3,7 @@ import type { Deployment } from '../index.js';
 import { keyOf } from '../kit/guard/address-book.js';
 import { addressesIn, separateLoginsIn, type Variables } from '../kit/guard/environment.js';
 import { type Login, REDIS_PORT } from '../kit/guard/urls.js';
+import { meaningOf } from '../kit/guard/variable-names.js';
 import { warnOnce } from '../kit/guard/warnings.js';
 import { type Address, isSame, textOf } from '../kit/routing/hosts.js';
 import { pipelineOn } from '../kit/testkit/nodes/operator.js';
@@ -14,6 +15,8 @@ import { toByteString } from '../server/resp/byte-string.js';
 interface Wanted extends Login {
   /** Clients without it are refused. */
   readonly isRequired: boolean;
+  /** The Sentinels have users of their own, so they get only those that their variables name. */
+  readonly isForSentinels?: boolean;
 }
 
 /** The addresses for which a user has got its passwords. It is null for a user that the options or a test have set up. */
@@ -48,6 +51,7 @@ export class Logins {
         login !== null && isSame(named, address) ? [{ ...login, isRequired: isCertain && mayRequire }] : [],
       ),
       ...separateLoginsIn(variables).map((login) => ({ ...login, isRequired: false })),
+      ...(mayRequire ? [] : usersOfSentinelsIn(variables)),
     ];
     // A URL may have only the name, while the password is in a variable of its own.
     const hasPassword = (name: string): boolean =>
@@ -91,9 +95,11 @@ export class Logins {
       const added = this.#added.get(server) ?? new Map<string, Added>();
       this.#added.set(server, added);
       const isData = parts.nodes.nodes.includes(node);
-      const commands = [...new Set(logins.map(({ username }) => username))].flatMap((name) => {
-        const own = logins.filter(({ username }) => username === name);
-        if (name !== 'default' && !isData) return [];
+      const usable = logins.filter(({ username, isForSentinels }) =>
+        isForSentinels ? !isData : isData || username === 'default',
+      );
+      const commands = [...new Set(usable.map(({ username }) => username))].flatMap((name) => {
+        const own = usable.filter(({ username }) => username === name);
         const addresses = added.get(name);
         const found =
           addresses === undefined
@@ -156,6 +162,13 @@ export class Logins {
         `The environment has a password for ${other} and none for ${textOf(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json.`,
       );
   }
+}
+
+function usersOfSentinelsIn(all: Variables): Wanted[] {
+  const variables = Object.fromEntries(Object.entries(all).filter(([name]) => meaningOf(name)?.isOfSentinel));
+  return [...addressesIn(variables).flatMap(({ login }) => login ?? []), ...separateLoginsIn(variables)]
+    .filter(({ username }) => username !== 'default')
+    .map((login) => ({ ...login, isRequired: false, isForSentinels: true }));
 }
 
 function serverOf(node: TestNode): Node | undefined {

@@ -36,6 +36,23 @@ const site = createServer((_, response) => response.end('web'))
 const web = site.address() as net.AddressInfo;
 afterAll(() => outside.stop());
 
+it('gives the Sentinels only the users that their variables name', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('REDIS_SENTINEL_URL', 'redis://first:one@localhost:26379');
+  vi.stubEnv('REDIS_SENTINEL_USER', 'second');
+  vi.stubEnv('REDIS_SENTINEL_PASSWORD', 'two');
+  vi.stubEnv('REDIS_USER', 'app');
+  vi.stubEnv('REDIS_PASSWORD', 'three');
+  const installation = new Installation({ virtualTime: false, sentinel: {} });
+  await installation.start();
+  onTestFinished(() => installation.close());
+  const sentinel = ioredis('redis://localhost:26379');
+  expect(await sentinel.auth('first', 'one')).toBe('OK');
+  expect(await sentinel.auth('second', 'two')).toBe('OK');
+  await expect(sentinel.auth('second', 'three')).rejects.toThrow('WRONGPASS');
+  await expect(sentinel.auth('app', 'three')).rejects.toThrow('WRONGPASS');
+});
+
 it('names the option for a client of another topology', async () => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warning.mockRestore());
