@@ -78,7 +78,9 @@ function warnOfEarlyClient(
   const isMocha = words.some((word) => /\bmocha\b/.test(word)) && runner.configFiles === undefined;
   const setupFiles =
     runner.setupFiles === undefined
-      ? configs.flatMap((config) => filesBeforeEntry(setupTextsOf(config, words), config))
+      ? configs.flatMap((config) =>
+          setupListsOf(config, words).flatMap((texts) => filesBeforeEntry(texts, config)),
+        )
       : filesBeforeEntry(runner.setupFiles.map(pathAt), manifest);
   for (const [files, remedy] of [
     [
@@ -182,6 +184,21 @@ function setupTextsOf(config: string, words: readonly string[]): string[] {
     if (given.length === 0) return valuesOf(name, config).flatMap(textsIn);
     return name === 'testEnvironment' ? given.slice(0, 1) : given;
   });
+}
+
+/** The setup files of the whole configuration, behind those of its preset, and each list of a further project by itself. */
+function setupListsOf(config: string, words: readonly string[]): string[][] {
+  const ofPreset = valuesOf('preset', config)
+    .flatMap(textsIn)
+    .filter((text) => /^(\.|<rootDir>)/.test(text))
+    .flatMap((text) => fileAt(pathOf(`${text}/jest-preset`, config)) ?? fileAt(pathOf(text, config)) ?? [])
+    .flatMap((preset) =>
+      valuesOf('setupFiles', preset)
+        .flatMap(textsIn)
+        .map((text) => fileAt(pathOf(text, preset)) ?? text),
+    );
+  const further = SETUP_SETTINGS.flatMap(([name]) => valuesOf(name, config).slice(1).map(textsIn));
+  return [[...ofPreset, ...setupTextsOf(config, words)], ...further];
 }
 
 /** The last one may be the user's own file that loads the entry. */

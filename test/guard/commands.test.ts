@@ -25,6 +25,7 @@ const scripts = { redis: 'redis-server redis.conf', start: 'npm run redis', loop
 writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
 
 mkdirSync(join(folder, 'nested'));
+writeFileSync(join(folder, 'nested/flush'), '/usr/bin/redis-cli flushall\n');
 writeFileSync(join(folder, 'nested/outer.conf'), 'include ../redis.conf\n');
 writeFileSync(
   join(folder, 'nested/Makefile'),
@@ -68,6 +69,10 @@ describe('the command of a child', () => {
     ['./shebang.cjs', './shebang.cjs'],
     ['node shebang.cjs', undefined],
     ['make -C nested seed', 'nested/Makefile'],
+    ['cd nested && sh ../clears', 'clears'],
+    ['(cd nested; ../shebang.cjs)', 'shebang.cjs'],
+    ['$PWD/clears', './clears'],
+    ['eval "$(cat replaces.env)"; node app.js', 'replaces.env'],
     ['make -f keeps.mk', undefined],
   ])('loses the guard in %s through the file %s', (script, file) => {
     expect(fileThatRemovesGuard(inShell(script))).toBe(file);
@@ -169,6 +174,8 @@ it.each([
   [false, 'test -x /usr/bin/redis-cli && redis-cli ping'],
   [false, 'redis-cli ping && env -i true'],
   [false, 'env -i PATH="$PATH" redis-cli ping'],
+  [true, 'cd nested && ./flush'],
+  [true, 'cd "$PWD/nested"; sh flush'],
   [false, 'sh seed'],
   [false, 'PATH=/usr/bin ls'],
 ])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {

@@ -199,6 +199,10 @@ describe('the environment of a child that is not Node.js', () => {
       { REDIS_URL: 'redis://:secret@[::1]:10000/2', REDIS_SOCKET: '/redis-test-cluster-has-no-unix-socket' },
     ],
     [{ REDIS_SOCKET_PATH: '/run/cache' }, { REDIS_SOCKET_PATH: '/redis-test-cluster-has-no-unix-socket' }],
+    [
+      { CONFIG: '["redis:\\/\\/a\\/1","redis:\\/\\/b:20000"]' },
+      { CONFIG: '["redis://[::1]:16379/1","redis:\\/\\/b:20000"]' },
+    ],
     [{ REDIS_PATH: '/opt/redis', REDIS_SOCKET_DIR: '/run/redis' }, {}],
     [{ REDIS_EXPORTER_PORT: '9121', UPSTASH_REDIS_REST_URL: 'localhost:8079' }, {}],
     [{ REDIS_NODES: 'a:7000,b:7001' }, { REDIS_NODES: '[::1]:17000,[::1]:17001' }],

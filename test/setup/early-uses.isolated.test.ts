@@ -96,6 +96,19 @@ it("finds an earlier file through Jest's rootDir", () => {
   expect(warningFor(folder, { configFiles: /^package/ })).toContain('rooted.js imports a Redis client');
 });
 
+it.each([
+  ['project', "projects: [{ setupFiles: [ENTRY] }, { setupFiles: ['./project.js', ENTRY] }]"],
+  ['preset', "preset: './', setupFiles: [ENTRY]"],
+])('finds an earlier file in a %s of Jest', (name, config) => {
+  const folder = folderWith({
+    'package.json': '{}',
+    'jest.config.js': config.replaceAll('ENTRY', "'redis-test-cluster/setup/jest'"),
+    'jest-preset.js': "setupFiles: [require.resolve('./preset.js')]",
+    [`${name}.js`]: "require('redis')",
+  });
+  expect(warningFor(folder, { configFiles: /^jest\.config/ })).toContain(`${name}.js imports a Redis client`);
+});
+
 it("takes the setup files that vitest tells, and nothing from Jest's configuration", () => {
   const folder = folderWith({
     'package.json': '{}',

@@ -1,5 +1,5 @@
 /** Keeps the guard in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do. */
-import { join, resolve } from 'node:path';
+import { basename, isAbsolute, join, resolve } from 'node:path';
 import { QUOTED } from './assignments.js';
 import { type Command, nameOfProgram, REPLACING_SHEBANG, startOf } from './commands.js';
 import type { Variables } from './environment.js';
@@ -22,6 +22,7 @@ const CLEARING =
 const REPLACING_IN_MAKE =
   /^(?:[\w.-]+: *)?(?:(?:export|override) +)*NODE_OPTIONS *:*=(?!.*\$[{(]?NODE_OPTIONS)|^unexport .*\bNODE_OPTIONS/m;
 const NO_SCRIPT = /\.([cm]?[jt]sx?|json)$/;
+const WORKING_FOLDER = /^\$(PWD|\{PWD\}|\(pwd\))(?=\/)/;
 const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
 /** A URL in its arguments or variables has been rewritten. */
 const CLI = /\b(redis|valkey)-(cli|benchmark)\b(?!.* -u )/;
@@ -84,10 +85,12 @@ export function withGuardInArguments(args: readonly string[], inheritance: strin
 /** A script file, a Makefile or a .env file that the command names, and that replaces NODE_OPTIONS before Node.js starts. It cannot be rewritten. */
 export function fileThatRemovesGuard({ steps, folder }: Command): string | undefined {
   const words = steps.flat().map(String);
-  const programs = new Set(steps.map(([program]) => program));
+  const programs = new Set(steps.map(([program]) => basename(String(program))));
   return filesNamedBy(words).find((word) => {
     if (NO_SCRIPT.test(word))
-      return programs.has(word) && REPLACING_SHEBANG.test(startOf(resolve(folder, word), MAX_FILE_BYTES));
+      return (
+        programs.has(basename(word)) && REPLACING_SHEBANG.test(startOf(resolve(folder, word), MAX_FILE_BYTES))
+      );
     const text = startOf(resolve(folder, word), MAX_FILE_BYTES);
     const replaces = [REPLACING, CLEARING, REPLACING_SHEBANG, REPLACING_IN_MAKE].some((form) =>
       form.test(text),
@@ -117,12 +120,23 @@ export function missesCliWrapper(
   return CLI.test(text) && (PAST_WRAPPER.test(text) || RESETTING.test(text));
 }
 
-/** The words that may be files, and the files that make reads by itself. */
+/** The words that may be files, and the files that make reads by itself. Each counts in every folder that the command enters. */
 function filesNamedBy(all: readonly string[]): string[] {
-  const words = all.slice(0, MAX_WORDS);
-  if (!words.some((word) => nameOfProgram(word) === 'make')) return words;
-  const folders = words.filter((_, index) => /^(cd|-C|--directory)$/.test(words[index - 1] ?? ''));
-  return [...new Set([...words, ...MAKEFILES.map((name) => join(...folders, name)), ...MAKEFILES])];
+  const words = all
+    .slice(0, MAX_WORDS)
+    .map((word) => word.replace(WORKING_FOLDER, '.'))
+    // A command substitution inside double quotes is one word.
+    .flatMap((word) => (/\$\(|`/.test(word) ? word.split(/[\s()`<|]+/) : word))
+    .slice(0, MAX_WORDS);
+  const names = words.some((word) => nameOfProgram(word) === 'make') ? [...words, ...MAKEFILES] : words;
+  const within = (folder: string, path: string): string => (isAbsolute(path) ? path : join(folder, path));
+  let folder = '';
+  const moved = words.flatMap((word, index) => {
+    if (!/^(cd|pushd|-C|--directory)$/.test(words[index - 1] ?? '')) return [];
+    folder = within(folder, word);
+    return names.slice(index + 1).map((name) => within(folder, name));
+  });
+  return [...new Set([...moved, ...names])];
 }
 
 /** Another program that gets an empty environment must find it empty. */

@@ -27,6 +27,7 @@ const URL_START = new RegExp(
   String.raw`\b${SCHEME}(?:([^\s/?"]*)@)?(${HOST}(?::\d+)?(?:,${HOST}:\d+)*)`,
   'giu',
 );
+const ESCAPED_URL_START = /\b(?:redis|valkey)[\w+-]{0,20}:\\\/\\\/[^\s"]*/gi;
 const WHOLE_URL = new RegExp(String.raw`^\s*${SCHEME}(?![^]*:\/\/)`, 'i');
 /** `host:port` on its own, or behind credentials or a scheme of plain sockets. */
 const HOST_AND_PORT = new RegExp(
@@ -91,6 +92,15 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
 }
 
 export function withUrlsReplaced(text: string, replace: Replacement): string {
+  // JSON may escape its slashes. A URL that is not redirected keeps its escapes.
+  return withPlainUrlsReplaced(text, replace).replace(ESCAPED_URL_START, (escaped) => {
+    const url = escaped.replaceAll('\\/', '/');
+    const replaced = withPlainUrlsReplaced(url, replace);
+    return replaced === url ? escaped : replaced;
+  });
+}
+
+function withPlainUrlsReplaced(text: string, replace: Replacement): string {
   if (!text.includes('://')) return text;
   const whole = wholeUrlIn(text);
   if (whole !== undefined) {
