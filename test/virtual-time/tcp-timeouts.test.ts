@@ -336,6 +336,25 @@ describe('a frozen process', () => {
     });
   });
 
+  it.each([
+    [false, 'end'],
+    [true, 'ECONNRESET'],
+  ])('is killed after end() of a client (TLS: %s), which gets %s', async (isTls, event) => {
+    await using server = await start({ tls: isTls });
+    await server.inVirtualTime(async () => {
+      const { address } = server.primary;
+      const socket = isTls ? tls.connect({ ...address, ca: server.tls!.ca }) : net.connect(address);
+      const events = eventsOf(socket);
+      await sleep(10);
+      server.primary.pause();
+      socket.end();
+      await sleep(10);
+      await server.primary.kill();
+      await sleep(10);
+      expect(events).toEqual([event]);
+    });
+  });
+
   it('still acknowledges probes and data', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

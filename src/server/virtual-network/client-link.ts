@@ -15,6 +15,9 @@ import { CLIENTS, type FrameInfo } from './network.js';
 import { sendBufferBytes } from './socket-buffers.js';
 import type { TcpTimeouts } from './tcp-timeouts.js';
 
+/** The alert that a TLS client sends ahead of its FIN. */
+const CLOSE_NOTIFY_BYTES = 24;
+
 /** A socket, or an in-memory stream. */
 export interface ClientTransport {
   readonly remoteAddress: string;
@@ -400,9 +403,10 @@ export class ClientLink implements ClientConnection, NodeEnd {
     const bytes = step === 'data' ? (payload as Uint8Array).length : 0;
     if (step === 'data') this.#timeouts?.onReceived();
     else if (payload !== 'end') this.#onClosedByNode();
-    this.#unreadBytes += bytes;
+    const unread = step === 'close' && payload === 'end' && this.tls ? CLOSE_NOTIFY_BYTES : bytes;
+    this.#unreadBytes += unread;
     const input = (): void => {
-      this.#unreadBytes -= bytes;
+      this.#unreadBytes -= unread;
       if (step === 'data') session?.receive(payload as Uint8Array);
       else if (payload === 'end') this.#answerHalfClose();
       else session?.onConnectionClosed();
