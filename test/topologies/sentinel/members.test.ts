@@ -97,6 +97,43 @@ describe('the members of a Sentinel group', () => {
   });
 });
 
+describe('a member whose hostname does not lead to it', () => {
+  const NAMED = { domain: 'r.test', sentinels: 1 };
+
+  it.each([
+    ['2s', '30s', false],
+    ['2s', '30s', true],
+    ['60s', 0, true],
+  ] as const)(
+    'is promoted with downAfter %s and delay %s (ownAddresses: %s)',
+    async (downAfter, delay, ownAddresses) => {
+      await using group = await start({ ...NAMED, downAfter, ownAddresses });
+      const to = group.nodes[1]!;
+      await group.reschedule(to, { delay });
+      expect((await group.failover({ to })).promoted).toBe(to);
+    },
+  );
+
+  it('is found by a new Sentinel after a long delay', async () => {
+    await using group = await start(NAMED);
+    await group.reschedule(group.nodes[1]!, { delay: '70s' });
+    const added = await group.addSentinel();
+    expect(await added.command('INFO', 'sentinel')).toContain('slaves=2,sentinels=2');
+  });
+
+  it.each(['redis-1.r.test', 'sentinel-0.r.test'])(
+    'does not hold up addSentinel() while %s fails',
+    async (name) => {
+      await using group = await start(NAMED);
+      const outage = group.failHostname(name);
+      const added = await group.addSentinel();
+      outage.dispose();
+      await group.waitFor('ok');
+      expect(await added.command('INFO', 'sentinel')).toContain('slaves=2,sentinels=2');
+    },
+  );
+});
+
 describe('the messages of a Sentinel group', () => {
   it('names a refused login', SLOW, async () => {
     const user = ['default off', 'copy on >secret +psync +replconf +ping'];

@@ -50,7 +50,7 @@ export class Hostnames implements Resolver {
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
   /** The delayed ones. */
-  readonly #moves = new Map<Timer, { readonly entry: Entry; apply(): void }>();
+  readonly #moves = new Map<Timer, { readonly entry: Entry; readonly dueMs: number; apply(): void }>();
   #failureCount = 0;
 
   constructor(kit: Parts) {
@@ -163,6 +163,12 @@ export class Hostnames implements Resolver {
         this.#kit.pump.input(apply);
       }
     };
+  }
+
+  /** How long it takes until the last delayed move has happened. */
+  get remainingDelayMs(): number {
+    const nowMs = this.#kit.pump.clock.nowMs();
+    return Math.max(0, ...[...this.#moves.values()].map(({ dueMs }) => dueMs - nowMs));
   }
 
   /** The node that has, or had, this made-up IP address. */
@@ -303,7 +309,7 @@ export class Hostnames implements Resolver {
       this.#moves.delete(timer);
       apply();
     });
-    this.#moves.set(timer, { entry, apply });
+    this.#moves.set(timer, { entry, dueMs: this.#kit.pump.clock.nowMs() + delayMs, apply });
   }
 
   #followPrimary(): void {

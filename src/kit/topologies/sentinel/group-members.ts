@@ -11,6 +11,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { createInstance, planNewNode } from '../cluster/new-node.js';
 import { followsOldAddress, isStarting, syncProblem } from '../replication.js';
 import { failoverObstacle } from './failover-obstacle.js';
+import { rediscoveryMs } from './rediscovery.js';
 import { promotionLimitMs } from './sentinel-failover.js';
 import type { SentinelNode } from './sentinel-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
@@ -49,7 +50,7 @@ export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {
     members.every((other) => hasFound(kit, node, other)) &&
     topology.sentinels.every((other) => hasFound(kit, other, node));
   await kit.time.waitFor(isFound, {
-    timeout: DISCOVERY_MS,
+    timeout: DISCOVERY_MS + rediscoveryMs(kit, members),
     what: `the Sentinel ${node.name} to be discovered`,
   });
   return node as SentinelNode;
@@ -138,6 +139,7 @@ function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
     [sentinel, other].some(isCutOff) ||
     links.silences('replication', sentinel, other) ||
     followsOldAddress(kit, other) ||
+    (other !== primary && roster.isUnresolvable(other)) ||
     // The primary lists only its replicas, and a replaced primary at a new address does not become one.
     (other !== primary && (other.role === 'master' || roster.announcementProblem(other) !== null))
   );

@@ -3,6 +3,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { pipelineOn, runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { priorityOf } from '../replication.js';
+import { rediscoveryMs } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
 /** Sentinels ask for INFO every ten seconds. */
@@ -10,11 +11,12 @@ const NOTICE_MS = 25_000;
 
 /** Runs `work` while the Sentinels prefer `wanted` to its rivals, and then restores the priorities. */
 export async function whilePreferring(
-  { topology, time, pump, links }: Kit<SentinelTopology>,
+  kit: Kit<SentinelTopology>,
   wanted: TestNode,
   rivals: readonly TestNode[],
   work: () => Promise<void>,
 ): Promise<void> {
+  const { topology, time, pump, links } = kit;
   const changes = [wanted, ...rivals.filter((node) => priorityOf(node) === 1)].map((node) => ({
     node,
     before: priorityOf(node),
@@ -31,7 +33,7 @@ export async function whilePreferring(
     for (const { node, meanwhile } of changes)
       await runOn(node, pump, 'CONFIG', 'SET', 'replica-priority', meanwhile);
     await time.waitFor(() => topology.sentinels.every(hasNoticed), {
-      timeout: NOTICE_MS,
+      timeout: NOTICE_MS + rediscoveryMs(kit, [wanted, ...rivals]),
       what: `the Sentinels to see the replica-priority of ${wanted.name}`,
     });
     await work();

@@ -139,6 +139,12 @@ export class Roster {
       : `${node.name} announces ${show(`${host}:${port}`)} (${setting}-ip and ${setting}-port), which does not lead to it`;
   }
 
+  /** The lookups of the hostname that a member announces fail or hang. */
+  isUnresolvable(node: TestNode): boolean {
+    const answer = this.#kit.hostnames.lookUp(this.#announcedBy(node).host, false);
+    return answer === 'fails' || answer === 'hangs';
+  }
+
   get #resolvesHostnames(): boolean {
     const given = sentinelSetting(this.#shape, 'resolve-hostnames');
     return given === undefined ? this.#shape.domain !== null : given.toLowerCase() === 'yes';

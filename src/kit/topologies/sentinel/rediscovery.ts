@@ -1,0 +1,16 @@
+/** The extra time that Sentinels need to find members after reschedule(). */
+import type { Kit } from '../../testkit/kit.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { SentinelTopology } from './sentinel-topology.js';
+
+/** A hostname has to move, and a Sentinel has to give up its silent link, which takes half of down-after-milliseconds. */
+export function rediscoveryMs(
+  { topology, hostnames }: Kit<SentinelTopology>,
+  nodes: readonly TestNode[],
+): number {
+  if (!nodes.some((node) => node.instance.builtIn?.machine)) return 0;
+  const running = topology.sentinels.filter(({ state }) => state === 'running');
+  return (
+    hostnames.remainingDelayMs + Math.max(0, ...running.map((one) => topology.viewOf(one)?.downAfterMs ?? 0))
+  );
+}
