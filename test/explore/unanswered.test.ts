@@ -5,7 +5,7 @@ import { explore } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { failureOf, scenarioOf, virtual } from './support.js';
+import { failureOf, ioredis, scenarioOf, virtual } from './support.js';
 
 it('does not call a lost reply late', SLOW, async () => {
   const options = { retryStrategy: () => 2000, commandTimeout: 1000 };
@@ -80,4 +80,42 @@ it('blames an empty restart for a missing function', SLOW, async () => {
   });
   const { findings } = await failureOf(explore(virtual('empty-restart'), scenario));
   expect(findings).toMatchObject([{ cause: 'lost-data' }]);
+});
+
+it('does not recommend socketTimeout for a write that runs after its timeout', SLOW, async () => {
+  const scenario = scenarioOf(
+    (redis) => redis.set('lock', 'me', 'NX').catch(() => null),
+    async (redis, reply) => {
+      await sleep(1000);
+      assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null);
+    },
+    { commandTimeout: 5000, socketTimeout: 15_000 },
+  );
+  const { findings } = await failureOf(explore(virtual('silent-connection'), scenario));
+  expect(findings).toMatchObject([
+    {
+      cause: 'silent-connection',
+      title: expect.stringContaining('ran after the application had moved on'),
+      remedy: expect.stringContaining('can still run'),
+    },
+  ]);
+});
+
+it('does not show a command as sent again after a redirect that is left out', SLOW, async () => {
+  const { findings } = await failureOf(
+    explore({ virtualTime: true, faults: ['lost-request'] }, async (context) => {
+      const redis = ioredis(context);
+      await redis.set('state', 'user');
+      const take = async () => {
+        const user = await redis.get('state');
+        if (user !== null) await redis.del('state');
+        return user;
+      };
+      const users = await context.withFaults(() => Promise.all([take(), sleep(50).then(take)]));
+      assert.ok(users.includes(null));
+    }),
+  );
+  expect(findings[0]?.story.filter((line) => line.includes('again'))).toEqual([
+    'the client sends DEL state again -> 1',
+  ]);
 });

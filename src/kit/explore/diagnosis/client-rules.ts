@@ -114,11 +114,23 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   if (kept.isOnSentinel) remedy = REMEDIES.sentinelTimeout;
   else if (kept.waitedIn?.name.endsWith('SUBSCRIBE')) remedy = REMEDIES.pingSubscriber;
   else if (last.fault.kind === 'node-frozen' && hit.isInGroup) remedy = REMEDIES.followSentinels;
-  const title = `The client kept waiting on a connection that went silent at ${hit.text}`;
+  let title = `The client kept waiting on a connection that went silent at ${hit.text}`;
+  if (!isStuck && remedy === REMEDIES.socketTimeout && hasWrittenLate(evidence)) {
+    title = `${hit.text} got no reply on a silent connection, and ran after the application had moved on`;
+    remedy = REMEDIES.expectLateWrite;
+  }
   const found = difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '');
   if (last.fault.kind !== 'silent-connection') return [found];
   const closing = last.fault.stage === 'after' ? 'lost-reply' : 'lost-request';
   return [testedBy(withMilderFault(last, closing, 'the connection closes instead'), found)];
+}
+
+/** The fault has cost only one write, which the client sent again when the action was over. */
+function hasWrittenLate({ history, hit }: Evidence): boolean {
+  return (
+    history.sent.every((one) => one === hit || one.lost === null) &&
+    history.attemptsAfter(hit).some(({ phase, wrote }) => phase === 'after' && wrote)
+  );
 }
 
 function timedOut(evidence: Evidence): Difference[] {

@@ -113,6 +113,8 @@ export const REMEDIES = {
     'A reply can end anywhere. The client must reset its parser when it reconnects; try a newer release of it.',
   catchTimeout:
     'After a timeout a command may still run, and its reply may still arrive. Catch the error, make the operation idempotent, and retry it with the same id.',
+  expectLateWrite:
+    'A write that has timed out, or that nobody awaits, can still run when the client reconnects. Treat its outcome as unknown, and check or undo it, as by releasing a lock that it may have taken.',
   retryLonger:
     'The retries of the client ran out before Redis was back. Retry for longer, with backoff, or handle the error.',
   reconnectForever:

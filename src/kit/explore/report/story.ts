@@ -2,6 +2,7 @@
 
 import type { Difference } from '../diagnosis/evidence.js';
 import { historyOf } from '../diagnosis/history.js';
+import { isRefused } from '../diagnosis/retries.js';
 import type { ExploreFaultKind } from '../schedule.js';
 import {
   type Exchange,
@@ -50,7 +51,11 @@ export function stepsOf(run: Run, found: Difference | null, most: number): Step[
     most,
   );
   const connections = new Map<number, number>();
-  const { earlier } = historyOf(run);
+  // To follow a redirect that the story leaves out is no retry.
+  const told = new Set(entries);
+  const resent = new Set<Exchange>();
+  for (const [retry, first] of historyOf(run).earlier)
+    if (told.has(first) || resent.has(first) || !isRefused(first)) resent.add(retry);
   const steps: Step[] = [];
   let omitted = 0;
   for (const entry of entries) {
@@ -75,7 +80,7 @@ export function stepsOf(run: Run, found: Difference | null, most: number): Step[
       isOnReplica,
       isOnOldPrimary: entry.isOnOldPrimary,
       connection,
-      isResent: earlier.has(entry),
+      isResent: resent.has(entry),
       isLate,
       isPush: entry.role === 'push',
       isWaiting: entry.isPassive && entry.role !== 'push',
