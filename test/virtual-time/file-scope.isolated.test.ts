@@ -15,7 +15,12 @@ import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
 import { areTimersSelfAdvancing } from '../../src/kit/virtual-time/real-speed.js';
-import { realMonotonicMs, startRealTimer } from '../../src/server/io/natives.js';
+import {
+  areTimersFaked,
+  pendingFakedImmediates,
+  realMonotonicMs,
+  startRealTimer,
+} from '../../src/server/io/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep, timed } from './helpers.js';
 
@@ -94,6 +99,18 @@ describe('a whole file in virtual time', () => {
     // Redis usually answers within one or two turns of the event loop. Here one more passes before the command leaves.
     expect(most).toBeLessThanOrEqual(3);
   });
+
+  it.each(['setTimeout', 'setInterval', 'setImmediate'])(
+    'answers after fake timers have deleted %s',
+    async (name) => {
+      vi.stubGlobal(name, undefined);
+      onTestFinished(() => void vi.unstubAllGlobals());
+      Reflect.deleteProperty(globalThis, name);
+      expect([areTimersFaked(), areTimersSelfAdvancing()]).toEqual([false, false]);
+      expect(pendingFakedImmediates()).toBeUndefined();
+      expect(await redis.blpop('never-filled', 1)).toBeNull();
+    },
+  );
 
   it('imports at real speed', () => {
     expect(importMs).toBeGreaterThan(18);

@@ -20,6 +20,8 @@ const ROUNDS_PER_EXCHANGE = 10;
 
 /** Whether the fake timers of sinon, Jest or vitest are on. A fake Date alone does not count. */
 export function areTimeoutsFaked(): boolean {
+  // Fake timers can delete a global that has had a spy, and its bare name would then throw.
+  const { setTimeout, setInterval } = globalThis;
   return Object(setTimeout).clock !== undefined || Object(setInterval).clock !== undefined;
 }
 
@@ -28,7 +30,8 @@ export function areTimeoutsFaked(): boolean {
  * its turns are so slow that counting them would move the clock at a small fraction of real speed.
  */
 export function areTimersSelfAdvancing(): boolean {
-  const candidates = [setTimeout, setInterval, globalThis.setImmediate, Date, performance, process.hrtime];
+  const { setTimeout, setInterval, setImmediate, performance } = globalThis;
+  const candidates = [setTimeout, setInterval, setImmediate, globalThis.Date, performance, process.hrtime];
   return candidates.some((faked) => Object(faked).clock?.tickMode?.mode === 'nextAsync');
 }
 

@@ -85,7 +85,7 @@ export class TimersInStep {
     if (typeof own.now === 'number') return own;
     const faked = [globalThis.setTimeout, globalThis.setInterval, globalThis.setImmediate, globalThis.Date];
     for (const candidate of faked) {
-      const { clock } = candidate as unknown as { readonly clock?: FakeClock };
+      const { clock } = Object(candidate) as { readonly clock?: FakeClock };
       if (typeof clock?.now === 'number') return clock;
     }
     return undefined;

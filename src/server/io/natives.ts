@@ -16,8 +16,7 @@ interface FakeClock {
 type MaybeFaked = { readonly clock?: FakeClock };
 
 /** Set when this file was loaded while fakes were on: it keeps the originals. */
-const fake: FakeClock | undefined =
-  (globalThis.setTimeout as MaybeFaked).clock ?? (globalThis.Date as unknown as MaybeFaked).clock;
+const fake: FakeClock | undefined = Object(globalThis.setTimeout).clock ?? Object(globalThis.Date).clock;
 
 // Of Node.js itself: a simulated browser (jsdom) has timers of its own among its globals, and no setImmediate.
 const nativeSetTimeout = fake?._setTimeout ?? timers.setTimeout;
@@ -180,7 +179,7 @@ export function nextTurn(run: () => void): void {
 
 /** True when the fake timers of vitest, Jest or sinon have replaced setTimeout or Date. */
 export function areTimersFaked(): boolean {
-  return [globalThis.setTimeout, globalThis.Date].some((one) => (one as MaybeFaked).clock !== undefined);
+  return [globalThis.setTimeout, globalThis.Date].some((one) => Object(one).clock !== undefined);
 }
 
 /** True when setImmediate is not the real one: clients that send by it send nothing until the test lets them. */
@@ -190,7 +189,7 @@ export function isSetImmediateFaked(): boolean {
 
 /** The callbacks waiting for a faked setImmediate; undefined if the fakes do not expose them. */
 export function pendingFakedImmediates(): readonly unknown[] | undefined {
-  const { clock } = globalThis.setImmediate as typeof setImmediate & MaybeFaked;
+  const { clock }: MaybeFaked = Object(globalThis.setImmediate);
   if (clock === undefined) return undefined;
   const { timers: waiting = {} } = clock;
   // A Map from release 15 of fake-timers on; in Jest it is one of another realm.
