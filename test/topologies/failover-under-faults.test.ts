@@ -1,5 +1,5 @@
 /** failover() and the other topology changes neither wait a fault away nor reach through it. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Server, startCluster, startSentinel, startServer, type TestNode } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 
@@ -108,26 +108,33 @@ describe('a failover in a cluster', () => {
 });
 
 describe('a graceful failover of a master that is cut off', () => {
-  it.each([
-    { options: { mode: 'graceful' }, command: 'INCR', outcome: 'COMMAND_FAILED' },
-    { options: { mode: 'graceful' }, command: 'GET', outcome: 'resolved' },
-    { options: {}, command: 'INCR', outcome: 'resolved' },
-  ] as const)('with $options after $command gives $outcome', async ({ options, command, outcome }) => {
-    await using shard = await startShard();
-    const { cluster, master, replica } = shard;
-    await master.command('SET', 'lock', 1);
-    cluster.isolate(master);
-    await master.command(command, 'lock');
-    expect(
-      await cluster.failover(master, options).then(
-        () => 'resolved',
-        ({ code }) => code,
-      ),
-    ).toBe(outcome);
-    expect(replica.role).toBe('master');
-  });
+  function spyOnWarnings() {
+    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warning.mockRestore());
+    return warning;
+  }
 
-  it('fails in a Sentinel group', async () => {
+  it.each([
+    { options: { mode: 'graceful' }, command: 'INCR', warnings: 1 },
+    { options: { mode: 'graceful' }, command: 'GET', warnings: 0 },
+    { options: {}, command: 'INCR', warnings: 1 },
+  ] as const)(
+    'with $options after $command gives $warnings warnings',
+    async ({ options, command, warnings }) => {
+      const warning = spyOnWarnings();
+      await using shard = await startShard();
+      const { cluster, master, replica } = shard;
+      await master.command('SET', 'lock', 1);
+      cluster.isolate(master);
+      await master.command(command, 'lock');
+      await cluster.failover(master, options);
+      expect(warning).toHaveBeenCalledTimes(warnings);
+      expect(replica.role).toBe('master');
+    },
+  );
+
+  it('gives a warning in a Sentinel group', async () => {
+    const warning = spyOnWarnings();
     await using group = await startSentinel({
       ...STILL,
       version: 'valkey-9.1',
@@ -136,7 +143,8 @@ describe('a graceful failover of a master that is cut off', () => {
     });
     group.isolate(group.primary);
     await group.primary.command('SET', 'lock', 'mine');
-    await expect(group.failover({ mode: 'graceful' })).rejects.toThrow('lacks some writes');
+    await group.failover({ mode: 'graceful' });
+    expect(warning.mock.lastCall?.[0]).toContain('lacks some writes');
   });
 });
 

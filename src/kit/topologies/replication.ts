@@ -1,7 +1,7 @@
 /** Synchronizes replicas and checks that they have caught up, in any topology. */
 
 import type { FailoverMode } from '../../api/types/topology.js';
-import { RedisTestClusterError } from '../../base/error.js';
+import { warn } from '../../runtime/warning.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
 import type { LinkFaults } from '../testkit/faults/link-faults.js';
@@ -86,19 +86,15 @@ export function preferUndisturbed(
   return prefer(undisturbed, (replica) => !isOutOfTouch(links, replica));
 }
 
-/**
- * Redis gives up the graceful failover of a master that stays cut off, and an automatic failover follows.
- * @throws RedisTestClusterError COMMAND_FAILED if that has left writes behind.
- */
-export function assertHandedOver(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
+/** Redis gives up the graceful failover of a master that stays cut off, and the automatic failover that follows can lose writes. */
+export function warnUnlessHandedOver(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
   if (!demoted.isRunning || demoted.role !== 'master' || !links.silences('replication', demoted, promoted))
     return;
   // A real server does not report which part of its stream is writes.
   const [sender, receiver] = [demoted, promoted].map(({ instance }) => instance.builtIn?.node.replication);
   if (sender === undefined || receiver === undefined) return;
   if (sender.lastWriteOffset < receiver.secondReplicationOffset) return;
-  throw new RedisTestClusterError(
-    'COMMAND_FAILED',
+  warn(
     `failover(): ${demoted.name} is cut off, so the graceful failover did not happen. An automatic failover has promoted ${promoted.name}, which lacks some writes. End the fault first, or use mode: 'force'.`,
   );
 }

@@ -10,7 +10,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
-import { assertHandedOver, isHeldBack, priorityOf, syncProblem } from '../replication.js';
+import { isHeldBack, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
@@ -72,7 +72,7 @@ export async function failOver(
   if (to === undefined || rivals.length === 0) await replacePrimary();
   else await whilePreferring(kit, to, rivals, replacePrimary);
   const promoted = topology.primary;
-  if (mode === 'graceful') assertHandedOver(links, demoted, promoted);
+  if (mode === 'graceful') warnUnlessHandedOver(links, demoted, promoted);
   if (to !== undefined && promoted !== to)
     throw new RedisTestClusterError(
       'COMMAND_FAILED',

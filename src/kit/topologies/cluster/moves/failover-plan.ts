@@ -9,8 +9,6 @@ import { preferUndisturbed } from '../../replication.js';
 
 export interface FailoverPlan {
   readonly mode: FailoverMode;
-  /** The caller has named the mode 'graceful', so an automatic failover that loses writes is an error. */
-  readonly mustKeepWrites: boolean;
   readonly oldMaster: 'replica' | 'dead' | 'partitioned';
   /** The commands to wait for first, and the real time that they may take. */
   readonly after:
@@ -41,7 +39,6 @@ export function planFailover(links: LinkFaults, node: TestNode, options: Failove
     invalid(CALL, `${master.name} is not running; omit oldMaster, and restart() it after the failover`);
   return {
     mode,
-    mustKeepWrites: options.mode === 'graceful',
     oldMaster: master.isRunning ? oldMaster : 'dead',
     after: options.after && { ...options.after, limitMs: limitOf(`${CALL} after`, options.after) },
     master,

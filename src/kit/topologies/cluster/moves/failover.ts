@@ -6,7 +6,7 @@ import type { ClientFault } from '../../../testkit/faults/client-faults.js';
 import type { Hold, Partition } from '../../../testkit/faults/link-faults.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { assertHandedOver, isOutOfTouch, isStarting } from '../../replication.js';
+import { isOutOfTouch, isStarting, warnUnlessHandedOver } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
 import {
   electableAtMs,
@@ -89,7 +89,7 @@ class Failover {
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
       const promoted = await this.#untilPromoted();
       topology.resyncing.delete(promoted);
-      if (this.#plan.mustKeepWrites) assertHandedOver(this.#kit.links, master, promoted);
+      if (mode === 'graceful') warnUnlessHandedOver(this.#kit.links, master, promoted);
       stream?.dispose();
       waiting?.dispose();
       if (mode === 'graceful' && oldMaster === 'dead') await master.kill();
