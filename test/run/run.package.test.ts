@@ -101,10 +101,10 @@ describe('the nodes', LONG, () => {
   });
 
   it('are reached by a hostname only after a turn of the event loop, as a real server is', async () => {
-    expect((await project.run('nodes.cjs', 'connectSteps')).result).toEqual([
-      'lookup',
-      'immediate',
-      'connect',
+    // The lookup runs on another thread, so plain Node.js has both orders too.
+    expect((await project.run('nodes.cjs', 'connectSteps')).result).toBeOneOf([
+      ['lookup', 'immediate', 'connect'],
+      ['immediate', 'lookup', 'connect'],
     ]);
   });
 
