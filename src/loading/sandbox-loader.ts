@@ -6,6 +6,7 @@
  * files that outlive the sandbox.
  */
 import { type Context, isContext, runInThisContext, type Script } from 'node:vm';
+import { perRealm } from '../runtime/realm-state.js';
 import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 
 type Wrapper = (
@@ -104,7 +105,7 @@ export class SandboxLoader {
 
 /** A script belongs to no sandbox, and keeps the functions that it has compiled, so later test files need not compile them again. */
 function scriptsOfThread(): Map<string, Script> {
-  return runInThisContext("globalThis[Symbol.for('redis-test-cluster.scripts')] ??= new Map()");
+  return perRealm(runInThisContext('globalThis'), 'scripts', () => runInThisContext('new Map()'));
 }
 
 /** What node:vm needs to run a script in this sandbox. Node.js calls a getter of the globals with that object as `this`. */

@@ -99,6 +99,11 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Fake timers that an earlier file has left on are set aside, and then put back.',
   },
   {
+    object: '`Reflect`, or the global object under `--frozen-intrinsics`',
+    properties: 'Symbol(redis-test-cluster.*)',
+    purpose: 'These properties are not enumerable, and hold the state that all copies of this package share.',
+  },
+  {
     object: 'A performance entry',
     properties: 'startTime duration',
     purpose: 'Its times are those of the virtual clock.',
