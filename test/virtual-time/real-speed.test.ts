@@ -1,6 +1,7 @@
 import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ExpiryPolls } from '../../src/kit/virtual-time/expiry-polls.js';
 import { describeRealSpeed, SlowReplies, SlowSleeps } from '../../src/kit/virtual-time/real-speed.js';
 import { realMonotonicMs } from '../../src/server/io/natives.js';
 import { SLOW } from '../support/slow.js';
@@ -68,6 +69,29 @@ describe('the warning about real speed', () => {
       while (warning() === undefined) await new Promise(setImmediate);
     });
     expect(warning()).toContain('Let the loop sleep');
+  });
+
+  it('names a loop that polls a key with a TTL', SLOW, async () => {
+    const [warning, redis] = [watchFor('a loop around a Redis command'), await server()];
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      await app.set('attempts', 0, 'EX', 600);
+      while (warning() === undefined) await app.incr('attempts');
+    });
+    expect(warning()).toContain('If the loop waits for a key to expire');
+  });
+
+  it.for([
+    ['polls', true, (step: number) => ({ keyCount: 1, msToNextExpiry: 5000 - step })],
+    ['fills a server', false, (step: number) => ({ keyCount: step, msToNextExpiry: 5000 - step })],
+    ['renews a TTL', false, () => ({ keyCount: 1, msToNextExpiry: 5000 })],
+    ['uses no TTL', false, () => ({ keyCount: 1, msToNextExpiry: Number.POSITIVE_INFINITY })],
+  ] as const)('counts the time of a loop that %s: %s', ([, isCounted, keysAt]) => {
+    const polls = new ExpiryPolls();
+    const times = Array.from({ length: 500 }, (_, step) =>
+      polls.onExchange({ steadyMs: step, ...keysAt(step) }),
+    );
+    expect(times.some((ms) => ms > 0)).toBe(isCounted);
   });
 
   it('names a loop of real work, commands and short sleeps', SLOW, async () => {

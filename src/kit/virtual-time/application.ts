@@ -1,4 +1,5 @@
 /** The user's code in virtual time: its clock, timers, connections and real work. It can outlive a scope and enter the next one. */
+
 import type { Socket } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
 import { patchClocks } from '../../runtime/clocks/clocks.js';
@@ -24,6 +25,7 @@ import {
   trackAsyncResources,
 } from './context.js';
 import { patchDatagrams } from './datagrams.js';
+import { ExpiryPolls } from './expiry-polls.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
 import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
@@ -68,6 +70,7 @@ export class Application implements ApplicationParts {
   random = new SeededRandomness(0);
   readonly clock = new ApplicationClock();
   readonly timers = new Timers(this.clock, (run) => this.#inside(run));
+  readonly expiryPolls = new ExpiryPolls();
   readonly work = new RealWork(() => enterCallback(this));
   readonly requestTimeouts = new RequestTimeouts(this.clock);
   readonly wokenClients = new WokenClients(this.work);

@@ -13,6 +13,7 @@ import {
   areTimeoutsFaked,
   areTimersSelfAdvancing,
   BUSY_WAIT,
+  COMMAND_LOOP,
   EARLIER_TIMER,
   HeldTime,
   LONG_SCRIPT,
@@ -140,6 +141,7 @@ export class Driver {
     this.#application = application;
     this.#host = host;
     application.work.heldTime.clear();
+    application.expiryPolls.clear();
     this.#paidMessages = application.messages + FREE_MESSAGES;
   }
 
@@ -311,9 +313,11 @@ export class Driver {
 
   /** @returns whether bytes were delivered or are still on their way. */
   #deliver(): boolean {
-    const { connections, work } = this.#application;
+    const { connections, expiryPolls, work } = this.#application;
     if (!connections.hasPending) return false;
     connections.exchange(work.takeHasRun());
+    if (this.#flow === null) this.#host.onRealSpeed(COMMAND_LOOP, expiryPolls.onExchange(this.#nodes));
+    else expiryPolls.clear();
     return true;
   }
 
@@ -387,6 +391,7 @@ export class Driver {
   #jump(): 'acted' | 'sleep' {
     let durationMs = this.#allowedMs();
     if (durationMs === 0) return 'sleep';
+    this.#application.expiryPolls.clear();
     const startMs = this.#nodes.steadyMs;
     const goal = debug.enabled && this.#flow === null ? this.#describeGoal() : null;
     if (this.#flow === null && this.#msToNextWakeUp() === Number.POSITIVE_INFINITY) {

@@ -273,6 +273,7 @@ export class FileScope implements FileClockPolicy {
     this.#testStartedAtMs = this.application.clock.monotonicMs;
     this.#hangsSinceMs = null;
     this.application.work.heldTime.clear();
+    this.application.expiryPolls.clear();
     this.application.timers.longestMs = 0;
     if (this.#scope !== undefined) this.application.timers.known = new KnownCallbacks();
   }

@@ -122,6 +122,14 @@ export class NodeClocks {
     return ms;
   }
 
+  get keyCount(): number {
+    let count = 0;
+    for (const { kit } of this.#parts)
+      for (const process of kit.builtIn)
+        if (process.state === 'running') count += process.node.keyspace.totalKeys;
+    return count;
+  }
+
   hasNothingAhead(): boolean {
     return this.#parts.every(({ kit }) => kit.isStopped || kit.time.idle.hasNothingAhead());
   }

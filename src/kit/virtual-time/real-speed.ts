@@ -8,6 +8,7 @@ export const RESTLESS_LOOP = 'code that never waits, such as a loop around setIm
 export const BUSY_WAIT = 'code that never waits, such as a loop around Date.now()';
 export const MESSAGE_LOOP = 'code that never waits, such as a loop around postMessage()';
 export const WORK_LOOP = 'code that never waits, such as a loop around a file operation';
+export const COMMAND_LOOP = 'code that never waits, such as a loop around a Redis command';
 export const SELF_ADVANCING_TIMERS = 'fake timers that advance by themselves';
 export const LONG_SCRIPT = 'a Lua script that is still running';
 export const USED_UP_TIMEOUT = 'a test that has used up the option timeout';
@@ -184,6 +185,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     new RegExp(`^${WORK_LOOP}`),
     "It can be even slower. Let the loop sleep with setTimeout(). Any real work, such as scrypt(), stops the clock, so sleep for longer than the work takes, or set outsidePeers: 'always-real-time'.",
   ],
+  [new RegExp(`^${COMMAND_LOOP}`), 'If the loop waits for a key to expire, let it sleep with setTimeout().'],
   [/^code that never waits/, 'It can be even slower. Let the loop sleep with setTimeout().'],
   [
     new RegExp(`^${WORKER_REPLY}`),

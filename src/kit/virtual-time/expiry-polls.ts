@@ -1,0 +1,44 @@
+/** Recognises a loop that sends commands without sleeping until a key expires. Its round trips are all that moves the clock. */
+import { realMonotonicMs } from '../../server/io/natives.js';
+
+/** The nodes are looked at once in this many exchanges, which are ten commands in a row. */
+const EXCHANGES_PER_LOOK = 20;
+/** A test that sends fewer commands between long computations is no loop. */
+const MIN_LOOKS = 5;
+
+interface Keys {
+  readonly steadyMs: number;
+  readonly msToNextExpiry: number;
+  readonly keyCount: number;
+}
+
+interface Stretch {
+  readonly startMs: number;
+  readonly deadlineMs: number;
+  readonly keyCount: number;
+  looks: number;
+}
+
+export class ExpiryPolls {
+  #exchanges = 0;
+  #stretch: Stretch | null = null;
+
+  /**
+   * A test that fills a server changes the number of keys, and one that renews a TTL moves the deadline.
+   * @returns for how many real milliseconds neither has changed; 0 if that is not known yet.
+   */
+  onExchange(nodes: Keys): number {
+    if (++this.#exchanges % EXCHANGES_PER_LOOK !== 0) return 0;
+    const { keyCount, msToNextExpiry, steadyMs } = nodes;
+    const deadlineMs = steadyMs + msToNextExpiry;
+    if (this.#stretch?.deadlineMs !== deadlineMs || this.#stretch.keyCount !== keyCount)
+      this.#stretch = { startMs: realMonotonicMs(), deadlineMs, keyCount, looks: 0 };
+    const isPolling = ++this.#stretch.looks >= MIN_LOOKS && Number.isFinite(deadlineMs);
+    return isPolling ? realMonotonicMs() - this.#stretch.startMs : 0;
+  }
+
+  /** The code has slept, or another test begins. */
+  clear(): void {
+    this.#stretch = null;
+  }
+}
