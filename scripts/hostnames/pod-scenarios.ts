@@ -98,6 +98,28 @@ const SCENARIOS: readonly Scenario[] = [
       };
     },
   },
+  {
+    title: 'link to a wrong replica-announce-port',
+    config: { 'replica-announce-port': '6390' },
+    async run(lab) {
+      await lab.pass(25_000);
+      return listed(lab, 'REPLICAS');
+    },
+  },
+  {
+    title: 'link that waits for its next SYN',
+    async run(lab) {
+      for (const sentinel of SENTINELS) await lab.kill(sentinel);
+      const heal = lab.blackhole('redis-0');
+      await lab.command('redis-1', 'CLIENT', 'KILL', 'TYPE', 'master');
+      await lab.pass(22_000);
+      heal();
+      await lab.pass(6000);
+      const early = await linkOf(lab, 'redis-1');
+      await lab.pass(12_000);
+      return { early, later: await linkOf(lab, 'redis-1') };
+    },
+  },
   { title: 'master of a cluster rescheduled', topology: 'cluster', run: masterRescheduled },
   {
     title: 'master of a cluster rescheduled without cluster-announce-ip',

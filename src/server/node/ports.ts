@@ -29,6 +29,7 @@ export type NodeEvent =
 
 /** What a node asks of the Sentinel that runs in it. */
 export interface SentinelPart<OtherNode = never> {
+  readonly settings: { readonly announcePort: number };
   start(): void;
   stop(): void;
   shiftTime(byMs: number): void;

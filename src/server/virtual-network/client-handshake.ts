@@ -1,4 +1,4 @@
-/** The TCP handshake of a client without a real socket. A partition that includes clients keeps it from completing. */
+/** The TCP handshake of a client without a real socket, which may be another node. A partition keeps it from completing. */
 
 import { CLIENTS, type FrameInfo, type HostId } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
@@ -22,17 +22,18 @@ export function shakeHands(
   done: (outcome: 'reached' | 'timeout') => void,
   hasMoved = (): boolean => false,
   retries?: Set<() => void>,
+  { from: client, traffic }: Pick<FrameInfo, 'from' | 'traffic'> = { from: CLIENTS, traffic: 'clients' },
 ): () => void {
   const { clock } = network;
   const frameOf = (step: 'connect' | 'accept', from: HostId, to: HostId): FrameInfo => ({
     from,
     to,
-    traffic: 'clients',
+    traffic,
     step,
     payload: undefined,
     bytes: 0,
   });
-  const frames = [frameOf('connect', CLIENTS, host), frameOf('accept', host, CLIENTS)];
+  const frames = [frameOf('connect', client, host), frameOf('accept', host, client)];
   const isCut = (): boolean => frames.some((frame) => network.isCut(frame));
   if (!isCut()) {
     done('reached');

@@ -1,6 +1,7 @@
 /** The network between the nodes of one process: listeners by address, connections made of two directed pipes, and rules that decide over every frame. Pure: it lives on the cluster's clock. */
 
 import type { Clock, Timer } from '../time/clock.js';
+import { CONNECT_TIMEOUT_MS, shakeHands } from './client-handshake.js';
 import {
   Connection,
   type ConnectionEnd,
@@ -70,6 +71,10 @@ export class Network implements ConnectionNetwork {
   readonly lossWatchers = new Set<() => void>();
   /** For each client that waits to repeat a lost SYN, a function that sends it now. */
   readonly synRetries = new Set<() => void>();
+  /** Nodes wait for their next SYN too. Otherwise they connect as soon as a partition heals, which released seeds rely on. */
+  repeatsSynsOfNodes = false;
+  /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
+  readonly #handshakes = new Map<Connection, () => void>();
   /** The made-up IP addresses to which open connections were made. */
   readonly #dialed = new Map<Connection, string>();
   /** Partitions are checked first, because other rules do not apply to a held frame. */
@@ -102,7 +107,13 @@ export class Network implements ConnectionNetwork {
 
   /** True when every frame arrives, and at once. */
   get isFaultless(): boolean {
-    return this.#latencyMs === 0 && !this.hasRules && this.lost.size === 0 && !this.resolver?.isUnsettled;
+    return (
+      this.#latencyMs === 0 &&
+      !this.hasRules &&
+      this.lost.size === 0 &&
+      this.#handshakes.size === 0 &&
+      !this.resolver?.isUnsettled
+    );
   }
 
   get hasFrameListeners(): boolean {
@@ -139,6 +150,16 @@ export class Network implements ConnectionNetwork {
   /** Ends the wait of those clients, so that it does not last into the next test. */
   retrySyns(): void {
     for (const retry of [...this.synRetries]) retry();
+  }
+
+  /** Begins anew the attempts of a host whose SYNs are lost. */
+  restartHandshakesOf(host: HostId): void {
+    for (const [connection, giveUp] of [...this.#handshakes]) {
+      if (connection.clientHost !== host) continue;
+      giveUp();
+      this.#handshakes.delete(connection);
+      this.#startWithRetries(connection);
+    }
   }
 
   onLossChanged(): void {
@@ -219,14 +240,15 @@ export class Network implements ConnectionNetwork {
     traffic: Traffic,
     handlers: ConnectionHandlers,
   ): ConnectionEnd {
-    const route = this.resolver?.route(ip);
+    const route = this.resolver?.route(ip, port);
     const to = typeof route === 'object' ? route : { ip, port, busPort: port };
     const toPort = traffic === 'bus' ? to.busPort : to.port;
     const connection = new Connection(this, from, localIp, to.ip, toPort, traffic, handlers);
     this.#remember(connection);
     if (route === 'swallowed') this.lost.add(connection);
     else if (route !== undefined) this.#dialed.set(connection, ip);
-    connection.start();
+    if (this.repeatsSynsOfNodes) this.#startWithRetries(connection);
+    else connection.start();
     return connection.client;
   }
 
@@ -286,6 +308,8 @@ export class Network implements ConnectionNetwork {
   }
 
   forget(connection: Connection): void {
+    this.#handshakes.get(connection)?.();
+    this.#handshakes.delete(connection);
     this.#dialed.delete(connection);
     this.lost.delete(connection);
     if (!this.#ofHost(connection.clientHost).opened.remove(connection)) return;
@@ -295,6 +319,8 @@ export class Network implements ConnectionNetwork {
 
   /** Drops all connections without notifying their ends. */
   forgetConnections(): void {
+    for (const giveUp of this.#handshakes.values()) giveUp();
+    this.#handshakes.clear();
     this.#late.clear();
     this.#connections.clear();
     this.#connectionCount = 0;
@@ -388,6 +414,27 @@ export class Network implements ConnectionNetwork {
 
   get connectionCount(): number {
     return this.#connectionCount;
+  }
+
+  #startWithRetries(connection: Connection): void {
+    const { clientHost: from, serverHost: to, traffic } = connection;
+    const isLost = (): boolean => this.lost.has(connection);
+    const done = (outcome: 'reached' | 'timeout'): void => {
+      this.#handshakes.delete(connection);
+      if (outcome === 'reached') connection.start();
+      else connection.breakOf(from);
+    };
+    if (isLost()) {
+      const timer = this.clock.scheduleAfter(CONNECT_TIMEOUT_MS, () => done('timeout'));
+      this.#handshakes.set(connection, () => timer.cancel());
+    } else if (this.dropsPackets(from, to, traffic) || this.dropsPackets(to, from, traffic)) {
+      this.#handshakes.set(
+        connection,
+        shakeHands(this, to, done, isLost, this.synRetries, { from, traffic }),
+      );
+    } else {
+      connection.start();
+    }
   }
 
   #remember(connection: Connection): void {

@@ -28,6 +28,7 @@ import type { ClientInterceptor, ConnectionInterceptor } from './client-link.js'
 import type { Source } from './inbox.js';
 import { acceptStream, connectStream } from './memory-stream.js';
 import type { HostId, Network } from './network.js';
+import { isBoundTo, isLoopback } from './own-host.js';
 import { type BusTransport, type BusTransportHandlers, ProcessBusLink } from './process-bus-link.js';
 import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
@@ -136,6 +137,13 @@ export class NodeProcess implements NodeHost {
   /** The IP address that other nodes see. */
   get ip(): string {
     return this.ownIp ?? this.options.ip;
+  }
+
+  /** CONFIG SET bind has taken its own address from its client port. The bus port stays as it is, as in Redis. */
+  get refusesOtherHosts(): boolean {
+    return (
+      this.ownIp !== null && this.#node !== null && !isBoundTo(this.#node.config.values.bind, this.ownIp)
+    );
   }
 
   get state(): ProcessState {
@@ -265,7 +273,8 @@ export class NodeProcess implements NodeHost {
       this.network.listen(ip, port, {
         host: this.name,
         traffic: 'replication',
-        accept: (end) => acceptStream(this, end),
+        accept: (end) =>
+          this.refusesOtherHosts && end.peerHost !== this.name ? null : acceptStream(this, end),
       }),
     ]);
     const kept = this.#keptClients;
@@ -414,10 +423,11 @@ export class NodeProcess implements NodeHost {
   }
 
   isBusRefused(ip: string, busPort: number): boolean {
-    return this.outside?.carriesInnerBus !== true && this.network.refusesAtOnce(ip, busPort);
+    return this.outside?.carriesInnerBus !== true && this.network.refusesAtOnce(this.#ipOf(ip), busPort);
   }
 
-  connectBus(ip: string, busPort: number): BusLink | null {
+  connectBus(host: string, busPort: number): BusLink | null {
+    const ip = this.#ipOf(host);
     const link = this.#newLink(false);
     if (link === null) return null;
     const inner = this.network.isOwn(ip, busPort) && this.outside?.carriesInnerBus !== true;
@@ -439,7 +449,7 @@ export class NodeProcess implements NodeHost {
   connectStream(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null {
     const listed = this.lookUp(host);
     if (listed === null) return null;
-    const ip = listed ?? (host === 'localhost' ? this.options.ip : host);
+    const ip = listed ?? this.#ipOf(host);
     if (this.outside === null || this.network.isOwn(ip, port)) return connectStream(this, ip, port, handlers);
     const to = this.network.surroundings?.redirect(host, port) ?? { host, port };
     if (this.network.isOwn(to.host, to.port)) return connectStream(this, to.host, to.port, handlers);
@@ -452,12 +462,12 @@ export class NodeProcess implements NodeHost {
     timeoutMs: number,
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure {
-    const { network, name: from, options } = this;
+    const { network, name: from } = this;
     const answer = network.resolver?.lookUp(host, true);
     if (answer === 'hangs') spend(LOOKUP_TIMEOUT_MS);
     if (typeof answer === 'string') return 'unresolved';
-    const ip = answer?.address ?? (host === 'localhost' ? options.ip : host);
-    const route = network.resolver?.route(ip);
+    const ip = answer?.address ?? this.#ipOf(host);
+    const route = network.resolver?.route(ip, port);
     if (route === 'swallowed') {
       spend(timeoutMs);
       return 'timeout';
@@ -465,7 +475,7 @@ export class NodeProcess implements NodeHost {
     if (this.outside !== null && !network.isOwn(ip, port)) {
       const to = network.surroundings?.redirect(host, port) ?? { host, port };
       return network.isOwn(to.host, to.port)
-        ? this.connectBlocking(to.host, to.port, timeoutMs, spend)
+        ? connectBlocking({ from, fromIp: this.ip, ip: to.host, port: to.port, network, spend }, timeoutMs)
         : this.outside.connectBlocking(this, to.host, to.port, timeoutMs);
     }
     const isLost = (): boolean => network.resolver?.route(ip) === 'swallowed';
@@ -523,6 +533,12 @@ export class NodeProcess implements NodeHost {
 
   get configFile(): ConfigFile | null {
     return configFileFor(this.options);
+  }
+
+  /** Where a host that is not in the table of names leads from this process. */
+  #ipOf(host: string): string {
+    if (this.ownIp !== null && isLoopback(host)) return this.ownIp;
+    return host === 'localhost' ? this.options.ip : host;
   }
 
   #newClock(): ProcessClock {

@@ -3,6 +3,9 @@
 /** How long a lookup waits for a DNS server that does not answer. By default glibc tries twice, for five seconds each. */
 export const LOOKUP_TIMEOUT_MS = 10_000;
 
+/** Stands for every port of a host on which nothing listens. */
+export const CLOSED_PORT = -1;
+
 export interface Resolver {
   /** Lookups of some name fail, hang or still give a former address. */
   readonly isUnsettled: boolean;
@@ -11,8 +14,12 @@ export interface Resolver {
    * @returns undefined for a name that is left to the real resolver.
    */
   lookUp(name: string, counts: boolean): { readonly address: string } | 'fails' | 'hangs' | undefined;
-  /** The real address of the node that has a made-up one; undefined for any other address. */
+  /**
+   * The real address of the node that has a made-up one; undefined for any other address.
+   * @param dialedPort if it does not lead to the node's client port or bus port, that one is CLOSED_PORT.
+   */
   route(
     ip: string,
+    dialedPort?: number,
   ): { readonly ip: string; readonly port: number; readonly busPort: number } | 'swallowed' | undefined;
 }

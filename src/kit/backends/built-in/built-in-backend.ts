@@ -23,6 +23,7 @@ import { VirtualClock } from '../../../server/time/virtual-clock.js';
 import { MemoryStorage } from '../../../server/virtual-network/memory-storage.js';
 import { Network } from '../../../server/virtual-network/network.js';
 import type { NodeProcess, ProcessObserver } from '../../../server/virtual-network/node-process.js';
+import { canBind } from '../../../server/virtual-network/own-host.js';
 import {
   type Backend,
   type BackendOptions,
@@ -127,6 +128,7 @@ export class BuiltInBackend implements Backend {
 
   useOwnAddresses(next: () => string): void {
     this.#nextIp = next;
+    this.network.repeatsSynsOfNodes = true;
   }
 
   get issuesCertificates(): boolean {
@@ -242,6 +244,7 @@ export class BuiltInBackend implements Backend {
         assigned: [
           ...ASSIGNED_PORTS,
           ...(plan.replicaOf === undefined ? [] : ['replicaof']),
+          ...(ownIp === null ? [] : ['bind']),
           ...(announcesOwnIp ? [ANNOUNCE_IP] : []),
         ],
         scripting: scriptingHostOf(this.pump),
@@ -252,7 +255,7 @@ export class BuiltInBackend implements Backend {
           ...(tls ? tlsDirectives(config, port) : { ...config, port }),
           'cluster-enabled': TOPOLOGIES[topology].hasClusterMode,
           'cluster-port': busPort,
-          bind: host,
+          bind: ownIp === null ? host : '* -::*',
           get [ANNOUNCE_IP]() {
             return announcesOwnIp ? process.ip : config[ANNOUNCE_IP];
           },
@@ -297,10 +300,11 @@ export class BuiltInBackend implements Backend {
 const PORT_DIRECTIVES = ['port', 'tls-port', 'bind'] as const;
 
 /** CONFIG SET port of a node of a test cluster is answered as where the port is not to be had. */
-function keepPorts({ node }: NodeProcess): void {
+function keepPorts({ node, ownIp }: NodeProcess): void {
   node.config.onChange((names) => {
     const name = PORT_DIRECTIVES.find((each) => names.has(each));
     if (name === undefined) return undefined;
+    if (name === 'bind' && ownIp !== null && canBind(node.config.values.bind, ownIp)) return undefined;
     node.log('warning', `The ports of a test node are fixed. Use cluster.changeAddress() to change them`);
     const refused =
       name === 'bind'

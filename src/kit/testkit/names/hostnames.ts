@@ -9,7 +9,8 @@ import type {
 import { toMilliseconds } from '../../../base/duration.js';
 import type { Timer } from '../../../server/time/clock.js';
 import { MIN_CONNECT_MS } from '../../../server/virtual-network/connection.js';
-import type { Resolver } from '../../../server/virtual-network/resolver.js';
+import { isLoopback } from '../../../server/virtual-network/own-host.js';
+import { CLOSED_PORT, type Resolver } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost } from '../../routing/hosts.js';
 import type { NameTable } from '../../routing/name-table.js';
 import type { Answer } from '../../routing/rule.js';
@@ -117,6 +118,8 @@ export class Hostnames implements Resolver {
     const blackholes = this.addresses.areOwn ? this.#kit.links.blackholesOf(node) : [];
     await node.restart(restart);
     for (const blackhole of blackholes) blackhole.dispose();
+    // A replica connects as it starts, and its new machine would not have lost that SYN.
+    if (blackholes.length > 0) this.#kit.pump.input(() => this.#kit.network.restartHandshakesOf(node.name));
     if (this.addresses.areOwn && TOPOLOGIES[this.#kit.topology.kind].hasClusterMode)
       await this.#pingPeers(node);
   }
@@ -188,6 +191,12 @@ export class Hostnames implements Resolver {
     );
   }
 
+  /** Whether other members reach the node at this address. Failing lookups are disregarded. */
+  leadsTo(node: TestNode, host: string, port: number): boolean {
+    if (this.addresses.areOwn && isLoopback(host)) return false;
+    return this.nodeAt(host, port) === node && this.addresses.isClientPort(node, port);
+  }
+
   /** The member that a node replicates without cluster mode. */
   masterOf({ instance }: TestNode): TestNode | undefined {
     const master = instance.isRunning ? instance.node.replication.masterAddress() : null;
@@ -211,9 +220,16 @@ export class Hostnames implements Resolver {
     return 'address' in answer ? answer : 'fails';
   }
 
-  route(ip: string): ReturnType<Resolver['route']> {
+  route(ip: string, dialedPort?: number): ReturnType<Resolver['route']> {
     const route = this.addresses.routeOf(ip);
-    return typeof route === 'object' ? route.instance.addressForNodes : route;
+    if (typeof route !== 'object') return route;
+    const address = route.instance.addressForNodes;
+    if (dialedPort === undefined) return address;
+    return {
+      ip: address.ip,
+      port: this.addresses.isClientPort(route, dialedPort) ? address.port : CLOSED_PORT,
+      busPort: this.addresses.isBusPort(route, dialedPort) ? address.busPort : CLOSED_PORT,
+    };
   }
 
   #namedBy(host: string): TestNode | undefined {

@@ -1,11 +1,13 @@
 /**
- * The made-up IP addresses of the nodes. A node has one at a time, and every port of it leads to that node. With `ownAddresses` it
- * has one from its creation and knows it. Otherwise it gets one with its first hostname, and only lookups show that address.
+ * The made-up IP addresses of the nodes. A node has one at a time. With `ownAddresses` it has one from its creation and knows it.
+ * Otherwise it gets one with its first hostname, only lookups show that address, and every port of it leads to the node.
  */
 import type { Timer } from '../../../server/time/clock.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
+import { CLOSED_PORT } from '../../../server/virtual-network/resolver.js';
 import { madeUpAddress } from '../../routing/hosts.js';
 import type { NameTable } from '../../routing/name-table.js';
+import type { Route } from '../../routing/rule.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -13,6 +15,8 @@ type Parts = Core & { readonly nameTable: NameTable };
 
 /** The addresses count down from 127.76. Those above it are the setup entry's. */
 const BLOCKS = 76;
+/** A node's port numbers are arbitrary, so the ones that it would have in production lead to it too. */
+const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
 
 export class NodeAddresses {
   /** The option `ownAddresses`. */
@@ -70,6 +74,16 @@ export class NodeAddresses {
     return node === undefined || this.#current.get(node) === ip ? node : 'swallowed';
   }
 
+  /** Whether this port of the node's made-up address leads other nodes to its client port. */
+  isClientPort(node: TestNode, port: number): boolean {
+    if (!this.areOwn || port === node.port) return true;
+    return port === STANDARD_PORTS[node.process.options.sentinel === undefined ? 'data' : 'sentinel'];
+  }
+
+  isBusPort(node: TestNode, port: number): boolean {
+    return !this.areOwn || port === node.busPort || port === STANDARD_PORTS.bus;
+  }
+
   remember(): void {
     this.#first = [...this.own].map(([node, ip]) => [node, node.process, ip]);
   }
@@ -86,6 +100,15 @@ export class NodeAddresses {
     }
   }
 
+  /** An application may be configured with any port, so the only wrong one for a client is one that the node announces wrongly. */
+  #routeOfClient(ip: string, port: number): Route {
+    const node = this.routeOf(ip) ?? 'refused';
+    if (!this.areOwn || typeof node === 'string' || !node.isRunning) return node;
+    const isWrong = !this.isClientPort(node, port) && announcedPortsOf(node.process).includes(port);
+    if (!isWrong && !node.process.refusesOtherHosts) return node;
+    return node.isDark ? 'swallowed' : 'refused';
+  }
+
   #next(): string {
     const { addressBlock = 0 } = this.#kit.foundation;
     return madeUpAddress((block) => BLOCKS - ((addressBlock + block) % BLOCKS), this.#count++);
@@ -96,8 +119,21 @@ export class NodeAddresses {
     this.#current.set(node, ip);
     this.#owners.set(ip, node);
     // After clear() the address stays in the table, so that a client which has kept it reaches no real server.
-    nameTable.setRoute(ip, () => this.routeOf(ip) ?? 'refused');
-    if (this.areOwn) for (const port of [node.port, node.busPort]) network.reserve(ip, port, node.name);
+    nameTable.setRoute(ip, (port) => this.#routeOfClient(ip, port));
+    if (this.areOwn)
+      for (const port of [node.port, node.busPort, CLOSED_PORT]) network.reserve(ip, port, node.name);
     return ip;
   }
+}
+
+function announcedPortsOf({ node }: NodeProcess): number[] {
+  const { values } = node.config;
+  if (node.sentinel !== null) return [node.sentinel.settings.announcePort];
+  return [
+    values['replica-announce-port'],
+    values['cluster-announce-port'],
+    values['cluster-announce-tls-port'],
+    values['cluster-announce-client-port'],
+    values['cluster-announce-client-tls-port'],
+  ];
 }

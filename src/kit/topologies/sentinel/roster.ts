@@ -134,7 +134,7 @@ export class Roster {
     const setting = node instanceof SentinelNode ? 'announce' : 'replica-announce';
     if (isIP(host) === 0 && !this.#resolvesHostnames)
       return `${node.name} announces the hostname ${show(host)}, which needs sentinelConfig: { sentinel: ['resolve-hostnames yes'] }`;
-    return this.#kit.hostnames.nodeAt(host, port) === node
+    return this.#kit.hostnames.leadsTo(node, host, port)
       ? null
       : `${node.name} announces ${show(`${host}:${port}`)} (${setting}-ip and ${setting}-port), which does not lead to it`;
   }

@@ -2,6 +2,7 @@
 import type { Address } from '../../../server/sentinel/address.js';
 import { selectReplica } from '../../../server/sentinel/failover.js';
 import { sentinelOf } from '../../../server/sentinel/index.js';
+import { isLoopback } from '../../../server/virtual-network/own-host.js';
 import type { Instance, SentinelView } from '../../backends/backend.js';
 import type { Hostnames } from '../../testkit/names/hostnames.js';
 
@@ -16,11 +17,11 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
   const realIp = instance.builtIn.options.ip;
   const { addresses } = hostnames;
   const portOf = ({ ip, port }: Address): number => {
-    if (ip === realIp) return port;
+    if (ip === realIp) return addresses.areOwn && isLoopback(ip) ? -1 : port;
     // A Sentinel keeps a node's former own address beside the new one, as that of another node.
-    return addresses.areOwn && addresses.routeOf(ip) === 'swallowed'
-      ? -1
-      : (addresses.ownerOf(ip)?.port ?? -1);
+    if (addresses.areOwn && addresses.routeOf(ip) === 'swallowed') return -1;
+    const owner = addresses.ownerOf(ip);
+    return owner !== undefined && addresses.isClientPort(owner, port) ? owner.port : -1;
   };
   return {
     primaryPort: portOf(primary.currentAddress),

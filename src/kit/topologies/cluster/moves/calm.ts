@@ -31,7 +31,8 @@ export async function untilSettled(kit: Kit): Promise<void> {
       stateOf(node)?.ok !== false || (isBusDisturbed && seesFailure(node, running));
     return !isCovered(running) || running.every(isUp);
   });
-  if (hasStaleAddress(kit)) await kit.time.runUntil(() => !hasStaleAddress(kit), { timeout: RECONNECT_MS });
+  const timeout = isBusDisturbed ? DISTURBED_PATIENCE_MS : RECONNECT_MS;
+  if (hasStaleAddress(kit)) await kit.time.runUntil(() => !hasStaleAddress(kit), { timeout });
 }
 
 /** A running node has been rescheduled, and another one that could hear of that still knows it by its former address. */
@@ -39,7 +40,7 @@ export function hasStaleAddress(kit: Kit): boolean {
   if (!kit.hostnames.addresses.areOwn) return false;
   const running = kit.members.filter((node) => node.state === 'running' && !isStarting(node));
   return running.some((viewer) =>
-    running.some((node) => isStaleAt(kit, viewer, node) && !kit.links.disturbs('bus', viewer, node)),
+    running.some((node) => isStaleAt(kit, viewer, node) && !kit.links.silences('bus', viewer, node)),
   );
 }
 
