@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { Cluster } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, startServer } from '../../src/index.js';
 import { needs, program, redisServer, server } from '../support/needs.js';
@@ -48,6 +48,17 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     const { primary } = handle;
     await expect(primary.restart()).rejects.toMatchObject(died);
     expect(primary.state).toBe('stopped');
+  });
+
+  it('gives a Unix socket to the first node, and not to the last one that starts', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'socket-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const unixsocket = join(folder, 'redis.sock');
+    await using handle = await startServer({ engine, replicas: 1, config: { unixsocket } });
+    for (const node of handle.nodes) await node.restart();
+    const redis = new Redis(unixsocket);
+    onTestFinished(() => redis.disconnect());
+    expect(await redis.set('key', 1)).toBe('OK');
   });
 
   it('refuses an old release by name', async () => {

@@ -1,7 +1,7 @@
 /** Runs nodes as processes of a real server, on this machine or in a container. */
 
 import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { type BackendKind, CAPABILITIES, type Capability } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
@@ -83,6 +83,8 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   readonly #user: OwnUser | null;
   readonly #proxy = new BusProxy(this);
   #folders = 0;
+  /** The disk identifies the first node after changeAddress() too. */
+  #firstDisk: ServerDisk | undefined;
 
   constructor(options: BackendOptions, machine: Machine, user: OwnUser | null, observer: NodeObserver) {
     super(options, observer);
@@ -184,12 +186,20 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return disk;
   }
 
+  /** A server takes a Unix socket away from the one that has it, so only the first node gets a path that all would share. */
+  #userDirectives(disk: ServerDisk): BackendOptions['config'] {
+    const { config } = this.#options;
+    this.#firstDisk ??= disk;
+    if (disk === this.#firstDisk || !isAbsolute(directive(config, 'unixsocket'))) return config;
+    return Object.fromEntries(Object.entries(config).filter(([name]) => name.toLowerCase() !== 'unixsocket'));
+  }
+
   #createServer({ ports, inner, announced }: Site, plan: NodePlan): ManagedServer {
     const disk = plan.disk instanceof ServerDisk ? plan.disk : this.#newDisk(plan.nodesConf?.() ?? '');
     const isSentinel = plan.sentinel !== undefined;
     const config = isSentinel
       ? { ...onlyTls(this.#options.config), ...plan.config }
-      : { ...plan.config, ...this.#options.config };
+      : { ...plan.config, ...this.#userDirectives(disk) };
     if (directive(config, 'cluster-node-timeout') === '') config['cluster-node-timeout'] = NODE_TIMEOUT_MS;
     const place = { host: announced.ip, port: inner.port, tls: this.tls?.client ?? null };
     const server = new ManagedServer(this, {
