@@ -11,6 +11,7 @@ import { startCluster, startServer } from '../../src/index.js';
 import { Secrets } from '../../src/kit/explore/secrets.js';
 import { acceptedIn, entryFor, isAcceptedAt } from '../../src/kit/explore/suite/accepted.js';
 import { failingLines } from '../../src/kit/explore/suite/failing-output.js';
+import { Places } from '../../src/kit/explore/suite/places.js';
 import { reportOf } from '../../src/kit/explore/suite/report.js';
 import { type SuitePlan, SuiteSearch } from '../../src/kit/explore/suite/search.js';
 import { isTestFile, Senders } from '../../src/kit/explore/suite/senders.js';
@@ -19,7 +20,11 @@ import { SLOW } from '../support/slow.js';
 
 type Suite = (redis: Redis, url: string) => Promise<unknown>;
 
-async function exploreSuite(suite: Suite, given: Partial<SuitePlan> = {}, isCluster = false) {
+async function exploreSuite(
+  suite: Suite,
+  { failsAfterMs = 0, ...given }: Partial<SuitePlan> & { failsAfterMs?: number } = {},
+  isCluster = false,
+) {
   const secrets = new Secrets();
   const result = await new SuiteSearch({
     timeoutMs: 600_000,
@@ -28,9 +33,9 @@ async function exploreSuite(suite: Suite, given: Partial<SuitePlan> = {}, isClus
     secrets,
     signal: new AbortController().signal,
     progress: { show: () => undefined, clear: () => undefined },
-    run: async ({ wire }) => {
+    run: async ({ wire, limitMs }) => {
       await using nodes = isCluster ? await startCluster({ masters: 3, replicas: 0 }) : await startServer();
-      wire.attach(nodes);
+      wire.attach(nodes, new Senders(devNull));
       const [{ host, port }] = nodes.nodes as [(typeof nodes.nodes)[number]];
       const redis = isCluster
         ? (new Cluster([{ host, port }], { retryDelayOnFailover: 1 }) as unknown as Redis)
@@ -42,12 +47,12 @@ async function exploreSuite(suite: Suite, given: Partial<SuitePlan> = {}, isClus
       );
       redis.disconnect();
       const code = error === null ? 0 : 1;
+      if (code !== 0 && failsAfterMs > limitMs) return { code, hasHung: true, realMs: limitMs, output: '' };
       return {
         code,
         hasHung: false,
         realMs: 0,
         output: `started\n${error ?? ''}`,
-        senders: new Senders(devNull),
       };
     },
     ...given,
@@ -89,12 +94,32 @@ it('gives the EVAL after NOSCRIPT the line of the call, and not that of its awai
     { kind: 'reply', port: 1, at: 0, stack: 'call' },
     { kind: 'reply', port: 1, at: 50, stack: 'await' },
   ];
-  writeFileSync(join(folder, 'notes'), notes.map((note) => JSON.stringify(note)).join('\n'));
+  writeFileSync(join(folder, 'notes'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
   const refused = { port: 1, nthOfPort: 0, requestAt: 0, replyAt: 0, batch: 0 };
   expect(new Senders(join(folder, 'notes')).of({ ...refused, replyAt: 50, refused })?.frame.line).toBe(3);
 });
 
+it('tries a write that bluebird has deferred, and names no line of bluebird', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'senders-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const notes = ['node_modules/bluebird/async.js', 'app.js'].flatMap((file, port) => [
+    { kind: 'open', port },
+    { kind: 'stack', id: file, text: `  at run (${join(folder, file)}:3:1)` },
+    { kind: 'write', port, at: 0, read: 0, stack: file, pending: [] },
+  ]);
+  writeFileSync(join(folder, 'notes'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
+  const [write] = (await exploreSuite((redis) => redis.set('a', 1))).places.all[0]!.writes;
+  const writes = [0, 1].map((port) => ({ ...write, position: { ...write.position, port } }));
+  const { all } = new Places(writes, new Senders(join(folder, 'notes')));
+  expect(all.map(({ frame }) => frame?.file)).toEqual([join(folder, 'app.js'), undefined]);
+});
+
 describe('a lost reply', () => {
+  it('shows the failed assertion of a run that the failure has made slow', async () => {
+    const { text } = await exploreSuite(charge, { failsAfterMs: 30_000 });
+    expect(text).toMatch(/exited with 1.*charged twice/s);
+  });
+
   it('is not repeated by the next equal call of a client without retries', async () => {
     const { results } = await exploreSuite(async (_, url) => {
       const client = createClient({ url, socket: { reconnectStrategy: 0 } }).on('error', () => undefined);
@@ -544,7 +569,7 @@ describe('the search', () => {
 
   it('prints the output of a failure without passwords and control characters', () => {
     const output = 'ok 1 in 5 ms\n\x1b[31mnot ok 2\x1b[0m redis://a:secret1@host\x07\n    at f (a.js:1:2)';
-    const outcome = { code: 1, hasHung: false, realMs: 0, output, senders: null };
+    const outcome = { code: 1, hasHung: false, realMs: 0, output };
     const lines = failingLines(outcome, ['ok 1 in 70 ms'], new Secrets());
     expect(lines).toEqual([
       'The command exited with 1.',

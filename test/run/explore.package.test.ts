@@ -15,7 +15,7 @@ exports.view = (id) => redis.incr('count:' + id);
 exports.put = (key) => redis.set(key, 1);
 exports.limit = (key) => redis.expire(key, 60);
 `;
-// The keys are random, so only their order tells the three INCR apart.
+// The keys are random, so only their stacks tell the three INCR apart.
 const SHOP_TEST = `const assert = require('node:assert');
 const { redis, charge, view, put, limit } = require('./shop.cjs');
 const id = () => require('node:crypto').randomUUID();
@@ -49,6 +49,59 @@ describe('run --explore', { timeout: 180_000 }, () => {
       stdout: expect.stringContaining('Accepted:\n  shop.cjs:3: INCR'),
       stderr: '',
     });
+  });
+
+  it.each([
+    ['at once', '{}'],
+    ['later', '{ enableAutoPipelining: true }'],
+  ])(
+    'keeps lines apart when the tests change their order, with a client that writes %s',
+    async (_, options) => {
+      const files = {
+        'shop.cjs': SHOP.replace('Redis()', `Redis(${options})`),
+        'shop.test.cjs': `const fs = require('node:fs');
+        const { redis, charge, view } = require('./shop.cjs');
+        const tests = [() => view(1), async () => require('node:assert').equal(await charge(1), 1)];
+        if (fs.existsSync('cache')) tests.reverse();
+        fs.writeFileSync('cache', '');
+        (async () => {
+          for (const test of tests) await test().then(() => redis.flushall());
+        })().finally(() => redis.disconnect());`,
+      };
+      const { stdout } = await project.start([node, 'shop.test.cjs'], { flags: ['--explore'], files })
+        .outcome;
+      expect(stdout).toMatch(/found 1 problem.*Sent at: shop\.cjs:3\n.*no test noticed:\n {2}shop\.cjs:4/s);
+    },
+  );
+
+  it('does not count a place as tried if the reply of another line was lost', async () => {
+    const files = {
+      'app.cjs': `const [fs, redis] = [require('node:fs'), new (require('ioredis').Redis)()];
+        const one = redis.pipeline().incr('n');
+        const other = redis.pipeline().incr('n');
+        const both = fs.existsSync('cache') ? [other, one] : [one, other];
+        fs.writeFileSync('cache', '');
+        Promise.all(both.map((pipeline) => pipeline.exec())).finally(() => redis.disconnect());`,
+    };
+    const { stdout } = await project.start([node, 'app.cjs'], { flags: ['--explore'], files }).outcome;
+    expect(stdout).toMatch(/could not decide 2 places.*Tried 0 of 2.*told from those of another line/s);
+  });
+
+  it('loses the replies of commands without a wait between them both together and alone', async () => {
+    const files = {
+      'app.cjs': `const [assert, redis] = [require('node:assert'), new (require('ioredis').Redis)()];
+        (async () => {
+          await redis.set('code', 'x');
+          const code = redis.get('code');
+          require('node:crypto').scryptSync('The GET arrives during this work.', '', 8);
+          await redis.unlink('code');
+          assert.equal(await code, 'x');
+          redis.del('seen');
+          assert.equal(await redis.sadd('seen', 'a'), 1);
+        })().finally(() => redis.disconnect());`,
+    };
+    const { stdout } = await project.start([node, 'app.cjs'], { flags: ['--explore'], files }).outcome;
+    expect(stdout).toMatch(/found 2 problems.*Sent at: app\.cjs:6\n.*Sent at: app\.cjs:9\n.*:alone -- /s);
   });
 
   it("finds a missing TTL and its lines with node-redis in Jest's sandbox, and none for writes that leave together", async () => {

@@ -99,7 +99,7 @@ async function runOnce(
   tree: Tree,
   { command }: RunArguments,
   maySkip: boolean,
-  { wire, locates, limitMs, isShown }: CommandRun,
+  { wire, limitMs, isShown }: CommandRun,
   signal: AbortSignal,
 ): Promise<RunOutcome> {
   const endings = new Endings(false);
@@ -107,15 +107,17 @@ async function runOnce(
   let watched: Watched | undefined;
   try {
     await tree.start(maySkip);
-    for (const handle of tree.nodes.handles) wire.attach(handle);
-    if (locates) writeFileSync(file, '');
+    writeFileSync(file, '');
+    const senders = new Senders(file);
+    for (const handle of tree.nodes.handles) wire.attach(handle, senders);
     signal.throwIfAborted();
     const { code, realMs } = await tree.run(command, endings, (child) => {
       watched = new Watched(child, limitMs, isShown, signal);
     });
     const { output, hasHung } = await (watched as Watched).end();
     signal.throwIfAborted();
-    return { code, realMs, output, hasHung, senders: locates ? new Senders(file) : null };
+    senders.catchUp();
+    return { code, realMs, output, hasHung };
   } finally {
     endings.forget();
     await tree.close();

@@ -8,6 +8,8 @@ import { libraryOf } from '../stack-frames.js';
 export const STACK_FRAMES = 50;
 /** Enough to get past the hooks of Node.js, and from a library to the code that has called it. */
 const TOP_FRAMES = 10;
+/** Bounds the calls that are kept although they never settle. */
+const MOST_PENDING = 10_000;
 const [OF_CLIENT, OF_PROJECT] = ['/client', '/project'];
 
 /** A call from the project into a library. V8's own stack loses it at an async function that returns a promise without awaiting it. */
@@ -16,8 +18,19 @@ interface Entry {
   readonly sites: CallSites;
 }
 
+interface Call {
+  readonly sites: CallSites;
+  readonly entry: Entry | undefined;
+  /** The id of its stack, once pending() has listed it. */
+  stack?: string;
+}
+
 export class ClientCalls {
-  readonly #calls = new WeakMap<object, { readonly sites: CallSites; readonly entry: Entry | undefined }>();
+  readonly #calls = new WeakMap<object, Call>();
+  /** The unsettled calls that pending() has yet to list. */
+  readonly #fresh = new Set<Call>();
+  /** The number of the other unsettled calls, by stack. */
+  readonly #pending = new Map<string, number>();
   /** For the promises of a library, the call that has set it to work. */
   readonly #entries = new WeakMap<object, Entry>();
   /** By file: a library, the client, the project, or null for Node.js and this package. */
@@ -36,7 +49,7 @@ export class ClientCalls {
       if (inner === OF_CLIENT) {
         // Clients make the promise of a command with `new Promise`, which has no file.
         if (parent === undefined && sites.some((site) => site.getFileName() == null))
-          this.#calls.set(promise, { sites: captureCallSites(init, STACK_FRAMES), entry });
+          this.#add(promise, { sites: captureCallSites(init, STACK_FRAMES), entry });
       } else if (inner !== undefined && outer === OF_PROJECT) {
         entry = { library: inner, sites };
         this.#hasEntered = true;
@@ -53,9 +66,23 @@ export class ClientCalls {
         this.#inherited = undefined;
       },
       settled: (promise) => {
-        if (this.#settled !== null && this.#calls.has(promise)) this.#settled.push(promise);
+        const call = this.#calls.get(promise);
+        if (call === undefined) return;
+        this.#settled?.push(promise);
+        this.#fresh.delete(call);
+        if (call.stack !== undefined) this.#count(call.stack, -1);
       },
     });
+  }
+
+  /** The stacks of the calls that have not settled, oldest first. A command that is written now belongs to one of them. */
+  pending(idOf: (sites: CallSites) => string): string[] {
+    for (const call of this.#fresh) {
+      call.stack = idOf(this.#sitesOf(call));
+      this.#count(call.stack, 1);
+    }
+    this.#fresh.clear();
+    return [...this.#pending.keys()];
   }
 
   /** The stack of the first call whose promise the function settles. */
@@ -68,8 +95,21 @@ export class ClientCalls {
       this.#settled = null;
     }
     const call = settled[0] === undefined ? undefined : this.#calls.get(settled[0]);
-    if (call === undefined) return undefined;
-    const { sites, entry } = call;
+    return call === undefined ? undefined : this.#sitesOf(call);
+  }
+
+  #add(promise: object, call: Call): void {
+    this.#calls.set(promise, call);
+    if (this.#fresh.size < MOST_PENDING) this.#fresh.add(call);
+  }
+
+  #count(stack: string, step: number): void {
+    const count = (this.#pending.get(stack) ?? 0) + step;
+    if (count > 0) this.#pending.set(stack, count);
+    else this.#pending.delete(stack);
+  }
+
+  #sitesOf({ sites, entry }: Call): CallSites {
     // What a web framework's plugin writes is not the work of the test that has sent the request.
     const caller = this.#ownersIn(sites).find((owner) => owner !== OF_CLIENT);
     return entry !== undefined && entry.library === caller ? [...sites, ...entry.sites] : sites;

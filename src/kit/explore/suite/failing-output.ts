@@ -39,6 +39,11 @@ export function failingLines(
   ];
 }
 
+/** Whether the runner has got as far as the details of a failed test. */
+export function showsFailure({ output }: RunOutcome): boolean {
+  return linesOf(output).some((line) => STARTS[0]?.test(line) || line.includes('AssertionError'));
+}
+
 function linesOf(output: string): string[] {
   return stripVTControlCharacters(output)
     .replaceAll('\t', '  ')

@@ -25,6 +25,8 @@ export interface Loss {
   readonly isAtPlace: boolean;
   /** Its number among the writes of the place, from 1. */
   readonly nth: number;
+  /** The writes that have lost their replies together, including this one. */
+  readonly batch: readonly Write[];
   /** A read before it has seen it when both were sent again. */
   reread?: Reread;
   /** A retry comes on a connection with a higher number. */
@@ -36,9 +38,10 @@ export interface LossPlan {
   readonly isAtPlace: (write: Write) => boolean;
   /**
    * Which of the place's replies are lost: all, the first, or those whose repeats cannot cancel each other. A part has the
-   * writes whose number has that bit set, so for any two writes some part has only one of them.
+   * writes whose number has that bit set, so for any two writes some part has only one of them. `alone` is like `all`, but
+   * the client gets the replies to its earlier writes to the socket, and the later ones do not arrive.
    */
-  readonly choice: 'all' | 'first' | 'one-way' | `part${number}`;
+  readonly choice: 'all' | 'alone' | 'first' | 'one-way' | `part${number}`;
   /** The retries that have no effect, and get the reply that was lost: none, those of other places, or all. */
   readonly undoes: 'none' | 'others' | 'all';
 }
@@ -76,6 +79,11 @@ export class Losses implements WireListener {
   /** Those at the place. */
   get all(): Loss[] {
     return this.#all.filter(({ isAtPlace }) => isAtPlace);
+  }
+
+  /** Each write with a lost reply, also of other places, and its retry. */
+  get retries(): Map<Write, Write | null> {
+    return new Map(this.#all.map(({ first, again }) => [first, again]));
   }
 
   /** How many connections were closed. */
@@ -159,6 +167,7 @@ export class Losses implements WireListener {
       if (retried === undefined ? !hasWritten(first) : retried.again === null) continue;
       const loss = retried ?? {
         first,
+        batch: writes,
         again: null,
         isRedundant: false,
         changes: this.#changes.get(first) ?? [],

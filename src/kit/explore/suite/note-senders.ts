@@ -13,9 +13,10 @@ import type { joinRouter } from '../../routing/router.js';
 import { ClientCalls, STACK_FRAMES } from './client-calls.js';
 
 // By value, since a test may replace them.
-const [write, { stringify }] = [writeSync, JSON];
+const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process, queueMicrotask];
 /** Bounds the file of a process that sends commands in an endless loop. */
-const MAX_NOTES = 500_000;
+const MAX_NOTES = 750_000;
+const MOST_CALLERS = 100;
 
 /** A line of the file. `port` is the client's end of a connection, `at` and `read` count its bytes, and `stack` is an id. */
 export type SenderNote =
@@ -27,7 +28,11 @@ export type SenderNote =
       readonly at: number;
       readonly read: number;
       readonly stack: string;
+      /** The stacks of the calls that wait for a reply. */
+      readonly pending: readonly string[];
     }
+  /** The end of a burst: the writes that a process makes before it returns to its event loop. */
+  | { readonly kind: 'pause'; readonly port: number; readonly at: number }
   | { readonly kind: 'reply'; readonly port: number; readonly at: number; readonly stack: string };
 
 /** @param join is passed in, because this file is built with its own copy of all that it imports. */
@@ -85,6 +90,7 @@ class Conversation {
   });
   /** Null until the first write. */
   #isRedis: boolean | null = null;
+  #isInBurst = false;
   #port = 0;
   #written = 0;
   #read = 0;
@@ -106,7 +112,17 @@ class Conversation {
     }
     this.#written += bytes.byteLength;
     const stack = notes.idOf(captureCallSites(this.onWrite, STACK_FRAMES));
-    notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack });
+    const pending = notes.calls.pending((sites) => notes.idOf(sites)).slice(-MOST_CALLERS);
+    notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack, pending });
+    if (this.#isInBurst) return;
+    this.#isInBurst = true;
+    // A tick that a microtask has queued comes after all other microtasks.
+    enqueue(() => nextTick(() => this.#pause()));
+  }
+
+  #pause(): void {
+    this.#isInBurst = false;
+    this.#notes.add({ kind: 'pause', port: this.#port, at: this.#written });
   }
 
   onData(chunk: Buffer, deliver: (piece: Buffer) => void): void {

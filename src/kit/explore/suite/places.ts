@@ -14,8 +14,6 @@ export interface Place {
   id: string;
   readonly frame: Frame | null;
   readonly writes: [Write, ...Write[]];
-  /** Other code sends writes that only their order tells from its own. */
-  isShared: boolean;
 }
 
 /** `file:line`. */
@@ -40,6 +38,10 @@ export class Places {
   /** The number of places in test files. */
   readonly inTests: number;
   readonly #byKey = new Map<string, Place>();
+  /** The keys of the places in test files. */
+  readonly #inTests = new Set<string>();
+  /** The places with a write whose line was not among its candidates. */
+  readonly #unforeseen = new Set<Place>();
   readonly #byWrite = new Map<Write, Place>();
   /** For each description, the places of the writes that it fits, in order. Null: a test, or an unknown line. */
   readonly #owners = new Map<string, (Place | null)[]>();
@@ -47,22 +49,26 @@ export class Places {
   constructor(writes: readonly Write[], senders: Senders) {
     const sent = writes.map((write) => [write, senders.of(write.position)] as const);
     const located = new Set(sent.flatMap(([{ kind }, sender]) => (sender === null ? [] : kind)));
-    const inTests = new Set<string>();
+    const inTests = this.#inTests;
     for (const [write, sender] of sent) {
       if (sender?.isTest) inTests.add(keyOf(write, sender));
-      // Without a line, it most likely comes from one of the known places, or from a test.
-      const isLeftOut = sender === null ? located.has(write.kind) : sender.isTest;
-      const place = isLeftOut ? null : this.#add(write, sender);
-      for (const description of descriptionsOf(write))
+      // Without a line, it most likely comes from one of the known places, or from a test. A deferred write may never show its line.
+      const isLeftOut =
+        sender === null ? located.has(write.kind) && !senders.isDeferred(write.position) : sender.isTest;
+      if (!isLeftOut) this.#add(write, sender);
+    }
+    for (const write of writes) {
+      const place = this.of(write) ?? null;
+      const lines = this.#linesOf(write, senders.candidatesFor(write.position));
+      if (place !== null && !lines.some((line) => this.#byKey.get(line) === place))
+        this.#unforeseen.add(place);
+      for (const description of descriptionsAt(lines, write))
         if (!this.#owners.get(description)?.push(place)) this.#owners.set(description, [place]);
     }
     this.inTests = inTests.size;
     for (const [description, owners] of this.#owners) {
-      const distinct = new Set(owners);
-      if (distinct.size === 1) continue;
-      for (const place of distinct) if (place !== null) place.isShared = true;
       // A random key has a digit in one run and none in the next, so the order within a pattern means nothing.
-      if (description.startsWith('pattern ')) this.#owners.delete(description);
+      if (description.startsWith('pattern ') && new Set(owners).size > 1) this.#owners.delete(description);
     }
     const all = [...this.#byKey.values()];
     nameAll(all);
@@ -79,45 +85,59 @@ export class Places {
     return this.#owners.get(descriptionsOf(write)[0] as string)?.length ?? 0;
   }
 
-  /** For a write of a later run that has noted its senders. */
-  at(write: Write, sender: Sender): Place | undefined {
-    return this.#byKey.get(keyOf(write, sender));
+  /** For a write of a later run. Null: it comes from a test, or from a new line of the project. Undefined: that is not known. */
+  at(write: Write, sender: Sender | null): Place | null | undefined {
+    if (sender === null) return undefined;
+    return this.#byKey.get(keyOf(write, sender)) ?? (sender.frame.library === null ? null : undefined);
   }
 
   /**
-   * For one later run, which has to decide before any stack is known. Call the result with each first attempt that had an effect.
-   * The most specific description that was recorded decides, and among equal writes their order.
+   * For one later run, which has to decide before a reply shows the sender. Call the result with each first attempt that had an
+   * effect. Usually only one candidate is known to send such a write, so the order of the tests does not matter. Otherwise the
+   * most specific description that was recorded decides, and among equal writes their order.
    */
-  recognizer(): (write: Write) => Place | null {
+  recognizer(): (write: Write, candidates: readonly Sender[]) => Place | null {
     const counts = new Map<string, number>();
-    return (write) => {
+    return (write, candidates) => {
+      const lines = this.#linesOf(write, candidates);
+      const possible = lines.map((line) => this.#byKey.get(line) ?? null);
+      const isPossible = (place: Place | null): boolean =>
+        candidates.length === 0 ||
+        possible.includes(place) ||
+        (place !== null && this.#unforeseen.has(place));
       let found: Place | null | undefined;
-      for (const description of descriptionsOf(write)) {
+      for (const description of descriptionsAt(lines, write)) {
         const owners = this.#owners.get(description);
         if (owners === undefined) continue;
         const nth = counts.get(description) ?? 0;
         counts.set(description, nth + 1);
-        if (found === undefined) found = owners[Math.min(nth, owners.length - 1)];
+        const owner = owners[Math.min(nth, owners.length - 1)] ?? null;
+        if (found === undefined && isPossible(owner)) found = owner;
       }
-      return found ?? null;
+      return found === undefined ? (possible[0] ?? null) : found;
     };
   }
 
-  #add(write: Write, sender: Sender | null): Place {
+  /** The keys of the candidates that have sent this kind of write in the recorded run. */
+  #linesOf(write: Write, candidates: readonly Sender[]): string[] {
+    const keys = new Set(candidates.map((sender) => keyOf(write, sender)));
+    return [...keys].filter((key) => this.#byKey.has(key) || this.#inTests.has(key));
+  }
+
+  #add(write: Write, sender: Sender | null): void {
     const key = keyOf(write, sender);
     let place = this.#byKey.get(key);
     if (place === undefined) {
-      place = { id: '', frame: sender?.frame ?? null, writes: [write], isShared: false };
+      place = { id: '', frame: sender?.frame ?? null, writes: [write] };
       this.#byKey.set(key, place);
     } else place.writes.push(write);
     this.#byWrite.set(write, place);
-    return place;
   }
 }
 
 /** Without a line, the prefix of the key has to tell places apart. */
 function keyOf(write: Write, sender: Sender | null): string {
-  return `${write.kind} ${sender === null ? prefixOf(write) : placeOf(sender.frame)}`;
+  return `${write.kind} ${sender === null ? prefixOf(write) : `${sender.frame.file}:${sender.frame.line}`}`;
 }
 
 export function prefixOf(write: Pick<Write, 'keys'>): string {
@@ -134,6 +154,14 @@ function descriptionsOf(write: Write): string[] {
     `prefix ${prefixOf(write)}`,
     '',
   ].map((part) => `${part} ${kind}`);
+}
+
+/** Those that also name the lines which may have sent the write come first. */
+function descriptionsAt(lines: readonly string[], write: Write): string[] {
+  const [general, at] = [descriptionsOf(write), hashOf(lines)];
+  // That no line is known says less than the key does.
+  if (lines.length === 0) return general.flatMap((description) => [`${description} @${at}`, description]);
+  return [...general.map((description) => `${description} @${at}`), ...general];
 }
 
 function nameAll(places: readonly Place[]): void {

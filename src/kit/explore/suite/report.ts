@@ -15,7 +15,13 @@ import type { Trial } from './trials.js';
 import type { Write } from './wire.js';
 
 const MOST_LISTED = 20;
-const UNDECIDED: readonly Trial['result'][] = ['not-resent', 'recoverable', 'other-cause', 'unconfirmed'];
+const UNDECIDED: readonly Trial['result'][] = [
+  'not-resent',
+  'recoverable',
+  'other-cause',
+  'unconfirmed',
+  'mixed-up',
+];
 
 const REMARKS: readonly (readonly [Trial['result'], string])[] = [
   ['unnoticed', 'A retry changed data again or lost its result, and no test noticed'],
@@ -26,6 +32,7 @@ const REMARKS: readonly (readonly [Trial['result'], string])[] = [
   ],
   ['other-cause', 'Not decided, because the reconnect alone fails the command'],
   ['unconfirmed', 'Not decided, because the failure did not repeat with this place alone'],
+  ['mixed-up', 'Not tried, because its writes could not be told from those of another line'],
   ['not-reached', 'Not tried, because the write did not come again'],
 ];
 
@@ -162,7 +169,9 @@ function summaryOf(result: SuiteResult): string[] {
   if (ending === 'replay') return [`Replayed one place ${took}.`, ...remarks];
   const harmless = places.all.filter(isHarmless);
   const left = places.all.filter((place) => !trials.has(place) && !isHarmless(place));
-  const tried = [...trials.values()].filter((trial) => trial.result !== 'not-reached').length;
+  const tried = [...trials.values()].filter(
+    (trial) => trial.result !== 'not-reached' && trial.result !== 'mixed-up',
+  ).length;
   return [
     `Tried ${tried} of ${counted(places.all.length, 'place')} that write${places.all.length === 1 ? 's' : ''} ${took}.`,
     ...remarks,

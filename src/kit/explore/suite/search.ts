@@ -7,7 +7,7 @@ import type { Progress } from '../report/progress.js';
 import type { Secrets } from '../secrets.js';
 import type { RunFindingPattern } from '../types.js';
 import { isAcceptedAt } from './accepted.js';
-import { failingLines } from './failing-output.js';
+import { failingLines, showsFailure } from './failing-output.js';
 import { isHarmless, isMild, type Place, Places } from './places.js';
 import { Recording, type TtlGap } from './recording.js';
 import type { Senders } from './senders.js';
@@ -25,9 +25,11 @@ import { Wire } from './wire.js';
 const FIRST_RUN_MS = 600_000;
 /** A later run counts as hung after twice the time of the first, plus this. */
 const SPARE_MS = 10_000;
+/** A patient run gets this many times as long. */
+const PATIENCE = 5;
 /** Once a failure has not repeated, each finding has to fail in this many more runs. */
 const RECHECKS = 3;
-const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(first|one-way|part\d))?$/;
+const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(alone|first|one-way|part\d))?$/;
 
 export interface SuitePlan {
   readonly timeoutMs: number;
@@ -85,20 +87,25 @@ export class SuiteSearch {
     const wire = new Wire(recording, secrets);
     const clean = await this.#run({
       wire,
-      locates: true,
       isShown: false,
       limitMs: Math.max(timeoutMs, FIRST_RUN_MS),
     });
     if (clean.code !== 0) throw failsWithoutFaults(clean, secrets);
-    const senders = clean.senders as Senders;
+    const senders = wire.senders as Senders;
     const places = new Places(recording.writes, senders);
     if (places.all.length === 0 && this.#replay === null) throw nothingToExplore(places);
     this.#addGaps(recording.gaps, places, senders);
     const limitMs = 2 * clean.realMs + SPARE_MS;
+    const limits = {
+      usual: limitMs,
+      patient: PATIENCE * limitMs,
+      replay: Math.max(PATIENCE * limitMs, timeoutMs),
+    };
     const trials = new Trials({
       places,
       secrets,
-      run: (run) => this.#run({ ...run, limitMs: run.isShown ? Math.max(limitMs, timeoutMs) : limitMs }),
+      run: (wire, mode) => this.#run({ wire, isShown: mode === 'replay', limitMs: limits[mode] }),
+      showsFailure,
       isAccepted: (cause, place) => isAcceptedAt(accept, cause, place),
     });
     const ending = await (this.#replay === null
@@ -149,12 +156,13 @@ export class SuiteSearch {
       const single = await trials.try(place, 'first', false);
       if ('repeat' in single) this.#note(place, single, 'first');
     }
+    parts.unshift(...[...trials.accompanied].map((place) => [place, 'alone'] as const));
     // These seldom find more, so they come when every place has had its turn.
     for (const [place, part] of parts) {
       if ('repeat' in (this.#trials.get(place) as Trial)) continue;
       if (this.#isLate) return 'timeout';
       const trial = await trials.try(place, part, false);
-      if ('repeat' in trial) this.#note(place, trial, part);
+      if ('repeat' in trial || trial.result === 'mixed-up') this.#note(place, trial, part);
     }
     if ([...this.#trials.values()].some(({ result }) => result === 'unconfirmed'))
       await this.#recheck(trials);

@@ -12,6 +12,7 @@ import type { FindingCause } from '../types.js';
 import { Tally } from './effects.js';
 import { type Loss, Losses, type LossPlan } from './losses.js';
 import type { Place, Places } from './places.js';
+import { MAX_WRITES } from './recording.js';
 import type { Senders } from './senders.js';
 import { Wire, type Write } from './wire.js';
 
@@ -21,13 +22,16 @@ const POPS = /POP/;
 const ADDS = /^(?:[LR]PUSH|[SZX]ADD|HSET)$/;
 /** Parts separate any two writes of a place that are fewer than 2 ** MOST_PARTS apart. */
 const MOST_PARTS = 4;
+/** A run that has mixed up the writes of two lines is made at most this many times. */
+const MOST_AIMS = 3;
 
 export type Choice = LossPlan['choice'];
 
+/** A `patient` run gets more time before it counts as hung. So does a `replay`, whose output is printed. */
+export type RunMode = 'usual' | 'patient' | 'replay';
+
 export interface CommandRun {
   readonly wire: Wire;
-  /** The processes note which code sends each command. */
-  readonly locates: boolean;
   /** Real time after which the command is killed. */
   readonly limitMs: number;
   /** Its output is printed. */
@@ -39,7 +43,6 @@ export interface RunOutcome {
   readonly hasHung: boolean;
   readonly realMs: number;
   readonly output: string;
-  readonly senders: Senders | null;
 }
 
 export interface Repeat extends Verdict {
@@ -61,10 +64,11 @@ export interface FailedRun {
 /**
  * - `harmless`, `unnoticed`: the command passes. In the second case a retry changed data again, or its data was lost.
  * - `not-resent`, `other-cause`, `recoverable`, `unconfirmed`: it fails, and that proves nothing.
+ * - `mixed-up`: the lost replies were not those of the place.
  */
 export type Trial =
   | {
-      readonly result: 'harmless' | 'not-reached' | 'not-resent' | 'recoverable' | 'unconfirmed';
+      readonly result: 'harmless' | 'not-reached' | 'mixed-up' | 'not-resent' | 'recoverable' | 'unconfirmed';
     }
   | { readonly result: 'unnoticed'; readonly mayHaveCancelled: boolean; readonly parts: readonly Choice[] }
   | { readonly result: 'other-cause'; readonly mayPassWithFewer: boolean }
@@ -73,11 +77,14 @@ export type Trial =
 export interface TrialTools {
   readonly places: Places;
   readonly secrets: Secrets;
-  readonly run: (run: Omit<CommandRun, 'limitMs'>) => Promise<RunOutcome>;
+  readonly run: (wire: Wire, mode: RunMode) => Promise<RunOutcome>;
+  readonly showsFailure: (outcome: RunOutcome) => boolean;
   readonly isAccepted: (cause: FindingCause, place: Place) => boolean;
 }
 
 export class Trials {
+  /** The places that have lost a reply together with a write that was sent separately. Their replies can also be lost alone. */
+  readonly accompanied = new Set<Place>();
   readonly #tools: TrialTools;
 
   constructor(tools: TrialTools) {
@@ -85,7 +92,12 @@ export class Trials {
   }
 
   async try(place: Place, choice: Choice, isReplay: boolean): Promise<Trial> {
-    const { outcome, losses, closed } = await this.#run([place], { choice, undoes: 'none' }, false, isReplay);
+    const { outcome, losses, closed, strays, missed } = await this.#aim(
+      place,
+      { choice, undoes: 'none' },
+      isReplay ? 'replay' : 'usual',
+    );
+    if (strays.size > 0 || (outcome.code === 0 && missed.size > 0)) return { result: 'mixed-up' };
     if (outcome.code === 0 || losses.length === 0) return passed(losses);
     const repeats = suspectsIn(losses);
     const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, place)) ?? repeats[0];
@@ -99,16 +111,15 @@ export class Trials {
 
   /** One run for several places. @returns null if the command fails, and each has to be tried alone. */
   async tryTogether(places: readonly Place[]): Promise<Map<Place, Trial> | null> {
-    const { outcome, losses, placeOf } = await this.#run(
+    const { outcome, losses, placeOf, strays, missed } = await this.#run(
       places,
       { choice: 'all', undoes: 'none' },
-      false,
-      false,
+      'usual',
     );
     if (outcome.code !== 0) return null;
-    const trials = places.map(
-      (place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const,
-    );
+    const trials = places
+      .filter((place) => !strays.has(place) && !missed.has(place))
+      .map((place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const);
     // The others may have used up the losses, or have hidden a repeat.
     const undecided = mayHide(losses.filter(didHarm)) ? ['not-reached', 'unnoticed'] : ['not-reached'];
     return new Map(trials.filter(([, { result }]) => !undecided.includes(result)));
@@ -117,15 +128,16 @@ export class Trials {
   /** A flaky test can fail and pass in just the runs of a proof, but seldom goes on failing. */
   async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
     for (let run = 0; run < runs; run++) {
-      const { outcome } = await this.#run([place], { choice, undoes: 'none' }, false, false);
-      if (outcome.code === 0) return false;
+      const { outcome, strays } = await this.#aim(place, { choice, undoes: 'none' });
+      if (outcome.code === 0 || strays.size > 0) return false;
     }
     return true;
   }
 
   async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
     // The connections close and the retries come as before, so only the repeat is gone.
-    const experiment = await this.#run([place], { choice, undoes: 'all' }, false, false);
+    const experiment = await this.#aim(place, { choice, undoes: 'all' });
+    if (experiment.strays.size > 0) return { result: 'mixed-up' };
     // A suite can use one place with two clients, of which only the second one retries.
     if (experiment.outcome.code !== 0 && experiment.losses[0]?.again === null)
       return { result: 'not-resent' };
@@ -134,42 +146,84 @@ export class Trials {
       return { result: 'other-cause', mayPassWithFewer: Math.max(failed.losses, experiment.closed) > 1 };
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
     // It must fail again, and without the help of other writes in the same pipeline.
-    const { outcome, losses } = await this.#run([place], { choice, undoes: 'others' }, place.isShared, false);
-    const repeats = suspectsIn(losses);
-    const isElsewhere = ({ first, again }: Repeat): boolean => {
-      const resender = outcome.senders?.of(again.position) ?? null;
-      // ioredis 2 and 3 send a write again from a callback of their promise library.
-      const sender =
-        resender?.frame.library === 'bluebird' ? (outcome.senders?.of(first.position) ?? null) : resender;
-      return sender !== null && this.#tools.places.at(again, sender) !== place;
+    const { outcome, losses, strays } = await this.#aim(place, { choice, undoes: 'others' });
+    if (strays.size > 0) return { result: 'mixed-up' };
+    if (outcome.code === 0 || suspectsIn(losses).length === 0) return { result: 'unconfirmed' };
+    // A failure can slow the tests down, as when it leaves something open that keeps the clock at real speed. Many runners print
+    // the failed assertion only at their end.
+    const isCutShort = failed.outcome.hasHung && !this.#tools.showsFailure(failed.outcome);
+    const last = await this.#aim(place, { choice, undoes: 'none' }, isCutShort ? 'patient' : 'usual');
+    if (last.strays.size > 0) return { result: 'mixed-up' };
+    if (last.outcome.code === 0) return { result: 'unconfirmed' };
+    return {
+      result: 'finding',
+      ...failed,
+      outcome: (isCutShort ? last : failed).outcome,
+      passing: experiment.outcome.output,
     };
-    if (outcome.code === 0 || repeats.length === 0 || repeats.some(isElsewhere))
-      return { result: 'unconfirmed' };
-    if (!(await this.keepsFailing(place, choice, 1))) return { result: 'unconfirmed' };
-    return { result: 'finding', ...failed, passing: experiment.outcome.output };
   }
 
-  async #run(
-    places: readonly Place[],
-    plan: Omit<LossPlan, 'isAtPlace'>,
-    locates: boolean,
-    isShown: boolean,
-  ) {
+  async #aim(place: Place, plan: Omit<LossPlan, 'isAtPlace'>, mode: RunMode = 'usual') {
+    for (let aim = 1; ; aim++) {
+      const run = await this.#run([place], plan, mode);
+      const isExact = run.strays.size === 0 && (run.outcome.code !== 0 || run.missed.size === 0);
+      if (isExact || aim === MOST_AIMS) return run;
+    }
+  }
+
+  async #run(places: readonly Place[], plan: Omit<LossPlan, 'isAtPlace'>, mode: RunMode) {
     const recognize = this.#tools.places.recognizer();
-    const placeOf = new WeakMap<Write, Place>();
+    const kinds = new Set(places.map(({ writes }) => writes[0].kind));
+    const placeOf = new Map<Write, Place | null>();
     const isAtPlace = (write: Write): boolean => {
-      const place = recognize(write);
-      if (place !== null) placeOf.set(write, place);
+      if (!kinds.has(write.kind) || placeOf.size >= MAX_WRITES) return false;
+      const place = recognize(write, wire.senders?.candidatesFor(write.position) ?? []);
+      placeOf.set(write, place);
       return place !== null && places.includes(place);
     };
     const losses = new Losses({ ...plan, isAtPlace }, this.#tools.secrets);
-    const outcome = await this.#tools.run({ wire: new Wire(losses, this.#tools.secrets), locates, isShown });
+    const wire: Wire = new Wire(losses, this.#tools.secrets, plan.choice === 'alone' ? 'write' : 'burst');
+    const outcome = await this.#tools.run(wire, mode);
+    const senders = wire.senders as Senders;
     // If a whole run has sent a write no more often than usual, what looked like its retry was the next call.
     if (outcome.code === 0 && plan.undoes === 'none')
       for (const loss of losses.all)
         if (losses.countOf(loss.first) <= this.#tools.places.countOf(loss.first)) loss.again = null;
-    return { outcome, losses: losses.all, closed: losses.closed, placeOf };
+    for (const loss of losses.all)
+      if (isAccompanied(loss, senders)) this.accompanied.add(placeOf.get(loss.first) as Place);
+    const mistakes = this.#mistakesIn(places, placeOf, losses, senders);
+    return { outcome, losses: losses.all, closed: losses.closed, placeOf, ...mistakes };
   }
+
+  /**
+   * After a run, the replies show who has really sent each write.
+   * @returns the places for which a reply of another line was lost, and those with a write that was not recognized.
+   */
+  #mistakesIn(
+    places: readonly Place[],
+    guesses: ReadonlyMap<Write, Place | null>,
+    { retries }: Losses,
+    senders: Senders,
+  ) {
+    const [strays, missed] = [new Set<Place>(), new Set<Place>()];
+    for (const [write, guess] of guesses) {
+      const answered = retries.has(write) ? retries.get(write) : write;
+      if (answered == null) continue;
+      const sender = senders.of({ ...answered.position, refused: write.position.refused });
+      const actual = this.#tools.places.at(write, sender);
+      if (actual === undefined || actual === guess) continue;
+      if (guess !== null && places.includes(guess) && retries.has(write)) strays.add(guess);
+      if (actual !== null && places.includes(actual)) missed.add(actual);
+    }
+    return { strays, missed };
+  }
+}
+
+function isAccompanied({ again, batch }: Loss, senders: Senders): boolean {
+  const [first, last] = [batch[0], batch.at(-1)].map(
+    (write) => write && senders.endOf('write', write.position, write.position.requestAt),
+  );
+  return again !== null && first !== last;
 }
 
 function passed(losses: readonly Loss[]): Trial {

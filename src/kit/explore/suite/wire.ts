@@ -1,4 +1,5 @@
 /** Stands between the clients of one run and its nodes. Commands run as they arrive, and a listener can have replies lost. */
+import { nextLoopTurn, realMonotonicMs } from '../../../server/io/natives.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import type { CallObserver } from '../../../server/node/execution/execution.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
@@ -13,6 +14,7 @@ import { type ConnectionOwner, InterceptedConnection, type Request } from '../ru
 import { addCall, RUNS_OTHERS } from '../run/key-watch.js';
 import type { Secrets } from '../secrets.js';
 import type { CommandFacts, Executed } from '../trace.js';
+import type { Position, Senders, Unit } from './senders.js';
 
 /** A repeat of these leaves the same data and gets the same reply, unless they have a condition. */
 const OVERWRITES = /^(?:M?SET|HMSET|P?SETEX|LSET|P?EXPIRE(?:AT)?|JSON\.SET|FLUSH(?:DB|ALL))$/;
@@ -21,20 +23,9 @@ const CONDITION = /^(?:NX|GET|GT|LT|IF\w+)$/i;
 const JOINED_BYTES = 16_384;
 /** A write is compared with this many of the reads before it. */
 const MOST_READS = 1000;
+/** Real time for which replies wait for the rest of a burst. Its end may never be noted. */
+const LONGEST_BURST_MS = 2000;
 const ARRIVAL = { epoch: 0, follows: null, atMs: 0, step: 0 };
-
-/** Where a command and its reply are in the bytes of their connection. */
-export interface Position {
-  /** The client's end. */
-  readonly port: number;
-  readonly nthOfPort: number;
-  readonly requestAt: number;
-  replyAt: number;
-  /** Equal for commands whose replies leave together. */
-  readonly batch: number;
-  /** The command that got NOSCRIPT, if this one brings its script. */
-  readonly refused?: Position | undefined;
-}
 
 /** A command that may write, or a transaction. */
 export interface Write extends CommandFacts, Executed {
@@ -90,6 +81,8 @@ interface Shared {
   /** By the address of the client. */
   readonly running: Map<string, Write>;
   readonly portUses: Map<number, number>;
+  readonly unit: Unit;
+  senders: Senders | null;
   connections: number;
   hasUnseenCommands: boolean;
 }
@@ -97,7 +90,8 @@ interface Shared {
 export class Wire {
   readonly #shared: Shared;
 
-  constructor(listener: WireListener, secrets: Secrets) {
+  /** @param unit the commands that form a batch, whichever chunks they arrive in. */
+  constructor(listener: WireListener, secrets: Secrets, unit: Unit = 'burst') {
     const running = new Map<string, Write>();
     const observe: CallObserver = (client, database, call) => {
       const write = running.get(client.address);
@@ -122,6 +116,8 @@ export class Wire {
       observe,
       running,
       portUses: new Map(),
+      unit,
+      senders: null,
       connections: 0,
       hasUnseenCommands: false,
     };
@@ -132,7 +128,13 @@ export class Wire {
     return this.#shared.hasUnseenCommands;
   }
 
-  attach({ parts }: Deployment): void {
+  /** Null until attach(). */
+  get senders(): Senders | null {
+    return this.#shared.senders;
+  }
+
+  attach({ parts }: Deployment, senders: Senders): void {
+    this.#shared.senders = senders;
     parts.clients.interceptConnections(
       (node) => (client, connect) => new Relay(this.#shared, parts.pump, node, client, connect).connection,
     );
@@ -143,8 +145,17 @@ function scriptCallOf({ script, keys }: CommandFacts): string {
   return [script, ...keys].join();
 }
 
+class CountingConnection extends InterceptedConnection {
+  receivedBytes = 0;
+
+  override receive(chunk: Uint8Array): void {
+    this.receivedBytes += chunk.length;
+    super.receive(chunk);
+  }
+}
+
 class Relay {
-  readonly connection: InterceptedConnection;
+  readonly connection: CountingConnection;
   readonly #shared: Shared;
   readonly #pump: ConnectionOwner['pump'];
   readonly #client: ClientTransport;
@@ -161,6 +172,10 @@ class Relay {
   #batch = 0;
   #requestBytes = 0;
   #replyBytes = 0;
+  /** The first byte of the batch, and the real time at which it began. */
+  #start = { at: 0, ms: 0 };
+  /** The end of the last burst was not noted in time. */
+  #isOverdue = false;
   #isDue = false;
   #isClosed = false;
 
@@ -201,7 +216,7 @@ class Relay {
       destroy: () => client.destroy(),
       reset: () => client.reset(),
     };
-    this.connection = new InterceptedConnection(owner, ++shared.connections, node, transport, connect);
+    this.connection = new CountingConnection(owner, ++shared.connections, node, transport, connect);
   }
 
   #wake(): void {
@@ -213,14 +228,41 @@ class Relay {
     queueMicrotask(() => this.#runBatch());
   }
 
+  /** Runs the commands of the batch that have arrived. @returns whether the batch is complete. */
+  #runArrived(): boolean {
+    const { connection } = this;
+    const { senders, unit } = this.#shared;
+    senders?.catchUp();
+    const end = senders?.endOf(unit, this.#origin, this.#start.at) ?? null;
+    while (connection.head !== undefined && (end === null || this.#requestBytes < end))
+      this.#run(connection.head);
+    if (end === null || connection.isOver) return true;
+    if (Number.isFinite(end)) this.#isOverdue = false;
+    if (connection.receivedBytes >= end) return true;
+    this.#isOverdue ||= realMonotonicMs() - this.#start.ms > LONGEST_BURST_MS;
+    return this.#isOverdue;
+  }
+
   #runBatch(): void {
+    if (this.#output === null) {
+      this.#batch++;
+      this.#output = [];
+      this.#start = { at: this.#requestBytes, ms: realMonotonicMs() };
+    }
+    if (this.#runArrived()) {
+      this.#endBatch();
+      return;
+    }
+    // This delays nothing, because a client reads no reply during a burst.
+    this.#pump.traffic++;
+    void nextLoopTurn().then(() => this.#runBatch());
+  }
+
+  #endBatch(): void {
     const { connection } = this;
     const { listener, running } = this.#shared;
-    this.#batch++;
-    this.#output = [];
-    for (let request = connection.head; request !== undefined; request = connection.head) this.#run(request);
     connection.flush();
-    const [output, writes] = [this.#output, this.#writes];
+    const [output, writes] = [this.#output ?? [], this.#writes];
     this.#output = null;
     this.#writes = [];
     this.#reads = [];
@@ -231,6 +273,7 @@ class Relay {
     this.#isDue = false;
     this.#shared.hasUnseenCommands ||= connection.hidesCommands;
     connection.passUnpairedInput();
+    if (connection.head !== undefined) this.#wake();
     if (!connection.isOver) return;
     this.#isClosed = true;
     running.delete(connection.address);
