@@ -68,6 +68,23 @@ testOnServer('gives a scenario that asks for a cluster one', async () => {
   );
 });
 
+testOnServer('says that a fault needs replicas, unless the scenario uses the cluster', async () => {
+  const options = { faults: ['failover'], virtualTime: true };
+  const lack = { code: 'INVALID_ARGUMENT', message: /'failover' needs replicas: 1 or more/ };
+  await assert.rejects(
+    explore({ faults: ['failover'] }, ({ withFaults }) => withFaults(() => redis.get('kept'))),
+    lack,
+  );
+  await assert.rejects(
+    explore(options, ({ server }) => server.url),
+    lack,
+  );
+  await assert.rejects(
+    explore(options, ({ cluster }) => cluster.seeds),
+    /sent no command/,
+  );
+});
+
 testOnServer('reports a client that a fault has ended for good', async () => {
   const fragile = new Redis({ retryStrategy: (attempt) => (attempt > 3 ? null : 100) }).on(
     'error',

@@ -131,7 +131,7 @@ function explored(topology?: 'cluster' | 'sentinel'): Project {
     name: `explore() with a module-level client of a ${topology ?? 'server'}`,
     files: filesOf('explore.scenario.cjs'),
     tests: ['explore.scenario.cjs'],
-    passes: topology === undefined ? 5 : 2,
+    passes: topology === undefined ? 6 : 2,
     env: topology === undefined ? {} : { TOPOLOGY: topology, REDIS_TEST_CLUSTER_SETUP: options },
   };
 }

@@ -116,7 +116,7 @@ function guessesOfRelease3(recorded: Run): Difference[] {
   const { error } = run.failure as RunFailure;
   return guessesOf({
     ...evidenceOf(run),
-    history: new History(run, false),
+    history: new History(run, { asReleased: true }),
     asReleased: true,
     clientText: `${Object(error).name} ${messageOf(error)}`,
   });

@@ -29,6 +29,10 @@ export type Removal =
   | { readonly kind: 'lost-write' }
   /** This message reaches its subscriber before the connection closes, or this PUBLISH waits for the subscribers to return. */
   | { readonly kind: 'lost-message'; readonly at: string }
+  /** This reply, and those to the rest of its pipeline, arrive before the connection closes. */
+  | { readonly kind: 'lost-reply'; readonly at: string }
+  /** A new connection that sends this command without a SELECT gets the database of the connection that has closed. */
+  | { readonly kind: 'lost-select'; readonly signature: string }
   /** A milder fault takes the place of the one at the same command. Null: there is none. */
   | { readonly kind: 'fault'; readonly at: CommandId; readonly milder: PlannedFault | null };
 

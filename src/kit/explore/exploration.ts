@@ -43,9 +43,11 @@ export function exploreScenario(options: unknown, scenario: unknown): Promise<Ex
       isProgram: false,
       run: (handle, tools) => {
         const context = { [plan.topology.handleName]: handle, ...tools };
-        return scenario(
-          onCluster === null ? context : Object.defineProperty(context, 'cluster', { get: onCluster }),
-        );
+        const get = (): unknown => {
+          onCluster?.();
+          return handle;
+        };
+        return scenario(onCluster === null ? context : Object.defineProperty(context, 'cluster', { get }));
       },
     }),
   );

@@ -144,6 +144,8 @@ export interface ConnectionLife {
   waitedIn: Exchange | null;
   /** A fault made it carry no more data. `used`: the client went on sending. */
   silence: 'idle' | 'used' | null;
+  /** The database of its last SELECT. Null: it has sent none. */
+  readonly selected: number | null;
 }
 
 /** What a fault did to the cluster. */
@@ -214,6 +216,16 @@ export function subjectOf({ entries }: Run, exchange: Exchange): Exchange {
   return (
     later.find(({ name, connection }) => name === 'EXEC' && connection === exchange.connection) ?? exchange
   );
+}
+
+/** A database other than 0 that was selected on a connection which closed before this one opened. */
+export function databaseLostBefore(lives: readonly ConnectionLife[], connection: number): number | undefined {
+  const openedAt = lives.find(({ number }) => number === connection)?.openedAt ?? -1;
+  const lost = lives.findLast(
+    ({ number, selected, closed }) =>
+      number < connection && selected && closed !== null && closed.at <= openedAt,
+  );
+  return lost?.selected ?? undefined;
 }
 
 /** It is an EXEC that ran nothing, because a watched key had changed. */

@@ -194,6 +194,7 @@ export const FINDING_CAUSES = [
   'slow-recovery',
   'partial-update',
   'lost-data',
+  'lost-select',
 ] as const;
 
 /** The kind of problem, if the commands and replies show it and no experiment refutes it. Otherwise it is `'unknown'`. */

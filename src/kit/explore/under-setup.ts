@@ -3,20 +3,21 @@ import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../server/io/natives.js';
 import { type Loan, setUpDeployments, setUpFile } from '../start/current-deployment.js';
 import { current, leaveFileScope } from '../virtual-time/context.js';
+import { ExplorationFailure } from './exploration-failure.js';
 import { type Plan, planOf } from './plan.js';
 import type { ExploreResult } from './types.js';
 
 const TOPOLOGY_OPTIONS = { cluster: {}, standalone: { standalone: true }, sentinel: { sentinel: true } };
 
-/** @param onCluster to be called if the scenario asks for `cluster`, although the run has the topology of the file. */
-type Explore = (plan: Plan, onCluster: (() => never) | null) => Promise<ExploreResult>;
+/** @param onCluster to be called if the scenario asks for `cluster`. It throws if the run has another topology. */
+type Explore = (plan: Plan, onCluster: (() => void) | null) => Promise<ExploreResult>;
 
 /** Works without the entry too. @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started. */
 export async function exploreInFile(options: unknown, explore: Explore): Promise<ExploreResult> {
   const given = Object(options) as Readonly<Record<string, unknown>>;
-  const alone = (): Promise<ExploreResult> => {
+  const alone = (onCluster: (() => void) | null = null): Promise<ExploreResult> => {
     const plan = planOf(options);
-    return leaveFileScope(() => explore(plan, null));
+    return leaveFileScope(() => explore(plan, onCluster));
   };
   const { lender } = setUpFile;
   // Such runs have addresses of their own.
@@ -39,8 +40,16 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     planOf(merged);
     plan = planOf({ ...merged, config });
   } catch (error) {
-    if (isGuessed) return await alone();
-    throw error;
+    if (!isGuessed) throw error;
+    let usesCluster = false;
+    return await alone(() => {
+      usesCluster = true;
+    }).catch((failure: unknown) => {
+      // A scenario that ignores the cluster was written for the file's nodes, so what they lack is the reason.
+      const hasMissedNodes =
+        !usesCluster && failure instanceof ExplorationFailure && failure.coverage.schedules === 0;
+      throw hasMissedNodes ? error : failure;
+    });
   }
   let needsCluster = false;
   const onCluster = (): never => {

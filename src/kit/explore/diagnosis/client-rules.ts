@@ -22,6 +22,7 @@ export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
   slowRecovery,
   quotedReply,
   parserError,
+  ignoredSentinels,
   (evidence) => [...keptSilentConnection(evidence), ...timedOut(evidence)],
   neverReconnected,
   leftSentinels,
@@ -101,6 +102,26 @@ export function partialReply({ last, hit }: Evidence): Difference {
   );
 }
 
+/** The Sentinels have replaced a primary that is dead or frozen. */
+function hasLostPrimary({ last, hit }: Evidence): boolean {
+  return /^node-/.test(last.fault.kind) && hit.isInGroup && !hit.isOnReplica;
+}
+
+/** The client knows only the address of the old primary, so no timeout and no further retry can help it. */
+function ignoredSentinels(evidence: Evidence): Difference[] {
+  const { run, history, last, hit, asReleased } = evidence;
+  if (asReleased || !hasLostPrimary(evidence)) return [];
+  const start = history.positionOf(last.exchange);
+  const toSentinels = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
+  const hasReturnedBlindly =
+    run.connections.some(({ openedAt, silence }) => openedAt > start && silence !== null) &&
+    toSentinels.every(({ closed }) => closed !== null && closed.at <= start);
+  const hasMoved = history.effective.some((one) => history.positionOf(one) > start && !one.isOnReplica);
+  if (hasMoved || (toSentinels.length > 0 && !hasReturnedBlindly)) return [];
+  const title = `The client did not ask the Sentinels for the new primary after the old one failed at ${hit.text}`;
+  return [difference('no-reconnect', hit, title, REMEDIES.askSentinels, 'old primary')];
+}
+
 /** The client needed a connection that carried nothing, and never closed it. */
 function keptSilentConnection(evidence: Evidence): Difference[] {
   const { run, failure, last, hit } = evidence;
@@ -120,6 +141,10 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
     remedy = REMEDIES.expectLateWrite;
   }
   const found = difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : '');
+  if (last.fault.kind === 'node-frozen')
+    return [
+      testedBy(withMilderFault(last, 'node-down', 'the node dies and closes its connections instead'), found),
+    ];
   if (last.fault.kind !== 'silent-connection') return [found];
   const closing = last.fault.stage === 'after' ? 'lost-reply' : 'lost-request';
   return [testedBy(withMilderFault(last, closing, 'the connection closes instead'), found)];
@@ -230,11 +255,15 @@ function outlasted(evidence: Evidence): Difference[] {
   return isOutage(evidence) && isCalled && hasGivenUp ? [outageOf(evidence)] : [];
 }
 
-function outageOf({ last, hit }: Evidence): Difference {
+function outageOf(evidence: Evidence): Difference {
+  const { last, hit } = evidence;
   const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
   const title = `${hit.text} failed ${when}, and the error reached the caller`;
   return testedBy(
-    withMilderFault(last, 'lost-request', 'the client can reconnect at once'),
+    // Without the change of primary, a client that never finds the new one would pass too.
+    hasLostPrimary(evidence)
+      ? withMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
+      : withMilderFault(last, 'lost-request', 'the client can reconnect at once'),
     difference('outage', hit, title, REMEDIES.retryLonger, ''),
   );
 }
@@ -262,16 +291,26 @@ function isAnsweredLater(history: History, one: Exchange): boolean {
   return history.attemptsAfter(one).some((retry) => hasRun(retry) && retry.lost === null);
 }
 
+function hasThrown({ failure, last }: Evidence): boolean {
+  return failure.source !== 'hang' && !isAssertion(failure.error) && last.fault.kind !== 'app-crash';
+}
+
+function unansweredCallIn(evidence: Evidence): Exchange | undefined {
+  const one = unansweredIn(evidence);
+  return one?.isPassive || one?.role === 'housekeeping' ? undefined : one;
+}
+
 /** The application threw an error of its own, or a program ended, while a command had no answer. The trace alone has to tell why. */
 export function gaveUp(evidence: Evidence): Difference[] {
-  const { history, failure, last, hit } = evidence;
-  if (failure.source === 'hang' || isAssertion(failure.error) || last.fault.kind === 'app-crash') return [];
+  const { history, failure, hit } = evidence;
+  if (!hasThrown(evidence)) return [];
   if (hit.isLate && (hit.isAbandoned || hit.lost !== null) && !isAnsweredLater(history, hit))
     return [weak(timeoutOf(evidence))];
-  const unanswered = unansweredIn(evidence);
-  if (unanswered === undefined || unanswered.isPassive || unanswered.role === 'housekeeping') return [];
-  return [
-    ...(isOutage(evidence) ? [{ ...outageOf(evidence), weight: 'needs proof' as const }] : []),
-    ...(failure.source === 'action' ? [weak(connectionErrorAt(unanswered))] : []),
-  ];
+  const unanswered = unansweredCallIn(evidence);
+  return unanswered !== undefined && failure.source === 'action' ? [weak(connectionErrorAt(unanswered))] : [];
+}
+
+export function gaveUpInOutage(evidence: Evidence): Difference[] {
+  const applies = hasThrown(evidence) && isOutage(evidence) && unansweredCallIn(evidence) !== undefined;
+  return applies ? [{ ...outageOf(evidence), weight: 'needs proof' }] : [];
 }

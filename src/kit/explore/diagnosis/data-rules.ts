@@ -451,7 +451,7 @@ function isCutShort(evidence: Evidence, one: Exchange): boolean {
 function unanswered(evidence: Evidence): Difference[] {
   const { failure, last } = evidence;
   if (last.fault.kind === 'app-crash') return [];
-  // No experiment tests this guess, so it must not hide a client that has come back in the wrong database.
+  // No experiment proves this guess, so it must not hide a client that has come back in the wrong database.
   if (failure.source !== 'hang' && hasChangedDatabase(evidence)) return [];
   return lastAttempts(evidence)
     .filter(

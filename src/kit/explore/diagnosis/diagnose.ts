@@ -3,6 +3,7 @@ import { type Removal, withMilderFaults } from '../experiment.js';
 import { failsAlike, failureIdOf } from '../failure-id.js';
 import type { Schedule } from '../schedule.js';
 import type { Run, RunFailure } from '../trace.js';
+import { bareReconnect, isUnexplained } from './bare-reconnect.js';
 import { type Difference, evidenceOf } from './evidence.js';
 import { inversionsOf } from './order-rules.js';
 import { proposalsOf } from './proposals.js';
@@ -75,15 +76,18 @@ export class Diagnoser {
 
   async #resultsOn(run: Run, proposals: readonly Difference[]): Promise<Results> {
     if (this.#runExperiment === null) return { verdicts: new Map() };
-    // The same difference can have an experiment under one fault, and none under another.
-    const keys = proposals.map(({ key, experiment }) => `${key} ${experiment !== undefined}`);
+    // The same difference can have an experiment under one fault, and another one or none under the next.
+    const keys = proposals.map(({ key, experiment }) => {
+      const removal = experiment?.removals[0];
+      return `${key} ${removal?.kind === 'fault' ? `milder ${removal.milder?.kind}` : removal?.kind}`;
+    });
     const anyFault = [failureIdOf(run.failure as RunFailure), ...keys].join();
     // A proof holds under every fault. A refutation does not, because a fault can bring a second cause with it.
     const theseFaults = [anyFault, ...run.triggered.map(({ fault }) => fault.kind)].join();
     const results =
       this.#known.get(anyFault) ??
       this.#known.get(theseFaults) ??
-      (await test(proposals, trialsOf(run, this.#runExperiment)));
+      (await testWithControl(run, proposals, this.#runExperiment));
     const { verdicts } = results;
     const isProven = verdicts.size > 0 && [...verdicts.values()].every(isProof);
     this.#known.set(isProven ? anyFault : theseFaults, results);
@@ -106,8 +110,7 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
     // The run without faults has been that experiment.
     if (schedule.faults.length === 0) return 'gone';
     const run = await runExperiment(schedule, removals);
-    const isValid = run.hasRemoved && run.obstacle === null && !run.lacksClients;
-    if (!isValid || run.triggered.length < schedule.faults.length) return 'unclear';
+    if (!wentAsPlanned(run, schedule)) return 'unclear';
     if (run.failure === null) return 'gone';
     return failsAlike(run, failed) ? 'stays' : run.failure;
   };
@@ -124,6 +127,30 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
     const isAlike = failsAlike(run, failed) && run.triggered.length > 0;
     return isAlike && inversionsOf(evidenceOf(run)).length === 0 ? 'stays' : 'gone';
   };
+}
+
+function wentAsPlanned(run: Run, { faults }: Schedule): boolean {
+  return (
+    run.hasRemoved && run.obstacle === null && !run.lacksClients && run.triggered.length >= faults.length
+  );
+}
+
+/** Before a cause is named without a proof, the failure must need more than a reconnect. */
+async function testWithControl(
+  failed: Run,
+  proposals: readonly Difference[],
+  runExperiment: RunExperiment,
+): Promise<Results> {
+  const results = await test(proposals, trialsOf(failed, runExperiment));
+  const [best] = bestOf(proposals, results.verdicts);
+  if (best === undefined || best.cause === 'unknown' || [...results.verdicts.values()].some(isProof))
+    return results;
+  const removals = bareReconnect(evidenceOf(failed));
+  if (removals === undefined) return results;
+  const schedule = withMilderFaults(failed.schedule, removals);
+  const control = await runExperiment(schedule, removals);
+  const refutes = wentAsPlanned(control, schedule) && failsAlike(control, failed) && isUnexplained(control);
+  return refutes ? { verdicts: new Map(proposals.map(({ key }) => [key, 'stays'])) } : results;
 }
 
 async function test(proposals: readonly Difference[], trial: Trial): Promise<Results> {
@@ -174,7 +201,7 @@ function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
   const first = proposals.filter((_, index) => ranks[index] === best && Number.isFinite(best));
   // A proof of one cause says nothing against another one that has no experiment.
   const beside = proposals.filter(
-    (one) => one.experiment === undefined && !one.weight && !first.includes(one),
+    (one) => one.experiment === undefined && !verdicts.has(one.key) && !one.weight && !first.includes(one),
   );
   return [...first, ...beside].map((one) => ({ ...one, proof: proofOf(one, verdicts.get(one.key)) }));
 }

@@ -1,6 +1,6 @@
 /** The experiments that the rules propose. Each function returns undefined if the run offers nothing to remove. */
 import type { Experiment, Removal } from '../experiment.js';
-import type { ExploreFaultKind } from '../schedule.js';
+import type { ExploreFaultKind, PlannedFault } from '../schedule.js';
 import type { Exchange, TriggeredFault } from '../trace.js';
 import type { History } from './history.js';
 
@@ -16,8 +16,9 @@ export function withMilderFault(
   { fault: { at } }: TriggeredFault,
   kind: ExploreFaultKind,
   condition: string,
+  stage?: PlannedFault['stage'],
 ): Experiment {
-  return { removals: [{ kind: 'fault', at, milder: { kind, at } }], condition };
+  return { removals: [{ kind: 'fault', at, milder: { kind, at, ...(stage && { stage }) } }], condition };
 }
 
 export function withScripts(history: History): Experiment {

@@ -58,12 +58,17 @@ export function firstDifference(evidence: Evidence): {
       return at(one, `returned ${one.reply}, and without faults ${counterpart.reply}`);
     else if (rival !== undefined) return at(one, `ran after ${rival.text}, and without faults before it`);
   }
-  const paired = new Set(history.effective.map((one) => history.counterpartOf(one)));
-  const missing = baseline.effective.filter((one) => !paired.has(one));
+  const missing = neverRan(history);
   const first = missing.find(({ wrote }) => wrote) ?? missing[0];
   if (first !== undefined) return { isUsual: false, detail: at(first, 'never ran').detail };
   const unheard = inDelivery(history, baseline);
   return { isUsual: true, detail: unheard === undefined ? NO_DIFFERENCE : `first difference: ${unheard}` };
+}
+
+/** The commands that only the run without faults has. */
+export function neverRan(history: History): Exchange[] {
+  const paired = new Set(history.effective.map((one) => history.counterpartOf(one)));
+  return history.baseline?.effective.filter((one) => !paired.has(one)) ?? [];
 }
 
 /** A difference in what reached the clients: replies, also to commands that have waited since the setup, and messages. */

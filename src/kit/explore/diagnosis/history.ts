@@ -38,8 +38,8 @@ export class History {
   readonly #lastAttempts = new Map<Exchange, Exchange>();
   #counterparts: Map<Exchange, Exchange> | undefined;
 
-  /** @param seesLateRetries false: as in release 0.3, nothing after withFaults() is a retry, and a long chain lacks its end. */
-  constructor(run: Run, seesLateRetries = true) {
+  /** @param asReleased as in release 0.3, nothing after withFaults() is a retry, and a long chain lacks its end. */
+  constructor(run: Run, { asReleased = false } = {}) {
     this.#positions = new Map(run.entries.map((entry, position) => [entry, position]));
     this.baseline = run.baseline === null ? null : historyOf(run.baseline);
     this.sent = run.entries
@@ -53,14 +53,14 @@ export class History {
     const positionOf = (one: Exchange): number => this.positionOf(one);
     const inside = [...retriesIn(run, during, usual, positionOf)];
     const retried = new Set(inside.map(({ first }) => first));
-    const open = seesLateRetries ? during.filter((one) => !retried.has(one)) : [];
+    const open = asReleased ? [] : during.filter((one) => !retried.has(one));
     const late = lateRetriesIn(run, open, positionOf);
     for (const { first, retry, isOnNewConnection } of [...inside, ...late]) {
       this.earlier.set(retry, first);
       this.retries.set(first, retry);
       if (isOnNewConnection) this.#clients.set(retry.connection, this.clientOf(first));
     }
-    for (const one of seesLateRetries ? during.toReversed() : []) {
+    for (const one of asReleased ? [] : during.toReversed()) {
       const retry = this.retries.get(one);
       if (retry !== undefined) this.#lastAttempts.set(one, this.#lastAttempts.get(retry) ?? retry);
     }

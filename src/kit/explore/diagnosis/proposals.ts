@@ -2,11 +2,12 @@
  * Proposes causes for a failed run from how it differs from the run without faults. The fault is no evidence: a cause is
  * proposed only if the commands, replies and connections show its premise.
  */
-import { CLIENT_RULES, gaveUp, partialReply } from './client-rules.js';
+import { CLIENT_RULES, gaveUp, gaveUpInOutage, partialReply } from './client-rules.js';
 import { DATA_RULES, missingScripts } from './data-rules.js';
 import { type Difference, difference, type Evidence, faultText } from './evidence.js';
 import { firstDifference } from './first-difference.js';
 import { groupedBy } from './history.js';
+import { lostSelects } from './lost-select.js';
 import {
   inDecidingOrder,
   inversionsOf,
@@ -27,11 +28,13 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   yield distinct(evidence, cutMessage(evidence));
   const races = racesIn(evidence);
   const suspects = [...missingScripts(evidence), ...(races.length > 0 ? races : overtakenCode(evidence))];
-  const found = [...gaveUp(evidence), ...inDecidingOrder(inData(evidence))];
+  const found = [...lostSelects(evidence), ...gaveUp(evidence), ...inDecidingOrder(inData(evidence))];
   const further = suspects.filter(({ key }) => !found.some((one) => one.key === key));
   yield distinct(evidence, [
     ...found,
     ...further.map((one): Difference => ({ ...one, weight: 'needs proof' })),
+    // Its experiment also undoes all that has happened during the outage, so the narrower ones go first.
+    ...gaveUpInOutage(evidence),
   ]);
   yield distinct(evidence, suspectedRepeats(evidence));
   yield distinct(evidence, onlyCut(evidence));

@@ -28,6 +28,8 @@ export const REMEDIES = {
     'An item that was acknowledged or removed cannot be recovered. Do that only after the work, and after a restart begin with the items that were taken but not finished.',
   watchAgain:
     'WATCH ends with its connection. Start again from WATCH after a reconnect or redirect, or compare and write in one script.',
+  configureDatabase:
+    'SELECT ends with its connection. Name the database in the URL or the options of the client (db in ioredis, database in node-redis), so that it is selected after every reconnect.',
   watchAlone:
     'Any EXEC ends every WATCH of its connection. Give each transaction a connection of its own, or compare and write in one script.',
   useStream:

@@ -61,6 +61,7 @@ export class InterceptedConnection implements ClientInput {
   /** The side that closed it first. */
   closedBy: 'client' | 'node' | null = null;
   silenced: ConnectionLife['silence'] = null;
+  selected: ConnectionLife['selected'] = null;
   readonly #owner: ConnectionOwner;
   readonly #client: ClientTransport;
   readonly #link: ClientInput;
@@ -185,6 +186,7 @@ export class InterceptedConnection implements ClientInput {
     this.#first = next;
     this.isReconnecting = false;
     if (facts.name === 'READONLY') this.readsFromReplica = true;
+    if (facts.name === 'SELECT') this.selected = Number(facts.text.split(' ')[1]);
     if (facts.name === 'QUIT') this.closedBy ??= 'client';
     this.#hasTransacted ||= facts.name === 'WATCH' || facts.name === 'MULTI';
     this.#inFlight = { request, onReply };
@@ -216,6 +218,13 @@ export class InterceptedConnection implements ClientInput {
     if (!this.#hasTransacted || this.#inFlight !== null) return;
     this.#repliesToDrop += 2;
     this.#forward([Buffer.from('DISCARD\r\nUNWATCH\r\n')]);
+  }
+
+  /** Changes its database on the node, unseen by the client. */
+  select(index: number): void {
+    this.selected = index;
+    this.#repliesToDrop++;
+    this.#forward([Buffer.from(`SELECT ${index}\r\n`)]);
   }
 
   /** The replies to a pipeline leave together. */

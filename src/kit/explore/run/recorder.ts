@@ -52,7 +52,11 @@ export class Recorder {
 
   /** As they are now. */
   get connections(): ConnectionLife[] {
-    return [...this.#lives].map(([{ silenced }, life]) => ({ ...life, silence: silenced }));
+    return [...this.#lives].map(([{ silenced, selected }, life]) => ({
+      ...life,
+      silence: silenced,
+      selected,
+    }));
   }
 
   onOpened(connection: InterceptedConnection): void {
@@ -65,6 +69,7 @@ export class Recorder {
       closed: null,
       waitedIn: null,
       silence: null,
+      selected: null,
     });
   }
 

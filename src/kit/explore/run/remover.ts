@@ -1,11 +1,12 @@
 /** Carries out the removals of an experiment while the faults of its run happen. In any other run it does nothing. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Removal } from '../experiment.js';
-import { type Exchange, keyPatternOf, signatureOf } from '../trace.js';
+import { databaseLostBefore, type Exchange, keyPatternOf, signatureOf } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
 type Of<Kind> = Extract<Removal, { readonly kind: Kind }>;
+type AtCommand = 'effect' | 'lost-message' | 'lost-reply';
 
 export class Remover {
   readonly #removals: readonly Removal[];
@@ -70,6 +71,7 @@ export class Remover {
       connection.skipHead(effect.reply);
       this.#hasActed = true;
     }
+    this.#restoreDatabase(connection, exchange);
     this.look();
     const scripting = exchange.usesScriptCache && node.isRunning ? node.process.node.scripting : null;
     for (const [sha, source] of this.#sources)
@@ -85,14 +87,24 @@ export class Remover {
     for (const { rest } of this.#orders) if (rest[0] === signatureOf(exchange)) rest.shift();
   }
 
-  /** Whether a message that the fault would lose is to arrive. */
-  delivers(push: Exchange): boolean {
-    return this.#acts(push.role === 'push' && this.#at('lost-message', push).length > 0);
+  /** Whether a message or reply that the fault would lose is to arrive. */
+  delivers(one: Exchange): boolean {
+    return this.#acts(this.#at(one.role === 'push' ? 'lost-message' : 'lost-reply', one).length > 0);
   }
 
   /** Whether the write that the fault would lose is to be replicated. */
   replicates(): boolean {
     return this.#acts(this.#all('lost-write').length > 0);
+  }
+
+  #restoreDatabase(connection: InterceptedConnection, { signatures, role, name }: Exchange): void {
+    // Inside a transaction, the SELECT would add a reply to that of EXEC.
+    if (connection.selected !== null || role === 'queued' || name === 'EXEC') return;
+    if (!this.#all('lost-select').some(({ signature }) => signatures.includes(signature))) return;
+    const index = databaseLostBefore(this.#tools.recorder.connections, connection.number);
+    if (index === undefined) return;
+    connection.select(index);
+    this.#hasActed = true;
   }
 
   #lifeMsOf(exchange: Exchange, key: ByteString): number | undefined {
@@ -135,7 +147,7 @@ export class Remover {
     return this.#removals.filter((one): one is Of<Kind> => one.kind === kind);
   }
 
-  #at<Kind extends 'effect' | 'lost-message'>(kind: Kind, exchange: Exchange): Of<Kind>[] {
-    return this.#all(kind).filter((one: Of<'effect' | 'lost-message'>) => one.at === exchange.place);
+  #at<Kind extends AtCommand>(kind: Kind, exchange: Exchange): Of<Kind>[] {
+    return this.#all(kind).filter((one: Of<AtCommand>) => one.at === exchange.place);
   }
 }

@@ -1,0 +1,31 @@
+/** A client has come back in database 0, because it did not repeat its SELECT. */
+import { databaseLostBefore, isExchange } from '../trace.js';
+import { type Difference, difference, type Evidence } from './evidence.js';
+import { groupedBy } from './history.js';
+import { REMEDIES } from './remedies.js';
+
+/** The trace does not show which connection replaces which, so this needs a proof. */
+export function lostSelects({ run, history, hit }: Evidence): Difference[] {
+  if (!run.connections.some(({ selected }) => selected)) return [];
+  const ran = run.entries.filter(isExchange).filter((one) => one.database !== null && one.phase !== 'before');
+  return [...groupedBy(ran, ({ connection }) => String(connection)).values()].flatMap((all): Difference[] => {
+    const first = all.find(({ role }) => role !== 'housekeeping');
+    if (first?.database !== 0) return [];
+    const index = databaseLostBefore(run.connections, first.connection);
+    const usual = history.baseline?.sent.filter(({ fingerprint }) => fingerprint === first.fingerprint) ?? [];
+    const isMeantForZero = usual.length > 0 && usual.every(({ database }) => database === 0);
+    if (index === undefined || isMeantForZero) return [];
+    const title = `The client reconnected without its SELECT ${index}, and went on in database 0`;
+    return [
+      {
+        ...difference('lost-select', hit, title, REMEDIES.configureDatabase, ''),
+        detail: `${first.text} ran in database 0, and without faults in database ${index}`,
+        weight: 'needs proof',
+        experiment: {
+          removals: [{ kind: 'lost-select', signature: first.signatures[1] as string }],
+          condition: `the new connection is in database ${index}`,
+        },
+      },
+    ];
+  });
+}
