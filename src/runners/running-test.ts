@@ -1,5 +1,6 @@
 /** One attempt at a test, whatever the runner: it owns its pending calls, and explains its timeout. */
 import { CallOwner } from '../api/calls/call-owner.js';
+import { currentCaller, runAs } from '../api/calls/caller.js';
 import type { PendingCalls } from '../api/calls/pending-calls.js';
 
 /** The handle of a deployment, in this process or another. */
@@ -22,6 +23,7 @@ export class RunningTest {
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];
   readonly #notes = new Set<(error: string) => string>();
+  #cleaning: Promise<unknown> | undefined;
   #error = '';
   #outcome: 'passing' | 'failed' | 'timed out' = 'passing';
 
@@ -86,8 +88,18 @@ export class RunningTest {
 
   /** Call it after the test's hooks. It can be called more than once. */
   async end(): Promise<void> {
+    // After an uncaught error, node:test gets here in the context of the failed test, whose calls are refused.
+    if (currentCaller() === this.#owner) return runAs(undefined, () => this.end());
     this.release();
     await this.#owner.end(this.#outcome !== 'passing');
+    const cleaning = this.#cleanUpAfter(this.#cleaning);
+    this.#cleaning = cleaning.catch(() => undefined);
+    await cleaning;
+  }
+
+  /** @param earlier the work of an earlier end(), for which the runner may not be waiting. */
+  async #cleanUpAfter(earlier: Promise<unknown> | undefined): Promise<void> {
+    await earlier;
     for (const cleanUp of this.#cleanUps.splice(0)) await cleanUp();
   }
 }

@@ -226,6 +226,12 @@ export const CATALOGUE = [
     ],
   },
   {
+    purpose: 'The clock notices that a worker thread has answered a transformer outside the sandbox.',
+    periods: ['virtual time'],
+    targets: ['thread.Atomics.wait'],
+    only: "in Jest and in vitest's vm pools",
+  },
+  {
     purpose: 'The clock of a whole file counts the time of a synchronous wait.',
     periods: ['virtual time'],
     targets: ['Atomics.wait', 'spawn_sync.spawn'],

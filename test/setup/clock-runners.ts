@@ -130,7 +130,42 @@ const viaFile = (one: ReturnType<typeof project>) => ({
   setup: './setup.mjs',
 });
 
+const uncaughtInFault = project(
+  'an uncaught error while a node is down',
+  `const server = require('redis-test-cluster').currentDeployment();
+  const fail = () => server.primary.kill().then(() => new Promise(() => setTimeout(assert.fail, 1)));
+  const check = async () => assert.equal(await server.primary.command('PING'), 'PONG');
+  it('returns a promise', fail);
+  it('finds the node running', check);
+  it('takes a callback', (t, done) => void fail());
+  it('finds the node running again', check);`,
+  2,
+);
+
+const transformed = project(
+  'a transformer that waits for a worker',
+  `it('skips a sleep', () => sleep(60_000));`,
+  1,
+);
+/** It calls its worker as esbuild's transformSync() does. */
+const TRANSFORMER = `
+  const code = "require('node:worker_threads').parentPort.on('message', (flag) => { Atomics.store(flag, 0, 1); Atomics.notify(flag, 0); })";
+  exports.process = (source) => {
+    const worker = new (require('node:worker_threads').Worker)(code, { eval: true });
+    const flag = new Int32Array(new SharedArrayBuffer(4));
+    worker.unref();
+    worker.postMessage(flag);
+    Atomics.wait(flag, 0, 0);
+    return { code: source };
+  };`;
+
 export const clockOfEntry: readonly Runner[] = [
+  failing(nodeTest(uncaughtInFault), /# pass 2\b/),
+  jest({
+    ...transformed,
+    files: { ...transformed.files, 'transformer.cjs': TRANSFORMER },
+    jestConfig: { cache: false, transform: { '\\ba\\.cjs$': './transformer.cjs' } },
+  }),
   printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   failing(nodeTest(hangingHook), LISTS_BLPOP),
   printing(

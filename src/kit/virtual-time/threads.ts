@@ -6,6 +6,7 @@ import type { Target } from '../../runtime/catalogue.js';
 import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
+import { threadGlobals } from '../../runtime/thread.js';
 import { current, ownPorts, siblingPorts } from './context.js';
 import { WORKER_REPLY } from './real-speed.js';
 
@@ -100,13 +101,16 @@ function countReplies(patches: Patches): void {
     return real.apply(self, args);
   });
   // A synchronous call, such as esbuild's transformSync(), blocks until the worker has answered on a port of its own.
-  patches.intercept('Atomics.wait', (real, self, args) => {
+  const takeReply: Handler = (real, self, args) => {
     const outcome = real.apply(self, args);
     if (outcome === 'timed-out') return outcome;
     reduce(latest, 1);
     forgetLatest();
     return outcome;
-  });
+  };
+  patches.intercept('Atomics.wait', takeReply);
+  // Jest's transformers run outside the sandbox, which shares the class Worker with them, but not Atomics.
+  if (threadGlobals.Atomics !== Atomics) patches.intercept('thread.Atomics.wait', takeReply);
   patches.intercept('worker_threads.Worker.prototype.unref', (real, self, args) => {
     reduce(self, Number.POSITIVE_INFINITY);
     return real.apply(self, args);
