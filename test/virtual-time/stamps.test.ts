@@ -1,5 +1,5 @@
 import { uptime } from 'node:os';
-import { createHistogram } from 'node:perf_hooks';
+import { createHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { createContext, runInContext, runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { server, sleep } from './helpers.js';
@@ -53,6 +53,23 @@ describe('the times that Node.js takes from its own clock', () => {
       const { idle, utilization } = performance.eventLoopUtilization(before);
       expect(Math.round(idle)).toBeGreaterThanOrEqual(HOUR);
       expect(utilization).toBeLessThan(0.1);
+    }));
+
+  it('count a busy loop as a delay of the event loop, also before the first real sample', () =>
+    inVirtualTime(async () => {
+      const monitor = monitorEventLoopDelay({ resolution: 20 });
+      monitor.enable();
+      await sleep(100);
+      const before = performance.eventLoopUtilization();
+      for (const endMs = Date.now() + 60; Date.now() < endMs; );
+      await sleep(1);
+      monitor.disable();
+      expect(monitor.max).toBeGreaterThan(50e6);
+      expect(monitor.percentile(100)).toBe(monitor.max);
+      expect(monitor.percentile(25)).toBe(20e6);
+      expect(performance.eventLoopUtilization(before).idle).toBeLessThan(60);
+      monitor.reset();
+      expect(monitor.count).toBe(0);
     }));
 
   it('are virtual in new and earlier contexts of node:vm, and real again afterwards', async () => {

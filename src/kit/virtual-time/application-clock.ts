@@ -38,6 +38,8 @@ export class ApplicationClock {
   isFixed = false;
   /** The sum of its jumps. */
   skippedMs = 0;
+  /** How far it has moved in each turn of the event loop that a synchronous wait or a busy loop has blocked. */
+  readonly blocksMs: number[] = [];
   /** Called before it moves on from `sinceMs` within a turn of the event loop, for a synchronous wait or a busy loop. */
   onBlocked: ((sinceMs: number) => void) | undefined;
   /** Called after each jump. */
@@ -53,6 +55,8 @@ export class ApplicationClock {
   #still = { monotonicMs: 0, dateMs: 0 };
   #freezes = 0;
   #reads = 0;
+  /** The monotonic time from which this turn of the event loop has been blocked. */
+  #blockedSinceMs: number | null = null;
   /** The monotonic time that a busy loop or real time has reached. The nodes have yet to follow. */
   #reachedMs = 0;
   /** The monotonic time at which the latest synchronous wait ended. */
@@ -104,10 +108,13 @@ export class ApplicationClock {
     return realMs < sinceMs ? realMs : (times.before(realMs) ?? this.monotonicMs);
   }
 
-  /** @param skippedMs the part of the move that took no real time. */
-  onMoved(skippedMs: number): void {
+  /**
+   * @param skippedMs the part of the nodes' move that took no real time.
+   * @param aheadMs how far this clock was ahead of them. The thread was blocked for that time, so it is no jump of this clock.
+   */
+  onMoved(skippedMs: number, aheadMs = 0): void {
     const { times } = this.#history;
-    this.skippedMs += skippedMs;
+    this.skippedMs += Math.max(0, skippedMs - aheadMs);
     times.add(this.monotonicMs - times.ms);
     if (skippedMs > 0) this.onSkipped?.(skippedMs);
   }
@@ -115,7 +122,7 @@ export class ApplicationClock {
   /** A synchronous call has blocked the thread until then. */
   waitUntil(monotonicMs: number): void {
     if (!this.isRunning) return;
-    this.onBlocked?.(this.monotonicMs);
+    this.#noteBlock();
     this.#waitedUntilMs = monotonicMs;
     this.#reachedMs = Math.max(this.#reachedMs, monotonicMs);
     this.onMoved(0);
@@ -135,6 +142,9 @@ export class ApplicationClock {
 
   /** The event loop has turned, so no loop is waiting for the clock. */
   onTurn(): void {
+    const blockedMs = this.#reachedMs - (this.#blockedSinceMs ?? this.#reachedMs);
+    if (blockedMs > 0) this.blocksMs.push(blockedMs);
+    this.#blockedSinceMs = null;
     this.#reads = 0;
     this.#loopStartMs = null;
     if (this.#isLooping) this.leaveRealTime();
@@ -197,6 +207,7 @@ export class ApplicationClock {
     this.#reachedMs = 0;
     this.#loopStartMs = null;
     this.#waitedUntilMs = 0;
+    this.#blockedSinceMs = null;
     this.#patienceMs = PATIENCE_MS;
     this.#offsetMs = startMs - nodes.steadyMs();
     this.#lagMs = 0;
@@ -238,9 +249,14 @@ export class ApplicationClock {
     this.#still = { monotonicMs: this.monotonicMs, dateMs: this.dateMs };
   }
 
+  #noteBlock(): void {
+    this.#blockedSinceMs ??= this.monotonicMs;
+    this.onBlocked?.(this.monotonicMs);
+  }
+
   #countRead(): void {
     const reads = ++this.#reads;
-    if ((this.#isLooping || reads % READS_PER_MS === 0) && this.isRunning) this.onBlocked?.(this.monotonicMs);
+    if ((this.#isLooping || reads % READS_PER_MS === 0) && this.isRunning) this.#noteBlock();
     if (this.#followed !== null) this.syncWithRealTime();
     else if (reads % READS_PER_MS === 0) this.#reachedMs = this.monotonicMs + 1;
     else if (reads % MIN_READS === 0) this.#watchLoop(reads);

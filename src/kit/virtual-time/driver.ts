@@ -453,9 +453,10 @@ export class Driver {
     const toExpiryMs = this.#flowsForChild || !this.#slowExpiries.isEmpty ? this.#nodes.msToNextExpiry : null;
     // After a round trip of a whole millisecond, a sleep for the TTL ends beyond the deadline anyway.
     const endsExactSleep = connections.transit.roundTripMs < 1 && durationMs >= this.#msToNextWakeUp();
+    const { aheadMs } = this.#application.clock;
     this.#nodes.advance(durationMs, this.#application, endsExactSleep);
     const passedMs = this.#nodes.steadyMs - startMs;
-    this.#application.clock.onMoved(this.#flow === null ? passedMs : 0);
+    this.#application.clock.onMoved(this.#flow === null ? passedMs : 0, aheadMs);
     if (wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);
     if (toExpiryMs !== null) {
       this.#slowExpiries.onRound(this.#flowsForChild ? CHILD_PROCESS : undefined, startMs, toExpiryMs);

@@ -14,6 +14,8 @@ export interface Clock {
 export interface JumpingClock extends Clock {
   /** The sum of its jumps. */
   readonly skippedMs: number;
+  /** How far it has moved in each blocked turn of the event loop. */
+  readonly blocksMs: readonly number[];
   /** @param realMs a reading of the real performance.now(). @returns what this clock's showed then. */
   monotonicMsAt(realMs: number): number;
 }

@@ -16,15 +16,25 @@ export function awaitsFirstTick(): boolean {
   return realMonotonicMs() < firstTickMs;
 }
 
-export function shiftLoopDelay(patches: Patches, skippedMs: Source<number>): void {
+/** @param blocksMs the blocked turns of a clock that does not wait for that tick. */
+export function shiftLoopDelay(
+  patches: Patches,
+  skippedMs: Source<number>,
+  blocksMs: Source<readonly number[]>,
+): void {
   patches.intercept('perf_hooks.monitorEventLoopDelay', (real, self, args) => {
     const histogram = real.apply(self, args) as Histogram;
-    addIdleSamples(histogram, Object(args[0]).resolution ?? DEFAULT_RESOLUTION_MS, skippedMs);
+    addSamples(histogram, Object(args[0]).resolution ?? DEFAULT_RESOLUTION_MS, skippedMs, blocksMs);
     return histogram;
   });
 }
 
-function addIdleSamples(histogram: Histogram, resolutionMs: number, skippedMs: Source<number>): void {
+function addSamples(
+  histogram: Histogram,
+  resolutionMs: number,
+  skippedMs: Source<number>,
+  blocksMs: Source<readonly number[]>,
+): void {
   // Virtual time under `run` is the second to change this histogram.
   const before = Object.create(Object.getPrototypeOf(histogram), Object.getOwnPropertyDescriptors(histogram));
   const real: RealPart = (name, ...args) => {
@@ -38,13 +48,26 @@ function addIdleSamples(histogram: Histogram, resolutionMs: number, skippedMs: S
     seenMs = nowMs;
     return Math.ceil(idleMs / resolutionMs);
   };
+  let [ownBlocksMs, seenBlocks] = [[] as number[], blocksMs()?.length ?? 0];
+  /** The blocked turns that are longer than any other sample, which the real timer has therefore missed. */
+  const missedNs = (): number[] => {
+    const all = blocksMs();
+    if (isEnabled) ownBlocksMs = ownBlocksMs.concat(all?.slice(seenBlocks) ?? []);
+    seenBlocks = all?.length ?? seenBlocks;
+    const longestNs = Math.max(real('max'), resolutionMs * NS_PER_MS);
+    return ownBlocksMs
+      .map((ms) => Math.round(ms * NS_PER_MS))
+      .filter((ns) => ns > longestNs)
+      .sort((a, b) => a - b);
+  };
   const define = (name: string, descriptor: PropertyDescriptor): void => {
     if (name in before) Object.defineProperty(histogram, name, { ...descriptor, configurable: true });
   };
   for (const name of ['enable', 'disable', 'reset']) {
     const value = (): unknown => {
       countIdle();
-      if (name === 'reset') idleMs = 0;
+      missedNs();
+      if (name === 'reset') [idleMs, ownBlocksMs] = [0, []];
       else isEnabled = name === 'enable';
       if (isEnabled) firstTickMs = Math.max(firstTickMs, realMonotonicMs() + resolutionMs + 1);
       return real(name);
@@ -56,9 +79,9 @@ function addIdleSamples(histogram: Histogram, resolutionMs: number, skippedMs: S
       const convert = name === figure ? Number : BigInt;
       const read = (percent?: number): unknown => {
         // Node.js checks the argument.
-        const [plain, idle] = [real(name, percent), countIdle()];
-        if (idle === 0) return plain;
-        const figures = figuresOf(real, idle, resolutionMs * NS_PER_MS);
+        const [plain, idle, missed] = [real(name, percent), countIdle(), missedNs()];
+        if (idle + missed.length === 0) return plain;
+        const figures = figuresOf(real, idle, resolutionMs * NS_PER_MS, missed);
         if (figure === 'percentile') return convert(figures.percentile(percent as number));
         if (figure !== 'percentiles') return convert(figures[figure]);
         return new Map(percentsOf(figures.count).map((one) => [one, convert(figures.percentile(one))]));
@@ -67,21 +90,27 @@ function addIdleSamples(histogram: Histogram, resolutionMs: number, skippedMs: S
     }
 }
 
-/** Of the real samples, together with `idle` samples of `idleNs` each, which rank lowest. */
-function figuresOf(real: RealPart, idle: number, idleNs: number) {
+/** Of the real samples, together with `idle` samples of `idleNs` each, which rank lowest, and the sorted `missedNs`, which rank highest. */
+function figuresOf(real: RealPart, idle: number, idleNs: number, missedNs: readonly number[]) {
   const taken = real('count');
-  const count = taken + idle;
-  const share = taken / count;
-  const [excess, deviation] = taken === 0 ? [0, 0] : [real('mean') - idleNs, real('stddev')];
+  const count = taken + idle + missedNs.length;
+  const [realMean, deviation] = taken === 0 ? [0, 0] : [real('mean'), real('stddev')];
+  const average = (of: (ns: number) => number): number =>
+    missedNs.reduce((sum, ns) => sum + of(ns), idle * of(idleNs) + taken * of(realMean)) / count;
+  const mean = average((ns) => ns);
   return {
     count,
     min: Math.min(real('min'), idleNs),
-    max: Math.max(real('max'), idleNs),
-    mean: idleNs + share * excess,
-    stddev: Math.sqrt(share * (deviation ** 2 + (1 - share) * excess ** 2)),
+    max: missedNs.at(-1) ?? Math.max(real('max'), idleNs),
+    mean,
+    stddev: Math.sqrt(average((ns) => (ns - mean) ** 2) + (taken / count) * deviation ** 2),
     percentile(percent: number): number {
       const rank = (percent / 100) * count - idle;
-      return rank <= 0 ? idleNs : Math.max(idleNs, real('percentile', Math.min(100, (100 * rank) / taken)));
+      if (rank <= 0) return idleNs;
+      return (
+        missedNs[Math.ceil(rank) - taken - 1] ??
+        Math.max(idleNs, real('percentile', Math.min(100, (100 * rank) / taken)))
+      );
     },
   };
 }

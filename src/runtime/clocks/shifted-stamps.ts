@@ -74,7 +74,12 @@ export function shiftEvents(patches: Patches, shifted: (realMs: number, event: o
 }
 
 /** Skipped time counts as idle. Otherwise libraries that shed load would refuse every request after a jump. */
-export function shiftUtilization(patches: Patches, skippedMs: Source<number>, realNow: () => number): void {
+export function shiftUtilization(
+  patches: Patches,
+  skippedMs: Source<number>,
+  realNow: () => number,
+  blocksMs: Source<readonly number[]> = () => undefined,
+): void {
   const utilization: Handler = (real, self, args) => {
     const [first, second] = args as EventLoopUtilization[];
     const byMs = skippedMs();
@@ -87,7 +92,7 @@ export function shiftUtilization(patches: Patches, skippedMs: Source<number>, re
   };
   patches.intercept('performance.eventLoopUtilization', utilization);
   patches.intercept('perf_hooks.eventLoopUtilization', utilization);
-  shiftLoopDelay(patches, skippedMs);
+  shiftLoopDelay(patches, skippedMs, blocksMs);
 }
 
 export function shiftFiles(patches: Patches, readDateMs: Source<number>): void {

@@ -18,7 +18,12 @@ const stamps = new WeakMap<object, number>();
 const contexts = new WeakSet<object>();
 
 export function patchStamps(patches: Patches, clockOf: Source<JumpingClock>): void {
-  shiftUtilization(patches, () => clockOf()?.skippedMs, realMonotonicMs);
+  shiftUtilization(
+    patches,
+    () => clockOf()?.skippedMs,
+    realMonotonicMs,
+    () => clockOf()?.blocksMs,
+  );
   shiftHistograms(patches, () => clockOf()?.readMonotonicMs() ?? realMonotonicMs());
   shiftEntries(patches, (realMs) => clockOf()?.monotonicMsAt(realMs) ?? realMs);
   const onRealm = (realm: typeof globalThis): void => {
