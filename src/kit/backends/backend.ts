@@ -249,6 +249,8 @@ export interface SentinelView {
 
 interface PeerView {
   readonly isDown: boolean;
+  /** The Sentinel has not resolved the peer's hostname to its new address since reschedule(). Only for built-in Sentinels. */
+  readonly isAtOldAddress?: boolean;
   readonly isConnected: boolean;
   readonly priority: number;
   /** The error with which it refuses the login of a built-in Sentinel. */

@@ -169,3 +169,35 @@ describe('the messages of a Sentinel group', () => {
     await expect(group.advance(1)).rejects.toThrow('this group was stopped');
   });
 });
+
+describe('a change that follows another at once', () => {
+  it.each(['force', 'crash'] as const)(
+    'removeNode() leaves no second master after a %s failover',
+    async (mode) => {
+      await using group = await start();
+      const { demoted, promoted } = await group.failover({ mode });
+      if (mode === 'crash') await demoted.restart();
+      await group.removeNode(mode === 'crash' ? promoted.replicas[0]! : group.sentinels[2]!);
+      await group.waitFor('ok');
+      expect(demoted.master).toBe(promoted);
+    },
+  );
+
+  it.each(['addNode', 'removeNode'] as const)(
+    '%s() waits for the successor of a rescheduled primary',
+    async (method) => {
+      await using group = await start({ domain: 'redis.test', downAfter: '30s' });
+      const old = group.primary;
+      await group.reschedule(old, { delay: '45s' });
+      await (method === 'addNode' ? group.addNode() : group.removeNode(group.sentinels[2]!));
+      await group.waitFor('ok');
+      expect(old.master).toBe(group.primary);
+    },
+  );
+
+  it.each([1, 2])('failover() avoids the old address of one of %i replicas', async (replicas) => {
+    await using group = await start({ domain: 'redis.test', downAfter: '30s', replicas });
+    await group.reschedule(group.nodes[1]!);
+    expect((await group.failover()).promoted).toBe(group.nodes[replicas]);
+  });
+});

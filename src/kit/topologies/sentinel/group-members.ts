@@ -11,7 +11,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { createInstance, planNewNode } from '../cluster/new-node.js';
 import { followsOldAddress, isStarting, syncProblem } from '../replication.js';
 import { failoverObstacle } from './failover-obstacle.js';
-import { rediscoveryMs } from './rediscovery.js';
+import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import { promotionLimitMs } from './sentinel-failover.js';
 import type { SentinelNode } from './sentinel-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
@@ -65,8 +65,12 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   if (topology.sentinels.every((one) => one === node))
     invalid(call, `${node.name} is the last Sentinel. Call addSentinel() first.`);
   await runningPrimary(kit, call);
+  // A Sentinel may be needed for the failover, whereas a replica must be gone before it can be promoted.
+  const isSentinel = !topology.dataNodes.includes(node);
+  if (isSentinel) await untilSafeToReset(kit);
   await node.kill();
   topology.roster.remove(node);
+  if (!isSentinel) await untilSafeToReset(kit);
   // One at a time: a Sentinel that knows no others could elect itself.
   for (const sentinel of topology.sentinels) {
     if (sentinel.state !== 'running') continue;
@@ -81,6 +85,42 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   }
 }
 
+/** SENTINEL RESET drops a failover halfway, and forgets for good the nodes that do not replicate the primary yet. */
+async function untilSafeToReset(kit: GroupKit): Promise<void> {
+  const { topology, time, links } = kit;
+  await untilPrimaryIsFound(kit);
+  const willReconfigure = (sentinel: TestNode, node: TestNode): boolean =>
+    node !== topology.primary &&
+    node.state === 'running' &&
+    !isStarting(node) &&
+    node.master !== topology.primary &&
+    topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port) !== undefined &&
+    !links.silences('replication', sentinel, node) &&
+    !topology.roster.isUnresolvable(node);
+  const isDone = (sentinel: TestNode): boolean =>
+    sentinel.state !== 'running' ||
+    links.silences('replication', sentinel, topology.primary) ||
+    (topology.viewOf(sentinel)?.isFailingOver !== true &&
+      !topology.dataNodes.some((node) => willReconfigure(sentinel, node)));
+  const isSafe = (): boolean => topology.sentinels.every(isDone);
+  if (isSafe()) return;
+  // A replica that has missed a failover is corrected only after the failover timeout.
+  await time.runUntil(isSafe, {
+    timeout: DISCOVERY_MS + topology.shape.failoverTimeoutMs + rediscoveryMs(kit, topology.dataNodes),
+  });
+}
+
+/** After reschedule(), the Sentinels either find the primary by its hostname or replace it. */
+async function untilPrimaryIsFound(kit: GroupKit): Promise<void> {
+  const { topology, time } = kit;
+  const isFound = (): boolean =>
+    !topology.sentinels.some(
+      (one) => one.state === 'running' && usesOldAddress(topology, one, topology.primary),
+    );
+  if (!isFound())
+    await time.runUntil(isFound, { timeout: DISCOVERY_MS + rediscoveryMs(kit, [topology.primary]) });
+}
+
 /** A partition has cut the primary off, and the Sentinels will replace it unless that partition heals. */
 function isFailoverAhead(kit: GroupKit): boolean {
   const { topology } = kit;
@@ -90,7 +130,9 @@ function isFailoverAhead(kit: GroupKit): boolean {
 /** Waits for the successor of an isolated primary. A new member could not reach that primary, so it would never hear of the failover. */
 async function primaryToJoin(kit: GroupKit, call: string): Promise<TestNode> {
   const { topology, time, links } = kit;
-  const primary = await runningPrimary(kit, call);
+  await runningPrimary(kit, call);
+  await untilPrimaryIsFound(kit);
+  const { primary } = topology;
   if (!links.isolates('replication', primary) || !isFailoverAhead(kit)) return primary;
   await time.runUntil(() => !isFailoverAhead(kit), { timeout: promotionLimitMs(topology) });
   return await runningPrimary(kit, call);

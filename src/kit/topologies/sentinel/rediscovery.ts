@@ -14,3 +14,8 @@ export function rediscoveryMs(
     hostnames.remainingDelayMs + Math.max(0, ...running.map((one) => topology.viewOf(one)?.downAfterMs ?? 0))
   );
 }
+
+/** What the Sentinel sends to the node is lost, although it may still consider the node connected. */
+export function usesOldAddress(topology: SentinelTopology, sentinel: TestNode, node: TestNode): boolean {
+  return topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.isAtOldAddress === true;
+}

@@ -12,6 +12,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { isHeldBack, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
+import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -25,6 +26,8 @@ const FOLLOW_MS = 30_000;
 
 /** A Sentinel promotes no replica that has not answered for five seconds. */
 const SILENCE_MS = 6000;
+/** A Sentinel keeps a link for at least 15 seconds, and may need ten more for the next INFO. */
+const RECONNECT_MS = 25_000;
 
 type GroupKit = Kit<SentinelTopology>;
 
@@ -141,10 +144,11 @@ function planOf(
 }
 
 async function request(
-  { topology, links, pump, time }: GroupKit,
+  kit: GroupKit,
   { watching, candidates }: Plan,
   flags: readonly string[],
 ): Promise<void> {
+  const { topology, links, pump, time } = kit;
   const reaches = (sentinel: TestNode) => (node: TestNode) => !links.separates('replication', sentinel, node);
   const leader =
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
@@ -153,17 +157,20 @@ async function request(
   // A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain.
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || links.silences('replication', leader, node);
+  const hasMoved = (node: TestNode): boolean => usesOldAddress(topology, leader, node);
   const choosesWell = (): boolean => {
     const view = topology.viewOf(leader);
     if (view?.preferredPort === undefined) return true;
     const port = view.preferredPort();
     // Right after its start it has not reached any replica, and after reschedule() it may prefer an address that is gone.
     return topology.dataNodes.some(
-      (node) => node.port === port && !isSilent(node) && topology.reaches(leader, node),
+      (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
     );
   };
   if (!choosesWell() && !candidates.every(isSilent))
-    await time.runUntil(choosesWell, { timeout: SILENCE_MS });
+    await time.runUntil(choosesWell, {
+      timeout: candidates.some(hasMoved) ? RECONNECT_MS + rediscoveryMs(kit, candidates) : SILENCE_MS,
+    });
   await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags);
 }
 

@@ -43,6 +43,7 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
       return (
         seen && {
           isDown: seen.isSdown,
+          isAtOldAddress: addresses.routeOf(seen.address.ip) === 'swallowed',
           isConnected: !seen.link.isDisconnected && (seen.kind === 'sentinel' || seen.infoAtMs > 0),
           refusal: seen.link.refusal,
           priority: seen.kind === 'slave' ? seen.priority : 0,
