@@ -68,13 +68,14 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
     const [runnable, done] = [self as Runnable, args[0] as Done];
     const stopwatch = [...stopwatches].at(-1);
     if (stopwatch === undefined) return run.call(runnable, done);
-    const startMs = stopwatch.nowMs;
+    const { nowMs: startMs, transitMs: earlierTransitMs } = stopwatch;
     return run.call(runnable, (error: unknown) => {
       const [timeoutMs, tookMs] = [runnable.timeout(), stopwatch.nowMs - startMs];
+      const transitMs = stopwatch.transitMs - earlierTransitMs;
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
       const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
       done(
-        isLate && stopwatch.onOverrun(timeoutMs, tookMs, hookTitle)
+        isLate && stopwatch.onOverrun({ timeoutMs, tookMs, transitMs }, hookTitle)
           ? runnable._timeoutError(timeoutMs)
           : error,
       );

@@ -1,7 +1,7 @@
 /** Warns of what the runner does not report about its timeouts: a test that outlasted one in virtual time, and a hook or test that hangs. */
 import { escaped } from '../base/arguments.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
-import type { Overrun } from '../kit/virtual-time/runner-timeouts.js';
+import { noteOnTransit, type Overrun } from '../kit/virtual-time/runner-timeouts.js';
 import { awaitedConcurrentJestTest } from '../runners/jest.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
@@ -63,6 +63,13 @@ export class TimeoutNotes {
 
   #warnOf(overrun: Overrun | undefined, subject: string | null): void {
     if (overrun === undefined || subject === null || !this.#reportsOverruns) return;
+    const transit = noteOnTransit(overrun);
+    if (transit !== null) {
+      warn(
+        `${subject} passed after ${overrun.tookMs} ms of virtual time, which is more than its timeout of ${overrun.timeoutMs} ms. ${transit}`,
+      );
+      return;
+    }
     warn(
       `${subject} passed after ${overrun.tookMs} ms of virtual time, and would have exceeded its timeout of ${overrun.timeoutMs} ms in real time. Set the option timeouts to 'both' to make it fail, or to 'real' to accept this.`,
     );

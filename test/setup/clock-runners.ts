@@ -25,6 +25,20 @@ const SLEEPS = `
 
 const OVERRUN = `(?![^]*is quick" passed)[^]*waits for a lock" passed after 90000 ms of virtual time, .* timeout of 30000 ms .* option timeouts`;
 
+/** With SLOW_TRIPS, the commands of each test take 100 s. */
+const COMMANDS = `
+  const ping = async () => {
+    const socket = require('node:net').connect(6379).unref();
+    for (let i = 0; i < 100; i++) await new Promise((resolve) => socket.once('data', resolve).write('PING\\r\\n'));
+    socket.destroy();
+  };
+  it('also sleeps', () => sleep(90_000).then(ping));
+  it('sends commands', ping);`;
+const SLOW_TRIPS = { roundTrip: 1000 };
+const slowTrips = project('round trips that outlast a timeout', COMMANDS, 2, SLOW_TRIPS);
+const NAMES_ROUND_TRIP =
+  '[^]*also sleeps" passed .* would have exceeded[^]*sends commands" passed .* took 10\\d{4} ms .* option roundTrip';
+
 const slowConcurrentTest = project(
   'a concurrent test that outlasts its timeout',
   `it.concurrent('waits for a lock', () => sleep(90_000));`,
@@ -167,6 +181,15 @@ export const clockOfEntry: readonly Runner[] = [
     jestConfig: { cache: false, transform: { '\\ba\\.cjs$': './transformer.cjs' } },
   }),
   printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
+  printing(vitest(slowTrips), NAMES_ROUND_TRIP),
+  printing(mocha(viaFile(slowTrips)), NAMES_ROUND_TRIP),
+  {
+    ...failing(
+      mocha(viaFile(project('round trips that end in a timeout', COMMANDS, 0, { ...SLOW_TRIPS, ...BOTH }))),
+      /also sleeps:(?:(?!roundTrip).)*sends commands:.*option roundTrip/s,
+    ),
+    status: 2, // Mocha exits with the number of failures.
+  },
   failing(nodeTest(hangingHook), LISTS_BLPOP),
   printing(
     nodeTest(

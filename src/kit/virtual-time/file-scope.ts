@@ -12,7 +12,7 @@ import { ambients } from './context.js';
 import { Followers } from './followers.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { USED_UP_TIMEOUT } from './real-speed.js';
-import { type Overrun, RunnerTimeouts } from './runner-timeouts.js';
+import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
 
@@ -67,6 +67,8 @@ export class FileScope implements FileClockPolicy {
   readonly #timeouts: RunnerTimeouts;
   /** The round trips of the present test: their time, and whether a key has expired during one. */
   #transit = { tookMs: 0, hasExpiredKey: false };
+  /** Set if round trips have used up much of the timeout that has ended the present test or hook. */
+  #slowTransit: string | null = null;
   /** How long the present test had waited when its time was up. The hooks list what it was waiting for. */
   #hang: string | null = null;
   /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
@@ -111,6 +113,9 @@ export class FileScope implements FileClockPolicy {
       () => this.#passedMs + this.application.clock.aheadMs,
       this.#firesTimeouts,
     );
+    this.#timeouts.onEnforced = (timing) => {
+      this.#slowTransit = noteOnTransit(timing);
+    };
     this.application.timers.onRunnerTimer = (resource, kind) => this.#onRunnerTimer(resource, kind);
     this.application.clock.onSkipped = (durationMs) => this.#followers.skip(durationMs);
   }
@@ -153,6 +158,7 @@ export class FileScope implements FileClockPolicy {
     this.#attempts.set(name, attempt + 1);
     this.application.random = new SeededRandomness(seedOfText(`${this.#seeding.seed} ${attempt} ${name}`));
     this.#hang = null;
+    this.#slowTransit = null;
     this.#hasJoined = false;
     this.#transit = { tookMs: 0, hasExpiredKey: false };
     this.#restartBudget();
@@ -169,7 +175,12 @@ export class FileScope implements FileClockPolicy {
     const { seed, isSeedGiven } = this.#seeding;
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
     const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
-    return [this.#hang, this.#noteOnRoundTrips(), this.application.sockets.noteOnFailure(), repeat]
+    return [
+      this.#hang,
+      this.#slowTransit ?? this.#noteOnRoundTrips(),
+      this.application.sockets.noteOnFailure(),
+      repeat,
+    ]
       .filter((line) => line !== null)
       .join('\n');
   }
@@ -250,6 +261,7 @@ export class FileScope implements FileClockPolicy {
   }
 
   beforeTransit(durationMs: number): void {
+    this.#timeouts.beforeTransit(durationMs);
     this.#transit.tookMs += durationMs;
     this.#transit.hasExpiredKey ||= this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs));
   }
@@ -292,7 +304,7 @@ export class FileScope implements FileClockPolicy {
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;
       const blamesStart = this.#hasJoined && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
-      this.onTimeout?.(waiting);
+      this.onTimeout?.(this.#slowTransit === null ? waiting : `${waiting}\n${this.#slowTransit}`);
       // The hooks that clean up need the clock.
       this.#restartBudget();
     });

@@ -1,13 +1,11 @@
 /** The timeouts that the test runner has started. They count real time, and are compared here with the virtual time of a file. */
 import { endFileOfNodeTest, fileTimeoutOfNodeTest } from '../../runners/node-test.js';
-import { type Stopwatch, stopwatches } from '../../runners/stopwatches.js';
+import { type Stopwatch, stopwatches, type Timing } from '../../runners/stopwatches.js';
 import type { RunningTimeout } from '../../runtime/internals/timers.js';
 import { nextTurn } from '../../server/io/natives.js';
 
 /** A test or a hook has taken more virtual time than its timeout. */
-export interface Overrun {
-  readonly timeoutMs: number;
-  readonly tookMs: number;
+export interface Overrun extends Timing {
   /** Set if it is not the hook or test that has just ended. @returns the start of a sentence; null if it has failed anyway. */
   readonly subject?: (() => string | null) | undefined;
 }
@@ -20,9 +18,22 @@ interface Deadline {
   readonly startMs: number;
   /** The latest time at which it was still pending. */
   seenMs: number;
+  transitMs: number;
+}
+
+/** Round trips below this share of a timeout are not named as its cause, since nearly every test has a few. */
+const NOTABLE_TRANSIT_SHARE = 0.1;
+
+/** @returns null unless round trips, which are quicker on a local server, can be why the timeout was reached. */
+export function noteOnTransit({ timeoutMs, tookMs, transitMs }: Timing): string | null {
+  if (tookMs - transitMs > timeoutMs || transitMs < timeoutMs * NOTABLE_TRANSIT_SHARE) return null;
+  return `Round trips to the nodes took ${transitMs} ms of virtual time. A local server answers sooner. To match it, lower the option roundTrip, for example to 0.1 (milliseconds).`;
 }
 
 export class RunnerTimeouts implements Stopwatch {
+  transitMs = 0;
+  /** Called when a test or a hook is made to fail because of its virtual time. */
+  onEnforced: ((timing: Timing) => void) | undefined;
   #pending: Deadline[] = [];
   readonly #overruns: Overrun[] = [];
   readonly #readMs: () => number;
@@ -51,27 +62,29 @@ export class RunnerTimeouts implements Stopwatch {
       },
       fire: () => endFileOfNodeTest(delayMs),
     };
-    this.#pending.push({ timeout, subject: () => 'The test file', startMs: 0, seenMs: 0 });
+    this.#pending.push({ timeout, subject: () => 'The test file', startMs: 0, seenMs: 0, transitMs: 0 });
   }
 
   endTests(): void {
     stopwatches.delete(this);
   }
 
-  onOverrun(timeoutMs: number, tookMs: number, hookTitle?: string): boolean {
+  onOverrun(timing: Timing, hookTitle?: string): boolean {
     this.#sweep();
     // The hook's own timer has shown the same overrun, without a name.
     const last = this.#overruns.at(-1);
-    if (hookTitle !== undefined && last?.timeoutMs === timeoutMs && !last.subject) this.#overruns.pop();
+    if (hookTitle !== undefined && last?.timeoutMs === timing.timeoutMs && !last.subject)
+      this.#overruns.pop();
     const subject = hookTitle === undefined ? undefined : () => `The ${hookTitle}`;
-    if (!this.#areFired) this.#overruns.push({ timeoutMs, tookMs, subject });
+    if (this.#areFired) this.onEnforced?.(timing);
+    else this.#overruns.push({ ...timing, subject });
     return this.#areFired;
   }
 
   add(timeout: RunningTimeout): void {
     this.#sweep();
     const { nowMs } = this;
-    const deadline = { timeout, startMs: nowMs, seenMs: nowMs };
+    const deadline = { timeout, startMs: nowMs, seenMs: nowMs, transitMs: 0 };
     this.#pending.push(deadline);
     // The runner reports this one itself.
     timeout.beforeFiring(() => this.#drop(deadline));
@@ -94,8 +107,14 @@ export class RunnerTimeouts implements Stopwatch {
     const next = this.#next;
     if (next === undefined) return false;
     this.#drop(next);
+    this.onEnforced?.(timingOf(next));
     nextTurn(() => next.timeout.fire());
     return true;
+  }
+
+  beforeTransit(durationMs: number): void {
+    this.transitMs += durationMs;
+    for (const deadline of this.#pending) if (deadline.timeout.isPending) deadline.transitMs += durationMs;
   }
 
   onAdvanced(nowMs: number): void {
@@ -117,17 +136,20 @@ export class RunnerTimeouts implements Stopwatch {
 
   #sweep(): void {
     for (const deadline of this.#pending) {
-      const { timeout, subject, startMs, seenMs } = deadline;
+      const { timeout, subject, seenMs } = deadline;
       if (timeout.isPending) continue;
       this.#drop(deadline);
-      if (seenMs > dueAtMsOf(deadline))
-        this.#overruns.push({ timeoutMs: timeout.delayMs, tookMs: seenMs - startMs, subject });
+      if (seenMs > dueAtMsOf(deadline)) this.#overruns.push({ ...timingOf(deadline), subject });
     }
   }
 
   #drop(deadline: Deadline): void {
     this.#pending = this.#pending.filter((one) => one !== deadline);
   }
+}
+
+function timingOf({ timeout, startMs, seenMs, transitMs }: Deadline): Timing {
+  return { timeoutMs: timeout.delayMs, tookMs: seenMs - startMs, transitMs };
 }
 
 function dueAtMsOf({ startMs, timeout }: Deadline): number {
