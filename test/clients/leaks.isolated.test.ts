@@ -268,6 +268,18 @@ describe('a process that forgets to stop its cluster', { ...SLOW, timeout: 60_00
     expect(await runScript(script)).toEqual({ exitCode: 0, output: 'gone\n' });
   });
 
+  it('stays alive while it advances a cluster that has an idle control connection', async () => {
+    const script = `
+      import { connectCluster, shareCluster } from './dist/index.js';
+      const cluster = await startCluster(3, 1);
+      await connectCluster((await shareCluster(cluster)).address);
+      await cluster.advance('1m');
+      await cluster.reset();
+      console.log('done');
+    `;
+    expect(await runScript(script)).toEqual({ exitCode: 0, output: 'done\n' });
+  });
+
   let scripts = 0;
   function runScript(script: string): Promise<{ exitCode: number | null; output: string }> {
     const name = `script-${++scripts}.js`;

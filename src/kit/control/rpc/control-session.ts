@@ -17,7 +17,7 @@ import { fromJson, toJson } from '../../../api/value-codec.js';
 import { isCancellation, RedisTestClusterError } from '../../../base/error.js';
 import { parseJson } from '../../../base/json.js';
 import { type JsonLines, LONGEST_LINE, tooLargeToSend } from '../../../server/io/json-lines.js';
-import { nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
+import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { declarationOf, dispatch } from '../dispatch.js';
@@ -94,7 +94,7 @@ export class ControlSession {
   roundTrip(): Promise<void> {
     if (!this.#welcomed || !this.#isOpen || this.#isLate) return Promise.resolve();
     const ping = ++this.#lastPing;
-    return new Promise((resolve) => {
+    const answered = new Promise<void>((resolve) => {
       const timer = startRealTimer(PING_LIMIT_MS, () => {
         this.#isLate = true;
         this.#pings.get(ping)?.();
@@ -106,6 +106,8 @@ export class ControlSession {
       });
       this.#lines.send({ ping });
     });
+    // Neither the socket nor the timer keeps the process alive, but a call such as advance() awaits the answer.
+    return holdProcessFor(answered);
   }
 
   async #onMessage(message: unknown): Promise<void> {
