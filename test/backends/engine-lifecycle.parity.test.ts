@@ -150,6 +150,19 @@ for (const release of [redisServer(), server('valkey-server-9.1')])
     expect(await cluster.nodeForSlot(16_383).command('DBSIZE')).toBe(keys.length);
   });
 
+it(
+  'is in sync after a split brain only when the old primary has dropped its writes',
+  needs(redisServer()),
+  async () => {
+    await using handle = await startServer({ engine, replicas: 1 });
+    const { demoted } = await handle.failover({ mode: 'force', oldMaster: 'partitioned' });
+    await demoted.command('SET', 'lost', 1);
+    handle.heal();
+    await handle.waitFor('in-sync');
+    expect(await demoted.command('GET', 'lost')).toBeNull();
+  },
+);
+
 const valkey = server('valkey-server-9.1');
 
 it(

@@ -22,6 +22,8 @@ export class StandaloneTopology implements Topology {
   #failovers = 0;
   /** Nodes that missed a failover, because they are paused, loading or partitioned, each with the node that it takes for the primary. */
   readonly #uninformed = new Map<TestNode, TestNode>();
+  /** Real servers that are being sent REPLICAOF. Their last poll still shows their former role. */
+  readonly #turning = new Set<TestNode>();
   #informing: Promise<unknown> = Promise.resolve();
 
   constructor(kit: Kit) {
@@ -89,6 +91,8 @@ export class StandaloneTopology implements Topology {
   }
 
   problem(condition: HealthCondition, mayLag?: (replica: TestNode) => boolean): string | null {
+    const turning = [...this.#turning].find(({ state }) => state === 'running');
+    if (turning !== undefined) return `${turning.name} does not replicate the primary ${this.primary.name}`;
     if (condition === 'in-sync') return syncProblem(this.#kit.members);
     const { primary } = this;
     const members =
@@ -207,8 +211,15 @@ export class StandaloneTopology implements Topology {
       if (!node.isRunning) continue;
       const { id, instance } = this.primary;
       const { ip, port } = instance.addressForNodes;
-      await runOn(node, this.#kit.pump, 'REPLICAOF', ip, port);
-      this.#record(node, { kind: 'became-replica', of: id });
+      const isReal = node.instance.builtIn === null;
+      if (isReal) this.#turning.add(node);
+      try {
+        await runOn(node, this.#kit.pump, 'REPLICAOF', ip, port);
+        this.#record(node, { kind: 'became-replica', of: id });
+        if (isReal) await this.#kit.time.settle();
+      } finally {
+        this.#turning.delete(node);
+      }
     }
   }
 
