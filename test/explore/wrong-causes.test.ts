@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
+import { createConnection } from 'node:net';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreSentinelContext, type ExploreServerContext, explore } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
+import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
-import { captureSummaries, failureOf, retrying, virtual } from './support.js';
+import { captureSummaries, failureOf, retrying, scenarioOf, virtual } from './support.js';
 
 captureSummaries();
 
@@ -113,4 +115,61 @@ describe('a primary that the Sentinels replace', SLOW, () => {
     );
     expect(findings).toMatchObject([{ cause: 'timeout' }]);
   });
+});
+
+it('sees a client that is back before the crash of its node is recorded', SLOW, async () => {
+  const { findings } = await failureOf(
+    explore(virtual('crash'), async ({ server, withFaults, defer }) => {
+      const redis = await createClient({ url: server.url }).on('error', ignore).connect();
+      defer(() => redis.destroy());
+      await withFaults(async () => {
+        while (!(await redis.set('lock', 'me', { NX: true }).catch(ignore))) await sleep(10_000);
+      });
+    }),
+  );
+  expect(findings).toMatchObject([{ cause: 'retry-saw-own-write' }]);
+});
+
+it.each(['a', 'b'])('blames a cut reply if its first half hangs the next GET %s', SLOW, async (next) => {
+  const { findings } = await failureOf(
+    explore(virtual('cut-reply'), async ({ server, withFaults, defer }) => {
+      let received = '';
+      const get = (resolve: (value?: unknown) => void, key: string) => {
+        const socket = createConnection(server.port, server.host).on('error', ignore);
+        const retry = () => get(resolve, next);
+        defer(() => socket.off('close', retry).destroy());
+        socket.on('close', retry).write(`*2\r\n$3\r\nGET\r\n$1\r\n${key}\r\n`);
+        socket.on('data', (bytes) => {
+          received += bytes;
+          if (received === '$-1\r\n') resolve();
+        });
+      };
+      await withFaults(() => new Promise((resolve) => get(resolve, 'a')));
+    }),
+  );
+  expect(findings).toMatchObject([{ cause: 'partial-reply', proof: expect.stringContaining('whole reply') }]);
+});
+
+it('blames an outage for a write that runs after its timeout', SLOW, async () => {
+  const scenario = scenarioOf(
+    (redis) => redis.set('lock', 'me', 'NX').catch(ignore),
+    async (redis, reply) => assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null),
+    { commandTimeout: 5000, maxRetriesPerRequest: null, retryStrategy: () => 700 },
+  );
+  const { findings } = await failureOf(explore(virtual('outage'), scenario));
+  expect(findings).toMatchObject([{ cause: 'outage', remedy: expect.stringContaining('can still run') }]);
+  const { message } = await failureOf(
+    explore(
+      virtual('lost-request'),
+      scenarioOf(
+        (redis) => redis.get('a').catch(ignore),
+        async (_, reply) => {
+          await sleep(3000);
+          assert.equal(reply, null);
+        },
+        { commandTimeout: 1000, retryStrategy: () => 2000 },
+      ),
+    ),
+  );
+  expect(message).toContain('first difference: GET a ran only after withFaults()');
 });

@@ -105,9 +105,19 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   return [causes[0], ...released.filter((guess) => !isHarmless(guess))];
 }
 
-/** Releases before 0.4 took a reply for delivered even if its node died before the end of the pipeline. */
+/**
+ * Releases before 0.4 took a reply for delivered even if its node died before the end of the pipeline, and a connection for open
+ * until its end was noticed.
+ */
 function asReleased(run: Run): Run {
-  return { ...run, entries: run.entries.map((one) => ('isUnsent' in one ? { ...one, lost: null } : one)) };
+  return {
+    ...run,
+    entries: run.entries.map((one) => ('isUnsent' in one ? { ...one, lost: null } : one)),
+    connections: run.connections.map(({ closed, ...life }) => ({
+      ...life,
+      closed: closed && { ...closed, at: closed.noticedAt },
+    })),
+  };
 }
 
 /** That release took every message for the words of a client. */

@@ -138,8 +138,8 @@ export interface ConnectionLife {
   readonly isOnSentinel: boolean;
   readonly isFromSetup: boolean;
   readonly openedAt: number;
-  /** `node`: also by a fault. Null: it was open when the scenario ended. */
-  closed: { readonly at: number; readonly by: 'client' | 'node' } | null;
+  /** `node`: also by a fault. `at` leaves out the notes just before `noticedAt`. Null: it was open when the scenario ended. */
+  closed: { readonly at: number; readonly noticedAt: number; readonly by: 'client' | 'node' } | null;
   /** The blocking command or the subscription in which it waited when it closed. */
   waitedIn: Exchange | null;
   /** A fault made it carry no more data. `used`: the client went on sending. */
@@ -173,6 +173,8 @@ export interface RunFailure {
   readonly error: unknown;
   /** For a hang: the virtual time that the scenario needs to finish. Infinite: it never does. Undefined: unknown. */
   readonly needsMs?: number;
+  /** For a hang in virtual time: real time ran out first, because something held the clock back. */
+  readonly hasHeldClock?: true;
 }
 
 export interface Run {

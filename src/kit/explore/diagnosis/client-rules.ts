@@ -158,6 +158,13 @@ function hasWrittenLate({ history, hit }: Evidence): boolean {
   );
 }
 
+export function wroteAfterOutage(evidence: Evidence): Difference[] {
+  if (!isOutage(evidence) || !hasWrittenLate(evidence)) return [];
+  const title = `${evidence.hit.text} got no reply during an outage, and ran after the application had moved on`;
+  const found = difference('outage', evidence.hit, title, REMEDIES.expectLateWrite, 'late write');
+  return [{ ...testedBy(outageOf(evidence).experiment, found), weight: 'needs proof' }];
+}
+
 function timedOut(evidence: Evidence): Difference[] {
   const isTimeout = isClientError(evidence, TIMED_OUT) && neverReconnected(evidence).length === 0;
   return isTimeout ? [timeoutOf(evidence)] : [];

@@ -385,7 +385,8 @@ function lostFunctions({ run, history, clientText, asReleased }: Evidence): Diff
 }
 
 function finalErrors(evidence: Evidence): Difference[] {
-  if (isUnfinished(evidence)) return [];
+  // In real time, a client that is still being refused may only be slow. In virtual time its pauses would have been skipped.
+  if (isUnfinished(evidence) && (evidence.asReleased || !evidence.failure.hasHeldClock)) return [];
   const usual = new Set(
     evidence.history.baseline?.sent.filter(isRefused).map(({ fingerprint }) => fingerprint),
   );

@@ -75,6 +75,8 @@ export function neverRan(history: History): Exchange[] {
 function inDelivery(history: History, baseline: History): string | undefined {
   const lost = history.effective.find((one) => one.lost !== null);
   if (lost !== undefined) return `the reply to ${lost.text} never arrived`;
+  const late = history.effective.find((one) => one.phase === 'after');
+  if (late !== undefined) return `${late.text} ran only after withFaults()`;
   const heardIn = ({ sent }: History): Exchange[] =>
     sent.filter((one) => one.isPassive && !one.isOnSentinel && one.reply !== null && one.lost === null);
   const kindOf = ({ signatures }: Exchange): string => signatures.at(-1) as string;

@@ -2,7 +2,7 @@
  * Proposes causes for a failed run from how it differs from the run without faults. The fault is no evidence: a cause is
  * proposed only if the commands, replies and connections show its premise.
  */
-import { CLIENT_RULES, gaveUp, gaveUpInOutage, partialReply } from './client-rules.js';
+import { CLIENT_RULES, gaveUp, gaveUpInOutage, partialReply, wroteAfterOutage } from './client-rules.js';
 import { DATA_RULES, missingScripts } from './data-rules.js';
 import { type Difference, difference, type Evidence, faultText } from './evidence.js';
 import { firstDifference } from './first-difference.js';
@@ -25,7 +25,7 @@ const MAX_DIFFERENCES = 16;
 /** In rounds. The next one counts only if nothing of this one stands, and the last one always does. */
 export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   for (const rule of CLIENT_RULES) yield distinct(evidence, rule(evidence));
-  yield distinct(evidence, cutMessage(evidence));
+  yield distinct(evidence, likelyCut(evidence));
   const races = racesIn(evidence);
   const suspects = [...missingScripts(evidence), ...(races.length > 0 ? races : overtakenCode(evidence))];
   const found = [...lostSelects(evidence), ...gaveUp(evidence), ...inDecidingOrder(inData(evidence))];
@@ -38,6 +38,7 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   ]);
   yield distinct(evidence, suspectedRepeats(evidence));
   yield distinct(evidence, onlyCut(evidence));
+  yield distinct(evidence, [...cutReply(evidence), ...wroteAfterOutage(evidence)]);
   yield distinct(evidence, [unexplained(evidence)]);
 }
 
@@ -53,6 +54,7 @@ export function guessesOf(evidence: Evidence): Difference[] {
 /** The first one of each key, with an experiment that removes them all. */
 function distinct({ failure }: Evidence, differences: readonly Difference[]): Difference[] {
   const mayBeSlow = failure.source === 'hang' && failure.needsMs === undefined;
+  const advice = failure.hasHeldClock ? REMEDIES.releaseClock : REMEDIES.maybeSlow;
   return [...groupedBy(differences, ({ key }) => key).values()].slice(0, MAX_DIFFERENCES).map((alike) => {
     const { experiment, ...first } = alike[0] as Difference;
     const removals = (first.cause === 'race' ? alike.slice(0, 1) : alike).flatMap(
@@ -63,7 +65,7 @@ function distinct({ failure }: Evidence, differences: readonly Difference[]): Di
     return {
       ...first,
       ...(experiment && { experiment: { ...experiment, removals, crossCheck } }),
-      ...(mayBeSlow && { remedy: `${first.remedy} ${REMEDIES.maybeSlow}`.trim() }),
+      ...(mayBeSlow && { remedy: `${first.remedy} ${advice}`.trim() }),
     };
   });
 }
@@ -87,16 +89,25 @@ function racesIn(evidence: Evidence): Difference[] {
   return inversionsOf(evidence).map((inversion) => raceOf(evidence, inversion));
 }
 
-/** The experiment that delivers a lost message also removes its cut, so the cut is tested first. */
-function cutMessage(evidence: Evidence): Difference[] {
-  const isCut = evidence.last.fault.kind === 'cut-reply' && evidence.hit.role === 'push';
-  return isCut ? [{ ...partialReply(evidence), weight: 'needs proof' }] : [];
+/**
+ * Here the cut is tested first. The experiment that delivers a lost message also removes its cut, and a hang would be blamed on
+ * the unanswered command without any experiment.
+ */
+function likelyCut(evidence: Evidence): Difference[] {
+  return evidence.hit.role === 'push' || evidence.failure.source === 'hang' ? cutReply(evidence) : [];
 }
 
 /** The client got the usual replies, and one and a half of one of them. */
 function onlyCut(evidence: Evidence): Difference[] {
   const isCut = evidence.last.fault.kind === 'cut-reply' && evidence.failure.source !== 'hang';
   return isCut && firstDifference(evidence).isUsual ? [partialReply(evidence)] : [];
+}
+
+/** A client that keeps half of a reply can also hang, or send other commands. Only the experiment shows that. */
+function cutReply(evidence: Evidence): Difference[] {
+  return evidence.last.fault.kind === 'cut-reply'
+    ? [{ ...partialReply(evidence), weight: 'needs proof' }]
+    : [];
 }
 
 /** All runs with one unexplained failure are one finding, wherever their faults hit. */

@@ -133,5 +133,7 @@ export const REMEDIES = {
     'Give up on a Sentinel that stays silent, and ask the next one: with ioredis, set sentinelCommandTimeout.',
   slowRecovery:
     'Nothing else went wrong. If that time is acceptable, raise runTimeout or use virtualTime: true.',
+  releaseClock:
+    'Virtual time cannot skip ahead while code is busy or waits for real I/O. Let every retry loop sleep between its attempts. If the work itself takes this long, raise runTimeout.',
   maybeSlow: 'If the code only recovers slowly, raise runTimeout, or use virtualTime or fake timers.',
 } as const;

@@ -44,7 +44,7 @@ export function startHangTimers(
   scope: Scope | null,
   onHang: (failure: RunFailure) => void,
 ): RealTimer[] {
-  const hang = (limit: string, details: Pick<RunFailure, 'needsMs'> = {}): void => {
+  const hang = (limit: string, details: Pick<RunFailure, 'needsMs' | 'hasHeldClock'> = {}): void => {
     const error = new RedisTestClusterError('TIMEOUT', `${what} did not finish within ${limit}`);
     onHang({ source: 'hang', error, ...details });
   };
@@ -52,7 +52,9 @@ export function startHangTimers(
   if (scope === null) return [startRealTimer(delayMs, () => hang(`${timeoutMs} ms (runTimeout).`))];
   const realMs = Math.min(realTimeoutMs, LONGEST_TIMER_MS);
   return [
-    startRealTimer(realMs, () => hang(`${realMs} ms of real time.\n${scope.describePending()}`)),
+    startRealTimer(realMs, () =>
+      hang(`${realMs} ms of real time.\n${scope.describePending()}`, { hasHeldClock: true }),
+    ),
     // In a microtask, so that this timer is not listed as pending.
     clock.after(delayMs, () =>
       queueMicrotask(() =>

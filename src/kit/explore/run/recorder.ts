@@ -76,12 +76,14 @@ export class Recorder {
   /** @param lost its commands that never ran. */
   onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
     const { closedBy, blocked, subscription } = connection;
-    const at = this.entries.length;
+    const noticedAt = this.entries.length;
+    // A client can be back before the fault has written its note, and before this is called.
+    const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
     const life = this.#lives.get(connection);
     if (life?.closed !== null) return;
     if (closedBy === 'node') this.disruptedAtMs = nowMs;
-    life.closed = { at, by: closedBy ?? 'node' };
+    life.closed = { at, noticedAt, by: closedBy ?? 'node' };
     const waiting = [blocked, lost[0]].find((request) => BLOCKS.test(request?.facts.name ?? ''));
     life.waitedIn = (waiting ?? subscription)?.exchange ?? null;
   }
