@@ -14,8 +14,11 @@ const MAX_RECOVERY = '5m';
 /** A Sentinel reconnects and pings within this time. If it left TILT mode sooner, it could take healthy nodes for down. */
 const TILT_RECOVERY = '2s';
 
-/** @returns what ends everything that begins from now on: faults, stalled connections, CLIENT PAUSE, stopped, paused and loading nodes, skews, migrations and moves of names. */
-export function repairerOf(handle: Deployment): () => Promise<void> {
+/**
+ * @param onUnhealthy is told what is still wrong after the repair, if the nodes are healthy now.
+ * @returns what ends everything that begins from now on: faults, stalled connections, CLIENT PAUSE, stopped, paused and loading nodes, skews, migrations and moves of names.
+ */
+export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) => void): () => Promise<void> {
   const { parts } = handle;
   const faults = new Set(parts.faults.active);
   const down = new Set(parts.members.filter(({ state }) => state !== 'running'));
@@ -34,6 +37,7 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
   const endMigrations = watchMigrations(parts);
   const tilting = watchTilts(parts);
   const isBusy = (): boolean => isFailingOver(parts) || isSleeping(parts);
+  let problem: string | null = null;
   const recover = async (): Promise<void> => {
     const leadMs = leadOf(parts);
     if (tilting().length > 0) {
@@ -47,9 +51,10 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
       const options = { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' } as const;
       if (isBusy()) await parts.time.runUntil(() => !isBusy(), options);
       const isOk = await parts.time.runUntil('ok', options);
+      problem = isOk ? null : parts.topology.problem('ok');
       // A cluster is 'ok' while some nodes still flag a replica as failed, and leave it out of CLUSTER SLOTS.
       if (isOk && wasConverged && parts.topology.problem('converged') !== null) {
-        await parts.time.runUntil('converged', options);
+        if (!(await parts.time.runUntil('converged', options))) problem = parts.topology.problem('converged');
         await parts.time.runUntil('ok', options);
       }
     }
@@ -74,6 +79,8 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
     const added = parts.faults.active.filter((fault) => !faults.has(fault));
     const nodes = parts.members.filter((node) => node.state !== 'running' && !down.has(node));
     for (const fault of added.toReversed()) fault.dispose();
+    // The end of refuseConnections() has only begun to open the port.
+    if (added.length > 0) await Promise.all(parts.members.map(({ ports }) => ports.settled()));
     parts.network.retrySyns();
     // A connection whose client has timed out would take a job of the next test.
     for (const link of [...parts.network.halfOpenClients]) parts.pump.input(() => link.destroy());
@@ -91,6 +98,7 @@ export function repairerOf(handle: Deployment): () => Promise<void> {
     if (await endMigrations()) await recover();
     if (await attachStrays(parts, members)) await recover();
     for (const process of parts.builtIn) if (process.isRunning) process.node.sentinel?.endFailoverDelays();
+    if (problem !== null) onUnhealthy?.(problem);
   };
   return () => runningFakeTicks(repair());
 }

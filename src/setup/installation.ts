@@ -7,6 +7,7 @@ import { type Reservation, reserveServer } from '../kit/start/reservation.js';
 import { startReserved } from '../kit/start/start-reserved.js';
 import { noteCodeUse, saveCodeCache } from '../loading/code-cache.js';
 import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
+import { warn } from '../runtime/warning.js';
 import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../server/io/natives.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
@@ -101,8 +102,15 @@ export class Installation {
     this.#deployments.addServer(server);
     this.session.join(server);
     setUpDeployments.push(server);
-    this.#repairers?.push(repairerOf(server));
+    this.#repairers?.push(repairerOf(server, this.#onUnhealthy));
   }
+
+  readonly #onUnhealthy = (problem: string): void => {
+    if (this.options.betweenTests === 'reset') return;
+    warn(
+      `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.`,
+    );
+  };
 
   /** No further test of this file runs. */
   endUse(): void {
@@ -159,7 +167,10 @@ export class Installation {
 
   /** Faults are undone when the last of the tests that overlap has ended, so that none loses its own. */
   #aroundTests(): () => Promise<void> {
-    const repairers = this.options.betweenTests === 'nothing' ? null : this.#running.map(repairerOf);
+    const repairers =
+      this.options.betweenTests === 'nothing'
+        ? null
+        : this.#running.map((one) => repairerOf(one, this.#onUnhealthy));
     this.#repairers = repairers;
     const endLogins = this.#deployments.watchLogins();
     return async () => {

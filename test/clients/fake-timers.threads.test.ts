@@ -181,6 +181,16 @@ describe('with process.nextTick faked', () => {
     expect(own.problem('ok')).toBeNull();
   });
 
+  it.each(['repair', 'heal'])('a port that has refused connections opens after a %s', async (how) => {
+    await using own = await startCluster(3);
+    const [repair, node] = [repairerOf(own), own.nodeForKey('cart')];
+    node.refuseConnections();
+    vi.useFakeTimers({ toFake: ['nextTick'] });
+    await (how === 'repair' ? repair() : own.heal());
+    vi.useRealTimers();
+    expect(await connectIoRedis(own).get('cart')).toBeNull();
+  });
+
   it('nodes stop, and a port that no node has taken is released', async () => {
     const [own, reserved] = [await startCluster(3), await reservePort('127.0.0.1')];
     vi.useFakeTimers({ toFake: ['nextTick'] });

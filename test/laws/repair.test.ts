@@ -22,6 +22,17 @@ it('waits until no node flags a restarted replica as failed', async () => {
   }
 });
 
+it('reports nodes that stay unhealthy, after the test that has caused it', async () => {
+  await using cluster = await startCluster({ masters: 3, replicas: 0, clock: 'manual' });
+  const problems: string[] = [];
+  for (const nodesConf of ['kept', 'lost', 'lost'] as const) {
+    const repair = repairerOf(cluster, (problem) => problems.push(`${nodesConf}: ${problem}`));
+    await cluster.nodes[0]?.restart({ nodesConf });
+    await repair();
+  }
+  expect(problems).toEqual([expect.stringMatching(/^lost: .*cluster_state:fail/)]);
+});
+
 it('restarts the clock only if the test has paused it', async () => {
   await using server = await startServer();
   const repair = repairerOf(server);

@@ -5,6 +5,7 @@ import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import { bindPort, isTaken, isUnavailable, portError } from './bind-port.js';
 import { ClientListener, type InMemory } from './client-listener.js';
+import { runningFakeTicks } from './fake-timers.js';
 import { holdProcessFor, startRealTimer } from './natives.js';
 import { giveBackPort } from './port-range.js';
 import type { RealTimePump } from './real-time-pump.js';
@@ -154,10 +155,16 @@ export class NodePorts {
   /** Ends one refuseClients(). */
   admitClients(): Promise<void> {
     this.#refusals--;
-    return this.#enqueue(async () => {
+    const opening = this.#enqueue(async () => {
       if (this.#isOpen && this.hasSockets) await this.#listenForClients();
       if (this.unixSocket !== null) await this.#openUnixSocket();
     });
+    return runningFakeTicks(opening);
+  }
+
+  /** Resolves when the ports have opened or closed as requested so far. */
+  settled(): Promise<void> {
+    return this.#work;
   }
 
   /** Takes over the refusals of the closed ports that a node leaves for these. */
