@@ -24,6 +24,7 @@ interface NodeTestContext {
 /** The class `Test` of Node.js, from which that of the hooks derives. */
 interface NodeTest {
   readonly timeout?: number | null;
+  readonly passed?: boolean;
   readonly hookType?: string;
   readonly error?: { readonly failureType?: string } | null;
   runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
@@ -117,7 +118,7 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
   };
   functions.set(context, (own, run) => {
     resource = own;
-    if (Number.isFinite(own.timeout)) test.onTimeoutStarted?.();
+    if (Number.isFinite(own.timeout)) test.onTimeoutStarted?.(() => Boolean(own.passed || own.error));
     let isOver = false;
     const onOver = (): void => {
       if (!isOver) endAfterHooks();

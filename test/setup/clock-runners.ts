@@ -66,6 +66,29 @@ const hangingHook = project(
 );
 const LISTS_BLPOP = /When a hook timed out, it had.*blocked commands:.*BLPOP never-filled/is;
 
+const slowCleanUp = (options: object) =>
+  project(
+    `a clean-up that outlasts the timeout of its test, with ${JSON.stringify(options)}`,
+    `runner.afterEach(() => sleep(40_000));
+  it('is quick', within(30_000), (t) => t.after(() => sleep(40_000)));`,
+    1,
+    options,
+  );
+
+const fakeHeartbeat = project(
+  'a heartbeat on fake timers that outlasts a TTL',
+  `it('sees the key expire', async () => {
+    const redis = new (require('ioredis').Redis)();
+    await redis.set('lock', 'mine', 'PX', 150);
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
+    setInterval(() => redis.ping(), 1000);
+    await jest.advanceTimersByTimeAsync(1_000_000);
+    jest.useRealTimers();
+    await redis.quit();
+  });`,
+  1,
+);
+
 const idleWorker = project(
   'an idle worker',
   `const worker = new (require('node:worker_threads').Worker)('setInterval(() => {}, 1000)', { eval: true });
@@ -191,6 +214,9 @@ export const clockOfEntry: readonly Runner[] = [
     status: 2, // Mocha exits with the number of failures.
   },
   failing(nodeTest(hangingHook), LISTS_BLPOP),
+  printing(nodeTest(slowCleanUp({})), '(?![^]*is quick" passed)'),
+  printing(nodeTest(slowCleanUp(BOTH)), '(?![^]*hook timed out)'),
+  printing(jest(fakeHeartbeat), '[^]*Fake timers do not move .* option roundTrip'),
   printing(
     nodeTest(
       project('a test with a timeout of its own', SLEEPS.replaceAll("', ()", "', within(30_000), ()"), 2),

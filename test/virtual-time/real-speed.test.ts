@@ -2,7 +2,12 @@ import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ExpiryPolls } from '../../src/kit/virtual-time/expiry-polls.js';
-import { describeRealSpeed, SlowReplies, SlowSleeps } from '../../src/kit/virtual-time/real-speed.js';
+import {
+  describeRealSpeed,
+  JumpLag,
+  SlowReplies,
+  SlowSleeps,
+} from '../../src/kit/virtual-time/real-speed.js';
 import { realMonotonicMs } from '../../src/server/io/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep } from './helpers.js';
@@ -50,6 +55,13 @@ describe('the warning about real speed', () => {
       replies.onAdvanced(5000, true);
     }
     expect(totals).toEqual([400, 800]);
+  });
+
+  it('adds up the time that is lost between jumps, but little of one long computation', () => {
+    const lag = new JumpLag();
+    lag.onJump(0, 0);
+    expect([lag.onJump(5, 20), lag.onJump(10, 40), lag.onJump(15, 9000)]).toEqual([15, 30, 55]);
+    expect(lag.onJump(1000, 9001)).toBe(0);
   });
 
   it('names a loop around Date.now()', SLOW, async () => {

@@ -29,6 +29,7 @@ import { ExpiryPolls } from './expiry-polls.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
 import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
+import { JumpLag } from './real-speed.js';
 import { RealWork } from './real-work.js';
 import { RequestTimeouts } from './request-timeouts.js';
 import { SeededRandomness } from './seeded-randomness.js';
@@ -71,6 +72,7 @@ export class Application implements ApplicationParts {
   readonly clock = new ApplicationClock();
   readonly timers = new Timers(this.clock, (run) => this.#inside(run));
   readonly expiryPolls = new ExpiryPolls();
+  readonly jumpLag = new JumpLag();
   readonly work = new RealWork(() => enterCallback(this));
   readonly requestTimeouts = new RequestTimeouts(this.clock);
   readonly wokenClients = new WokenClients(this.work);

@@ -14,6 +14,7 @@ import {
   areTimersSelfAdvancing,
   BUSY_WAIT,
   COMMAND_LOOP,
+  CROWDED_TIMERS,
   EARLIER_TIMER,
   HeldTime,
   LONG_SCRIPT,
@@ -141,6 +142,7 @@ export class Driver {
     this.#application = application;
     this.#host = host;
     application.work.heldTime.clear();
+    application.jumpLag.clear();
     application.expiryPolls.clear();
     this.#paidMessages = application.messages + FREE_MESSAGES;
   }
@@ -232,6 +234,8 @@ export class Driver {
         : causeOf(holding, work, peers);
     if (isHeld || (work.length === 0 && peers.length === 0 && !wantsRealSpeed)) this.#endFlow();
     else this.#flowAtRealSpeed(cause);
+    // Holds and flows have warnings of their own.
+    if (isHeld || this.#flow !== null) this.#application.jumpLag.clear();
     this.#slowReplies.onRound(cause);
     this.#flowsForChild = cause === CHILD_PROCESS;
     const waitedMs = this.#earlierTimers.count(isHeld && holding.some(({ what }) => what === EARLIER_TIMER));
@@ -399,6 +403,8 @@ export class Driver {
       durationMs = Math.min(durationMs, this.#probeMs);
       if (this.#advance(durationMs)) this.#probeMs *= 2;
     } else {
+      if (this.#host.options.isWholeFile)
+        this.#host.onRealSpeed(CROWDED_TIMERS, this.#application.jumpLag.onJump(startMs));
       this.#advance(durationMs);
     }
     if (goal !== null)

@@ -5,13 +5,14 @@ import { RedisTestClusterError } from '../../base/error.js';
 import type { RunnerTimer } from '../../runners/adapter.js';
 import { assertCalledByRunner } from '../../runners/runners.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
+import { warn } from '../../runtime/warning.js';
 import { realMonotonicMs } from '../../server/io/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
 import { Followers } from './followers.js';
 import { KnownCallbacks } from './known-callbacks.js';
-import { USED_UP_TIMEOUT } from './real-speed.js';
+import { areTimeoutsFaked, USED_UP_TIMEOUT } from './real-speed.js';
 import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
@@ -24,6 +25,8 @@ const WARN_AFTER_MS = 10_000;
 const SHORT_TIMEOUT_MS = 1000;
 /** Real work that has stopped the clock for less than this does not explain a timeout. */
 const NOTABLE_HOLDS_MS = 100;
+/** A key that expires within fewer round trips could expire on a real server too. */
+const NOTABLE_FAKED_TRANSIT_MS = 100;
 const LATE_START =
   'The nodes started at their first use in this test, which counts against its timeout. To start them earlier, call currentDeployment() at the top of the file.';
 
@@ -65,8 +68,10 @@ export class FileScope implements FileClockPolicy {
   #testStartedAtMs = 0;
   /** They are compared with #passedMs. */
   readonly #timeouts: RunnerTimeouts;
-  /** The round trips of the present test: their time, and whether a key has expired during one. */
-  #transit = { tookMs: 0, hasExpiredKey: false };
+  /** The round trips of the present test: their time, the part under fake timers, and whether a key has expired during one. */
+  #transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
+  /** False once the warning is given, and if the user has chosen `roundTrip`. */
+  #watchesFakeTimers: boolean;
   /** Set if round trips have used up much of the timeout that has ended the present test or hook. */
   #slowTransit: string | null = null;
   /** How long the present test had waited when its time was up. The hooks list what it was waiting for. */
@@ -106,6 +111,7 @@ export class FileScope implements FileClockPolicy {
     this.#scopeOptions = { ...options, roundTrip, application: this.application, others, background: this };
     this.#kits = [...kits];
     this.#seeding = seeding;
+    this.#watchesFakeTimers = options.roundTrip === undefined;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
     // The nodes may have yet to follow the real time of a long import, which is no part of a test.
@@ -160,7 +166,7 @@ export class FileScope implements FileClockPolicy {
     this.#hang = null;
     this.#slowTransit = null;
     this.#hasJoined = false;
-    this.#transit = { tookMs: 0, hasExpiredKey: false };
+    this.#transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
     this.#restartBudget();
   }
 
@@ -186,8 +192,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /** Says whose the timeout is that the runner has just started. */
-  nameLatestTimeout(subject: Overrun['subject']): void {
-    this.#timeouts.nameLatest(subject);
+  nameLatestTimeout(subject: Overrun['subject'], isMoot?: () => boolean): void {
+    this.#timeouts.nameLatest(subject, isMoot);
   }
 
   /** The tests and hooks that have ended since the last call, and that their timeouts would have ended in real time. */
@@ -264,6 +270,16 @@ export class FileScope implements FileClockPolicy {
     this.#timeouts.beforeTransit(durationMs);
     this.#transit.tookMs += durationMs;
     this.#transit.hasExpiredKey ||= this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs));
+    if (this.#watchesFakeTimers && areTimeoutsFaked()) this.#beforeFakedTransit(durationMs);
+  }
+
+  /** Fake timers that send commands move the nodes' clock by round trips, so they seem to expire keys, and a test can pass wrongly. */
+  #beforeFakedTransit(durationMs: number): void {
+    this.#transit.fakedMs += durationMs;
+    if (this.#transit.fakedMs < NOTABLE_FAKED_TRANSIT_MS) return;
+    if (!this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs))) return;
+    this.#watchesFakeTimers = false;
+    warn(`Fake timers do not move the clock of a Redis server. ${this.#noteOnRoundTrips()}`);
   }
 
   check(): boolean {
@@ -285,6 +301,7 @@ export class FileScope implements FileClockPolicy {
     this.#testStartedAtMs = this.application.clock.monotonicMs;
     this.#hangsSinceMs = null;
     this.application.work.heldTime.clear();
+    this.application.jumpLag.clear();
     this.application.expiryPolls.clear();
     this.application.timers.longestMs = 0;
     if (this.#scope !== undefined) this.application.timers.known = new KnownCallbacks();
@@ -299,6 +316,7 @@ export class FileScope implements FileClockPolicy {
       return;
     }
     timeout.beforeFiring(() => {
+      if (this.#timeouts.isMoot(timeout)) return;
       const waiting = this.#scope?.describePending() ?? '';
       // Once the nodes have started, their handle adds this list to the error.
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;

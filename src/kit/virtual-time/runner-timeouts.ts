@@ -36,6 +36,7 @@ export class RunnerTimeouts implements Stopwatch {
   onEnforced: ((timing: Timing) => void) | undefined;
   #pending: Deadline[] = [];
   readonly #overruns: Overrun[] = [];
+  readonly #mootChecks = new WeakMap<Timeout, () => boolean>();
   readonly #readMs: () => number;
   readonly #areFired: boolean;
 
@@ -91,9 +92,20 @@ export class RunnerTimeouts implements Stopwatch {
   }
 
   /** Says whose the timeout is that has just been added. */
-  nameLatest(subject: Overrun['subject']): void {
+  nameLatest(subject: Overrun['subject'], isMoot?: () => boolean): void {
     const latest = this.#pending.at(-1);
-    if (latest !== undefined) latest.subject ??= subject;
+    if (latest === undefined || latest.subject !== undefined) return;
+    latest.subject = subject;
+    if (isMoot !== undefined) this.#mootChecks.set(latest.timeout, isMoot);
+  }
+
+  /** node:test leaves the timer of a test running during the hooks after it, but ignores it there. */
+  isMoot(timeout: Timeout): boolean {
+    return this.#mootChecks.get(timeout)?.() === true;
+  }
+
+  #applies({ timeout }: Deadline): boolean {
+    return timeout.isPending && !this.isMoot(timeout);
   }
 
   /** Infinite if none is pending. */
@@ -114,11 +126,11 @@ export class RunnerTimeouts implements Stopwatch {
 
   beforeTransit(durationMs: number): void {
     this.transitMs += durationMs;
-    for (const deadline of this.#pending) if (deadline.timeout.isPending) deadline.transitMs += durationMs;
+    for (const deadline of this.#pending) if (this.#applies(deadline)) deadline.transitMs += durationMs;
   }
 
   onAdvanced(nowMs: number): void {
-    for (const deadline of this.#pending) if (deadline.timeout.isPending) deadline.seenMs = nowMs;
+    for (const deadline of this.#pending) if (this.#applies(deadline)) deadline.seenMs = nowMs;
   }
 
   /** Those of the tests and hooks that have ended since the last call. */
@@ -136,8 +148,8 @@ export class RunnerTimeouts implements Stopwatch {
 
   #sweep(): void {
     for (const deadline of this.#pending) {
-      const { timeout, subject, seenMs } = deadline;
-      if (timeout.isPending) continue;
+      const { subject, seenMs } = deadline;
+      if (this.#applies(deadline)) continue;
       this.#drop(deadline);
       if (seenMs > dueAtMsOf(deadline)) this.#overruns.push({ ...timingOf(deadline), subject });
     }
