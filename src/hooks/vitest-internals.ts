@@ -30,7 +30,7 @@ export function currentTask(): RunnerTask | undefined {
 /** Runs `stop` after the suite's own afterAll() hooks. Unlike afterAll(), it works while tests run. */
 export function afterHooksOf(suite: RunnerTestSuite, stop: () => Promise<void>): void {
   const { afterAll } = internals.hooksOf(suite);
-  if (vitestWorker()?.config.sequence.hooks === 'stack') afterAll.unshift(stop);
+  if (vitestWorker()?.config.sequence?.hooks === 'stack') afterAll.unshift(stop);
   else afterAll.push(stop);
 }
 

@@ -54,12 +54,13 @@ export const vitest: RunnerAdapter = {
     const worker = vitestWorker();
     if (worker === undefined) return undefined;
     const { config, ctx, filepath: file } = worker;
-    const loadsInParallel = config.sequence.setupFiles === 'parallel' && (config.setupFiles?.length ?? 0) > 1;
+    const loadsInParallel =
+      config.sequence?.setupFiles === 'parallel' && (config.setupFiles?.length ?? 0) > 1;
     return {
       hooks: given ?? indexOfVitest() ?? (globalThis as TestHooks),
       folders: [config.root],
       file,
-      endsWithFile: config.isolate !== false || ctx.pool.startsWith('vm'),
+      endsWithFile: config.isolate !== false || ctx.pool?.startsWith('vm') === true,
       configFiles: /^vite(st)?\.(config|workspace)\.(json|[cm]?[jt]s)$/,
       setupFiles: config.setupFiles,
       hidesFlags: true,
@@ -72,7 +73,7 @@ export const vitest: RunnerAdapter = {
 
 /** A worker that runs several test files evaluates the setup files again for each, but not the packages that they import. */
 function warningAboutImport({ config, ctx }: VitestWorker): string | undefined {
-  if (config.isolate !== false && !ctx.pool.startsWith('vm')) return undefined;
+  if (config.isolate !== false && !ctx.pool?.startsWith('vm')) return undefined;
   if (config.setupFiles?.some((file) => ENTRY_FILE.test(file))) return undefined;
   return captureCallSites(warningAboutImport, FRAMES).some((site) =>
     ENTRY_FILE.test(site.getFileName() ?? ''),

@@ -11,9 +11,11 @@ export interface VitestWorker {
     readonly isolate?: boolean;
     readonly pool?: string;
     readonly setupFiles?: readonly string[];
-    readonly sequence: { readonly hooks: string; readonly setupFiles?: string };
+    /** Early releases of vitest 0 lack it. */
+    readonly sequence?: { readonly hooks: string; readonly setupFiles?: string };
   };
-  readonly ctx: { readonly pool: string; readonly workerId?: number };
+  /** vitest 0 has no `pool`. */
+  readonly ctx: { readonly pool?: string; readonly workerId?: number };
   /** From vitest 4 on. */
   readonly resolvingModules?: ReadonlySet<string>;
   readonly moduleCache?: ReadonlyMap<string, { readonly resolving?: boolean }>;
