@@ -195,6 +195,7 @@ it('names the option for the name of a Sentinel group', () => {
 it('names the options for Cluster and Sentinel clients at an unlisted address', () => {
   refuseOrWarn({ host: 'localhost', port }, undefined);
   expect(lastWarning()).toMatch(/option cluster.*option sentinel/);
+  expect(lastWarning()).toMatch(/"server": \{\}.*cluster\.addresses/);
 });
 
 it('names the entry for other runners when a file has no nodes', () => {

@@ -7,9 +7,9 @@ import { nodeSockets, portsOfHandles } from '../../server/io/natives.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isCalledByRedisClient, isPartOfHeader } from './clients.js';
 import { warnOnce } from './warnings.js';
+import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
-export const OTHER_TOPOLOGIES =
-  'A Cluster client also needs the option cluster, and a Sentinel client the option sentinel.';
+export const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
 
 /** @returns the error for a connection that begins to speak RESP, if it is to be refused, and null if its server is known. Otherwise there is a warning. */
 export type RefusalSource = (address: Address) => Error | null | undefined;

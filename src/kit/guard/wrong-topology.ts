@@ -2,6 +2,10 @@
 import { type Address, textOf } from '../routing/hosts.js';
 import { warnOnce } from './warnings.js';
 
+/** The option `cluster` replaces the default server, so the suite's other clients would get MOVED at port 6379. */
+export const HOW_TO_KEEP_SERVER =
+  'If the suite uses a standalone server beside the cluster, add "server": {} too. Beside another deployment, list the addresses of the Cluster client in cluster.addresses.';
+
 export function warnOfMissingSentinels(address: Address): void {
   warnOnce(
     `A connection to ${textOf(address)} was refused, because that is an address for Sentinels, and none were started. ${howToStart('sentinel')} If the test expects this failure, list the address in the option unreachable.`,
@@ -14,7 +18,7 @@ export function warnOfWrongTopology(command: string, error: string): void {
   // CLUSTER INFO is how an application asks which topology it has.
   if (/^cluster\|(slots|shards)$/i.test(command) && error.includes('cluster support disabled'))
     warnOnce(
-      `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster')} Beside another deployment, list the client's addresses in cluster.addresses.`,
+      `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster')} ${HOW_TO_KEEP_SERVER}`,
     );
   else if (/^ERR unknown command .sentinel\b/i.test(error))
     warnOnce(
