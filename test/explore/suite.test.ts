@@ -535,6 +535,13 @@ describe('the search', () => {
     expect(accepted()).toEqual([3]);
   });
 
+  it('says in the headline that the time was up, if nothing was found', async () => {
+    const result = await exploreSuite((redis) => redis.incr('n'));
+    expect(reportOf({ ...result, ending: 'timeout' }, new Secrets(), String)).toMatch(
+      /^run --explore found no problems\. The time was up before/,
+    );
+  });
+
   it('names the places for which the time was too short, and fails if that is all of them', async () => {
     const withoutTtl: Suite = (redis) => redis.incr('n').then(() => redis.expire('n', 9));
     expect((await exploreSuite(withoutTtl, { timeoutMs: 0 })).text).toContain(

@@ -70,10 +70,11 @@ export function reportOf(
   ].join('\n\n');
 }
 
-function headlineOf({ findings, trials }: SuiteResult): string {
+function headlineOf({ findings, trials, ending }: SuiteResult): string {
   if (findings.length > 0) return `run --explore found ${counted(findings.length, 'problem')}.`;
   const open = [...trials.values()].filter(({ result }) => UNDECIDED.includes(result)).length;
-  return `run --explore found no problems.${open === 0 ? '' : ` It could not decide ${counted(open, 'place')}.`}`;
+  const late = ending === 'timeout' ? ' The time was up before it had tried everything.' : '';
+  return `run --explore found no problems.${late}${open === 0 ? '' : ` It could not decide ${counted(open, 'place')}.`}`;
 }
 
 function causeOf(finding: SuiteFinding) {
