@@ -309,7 +309,8 @@ export const CATALOGUE = [
     only: 'where the timers of Node.js are recognised',
   },
   {
-    purpose: 'Testcontainers and redis-memory-server are noticed when they load, and get stand-ins.',
+    purpose:
+      'Testcontainers and redis-memory-server are noticed when they load, and get stand-ins. `--explore` notices Redis clients in the same way.',
     periods: ['run'],
     targets: ['module.prototype._compile', 'vm.compileFunction', 'vm.Script'],
   },

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { getEnvironmentData, isMainThread, setEnvironmentData, threadId } from 'node:worker_threads';
 import { launchers } from '../../api/launcher.js';
+import { watchModules } from '../../runtime/module-loads.js';
 import type { Patches } from '../../runtime/patches.js';
 import { watchRealms } from '../../runtime/sandboxes.js';
 import { startRealTimer } from '../../server/io/natives.js';
@@ -94,7 +95,12 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       },
     });
   const senders = join(folder, SENDERS_FILE);
-  if (existsSync(senders)) createRequire(__filename)('./note-senders.cjs').noteSenders(senders, joinRouter);
+  if (existsSync(senders))
+    createRequire(__filename)('./note-senders.cjs').noteSenders(
+      senders,
+      joinRouter,
+      (files: RegExp, listener: () => void) => patches.apply(() => watchModules(patches, files, listener)),
+    );
   launchers.push({
     addressOf: (kind) => (services.shared.find(([other]) => other === kind) ?? services.shared[0])?.[1],
     noteOwnNodes: () => journal.appendOnce({ kind: 'own-nodes', name }),

@@ -40,8 +40,12 @@ export class ClientCalls {
   /** The project has called a library since that callback began, so the inherited entry may not apply. */
   #hasEntered = false;
   #settled: object[] | null = null;
+  #isWatching = false;
 
-  constructor() {
+  /** From now on most promises cost a stack trace, so a process without a client never calls this. */
+  watch(): void {
+    if (this.#isWatching) return;
+    this.#isWatching = true;
     const init = (promise: object, parent: object | undefined): void => {
       const sites = parent === undefined || this.#hasEntered ? captureCallSites(init, TOP_FRAMES) : [];
       const [inner, outer] = this.#ownersIn(sites);

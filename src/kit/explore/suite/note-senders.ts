@@ -17,6 +17,8 @@ const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process,
 /** Bounds the file of a process that sends commands in an endless loop. */
 const MAX_NOTES = 750_000;
 const MOST_CALLERS = 100;
+/** A client under an alias matches by its dependencies, such as redis-errors. */
+const NEAR_CLIENT = /[\\/]node_modules[\\/](?!redis-test-cluster)[^\\/]*(?:redis|valkey)/;
 
 /** A line of the file. `port` is the client's end of a connection, `at` and `read` count its bytes, and `stack` is an id. */
 export type SenderNote =
@@ -35,9 +37,14 @@ export type SenderNote =
   | { readonly kind: 'pause'; readonly port: number; readonly at: number }
   | { readonly kind: 'reply'; readonly port: number; readonly at: number; readonly stack: string };
 
-/** @param join is passed in, because this file is built with its own copy of all that it imports. */
-export function noteSenders(file: string, join: typeof joinRouter): void {
+/** The functions are passed in, because this file is built with its own copy of all that it imports. */
+export function noteSenders(
+  file: string,
+  join: typeof joinRouter,
+  whenLoaded: (files: RegExp, listener: () => void) => void,
+): void {
   const notes = new Notes(file);
+  whenLoaded(NEAR_CLIENT, () => notes.calls.watch());
   const follow = (socket: Socket): void => {
     const conversation = new Conversation(socket, notes);
     tapSocket(socket, (direction, bytes) => {
@@ -107,6 +114,8 @@ class Conversation {
     this.#isRedis ??= beginsCommand(bytes);
     if (!this.#isRedis) return;
     if (at === 0) {
+      // The load of an ES module is not reported.
+      notes.calls.watch();
       this.#port = this.#socket.localPort ?? 0;
       notes.add({ kind: 'open', port: this.#port });
     }
