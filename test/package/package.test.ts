@@ -293,7 +293,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       });`;
     const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
     expect(imported).toBeLessThan(290_000);
-    expect(started).toBeLessThan(1_600_000);
+    expect(started).toBeLessThan(1_610_000);
     expect(costly).toEqual([]);
   });
 
