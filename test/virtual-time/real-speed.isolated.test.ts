@@ -1,3 +1,4 @@
+// A process reports each cause once, so these tests cannot share one with other files.
 import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
