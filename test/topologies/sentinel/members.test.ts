@@ -7,6 +7,17 @@ const start = (options: SentinelOptions = {}) =>
   startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...options });
 
 describe('the members of a Sentinel group', () => {
+  it('points a new replica at the primary that is promoted before its discovery', async () => {
+    await using group = await start({ domain: 'redis.test', downAfter: '30s' });
+    const former = group.primary;
+    await group.reschedule(former, { data: 'kept', delay: '20s' });
+    const added = await group.addNode();
+    expect(group.primary.name).not.toBe(former.name);
+    await added.restart();
+    await group.waitFor('ok');
+    expect(added.master?.name).toBe(group.primary.name);
+  });
+
   it('keeps the primary and the last Sentinel, and changes nothing while the primary is down', async () => {
     await using group = await start({ replicas: 1, sentinels: 1 });
     await expect(group.removeNode(group.primary)).rejects.toThrow('is the primary. Call failover() first.');

@@ -24,7 +24,7 @@ type GroupKit = Kit<SentinelTopology>;
 export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Promise<TestNode> {
   const call = 'addNode()';
   const { topology } = kit;
-  const master = await primaryToJoin(kit, call);
+  let master = await primaryToJoin(kit, call);
   if (topology.dataNodes.length > MAX_REPLICAS) invalid(call, `a group has at most ${MAX_REPLICAS} replicas`);
   const version = readVersion(options.version) ?? kit.backend.version;
   const release = planNewNode({ version, master, zone: undefined }, [], []);
@@ -34,8 +34,21 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
     node.master !== null &&
     (syncProblem([node]) === null || kit.links.separates('replication', node, master)) &&
     topology.sentinels.every((sentinel) => hasFound(kit, sentinel, node));
-  await kit.time.waitFor(isFound, { timeout: DISCOVERY_MS, what: `${node.name} to sync and be discovered` });
-  return node;
+  const isLeftBehind = (): boolean =>
+    node.state === 'running' && topology.primary !== master && topology.primary !== node;
+  for (;;) {
+    await kit.time.waitFor(() => isFound() || isLeftBehind(), {
+      timeout: DISCOVERY_MS,
+      what: `${node.name} to sync and be discovered`,
+    });
+    if (!isLeftBehind()) return node;
+    // A failover reconfigures only the replicas that the Sentinels have already discovered.
+    master = topology.primary;
+    const { ip, port } = topology.roster.addressOf(master);
+    await runOn(node, kit.pump, 'REPLICAOF', ip, port);
+    // CONFIG may be disabled, which does not stop a Sentinel either.
+    await runOn(node, kit.pump, 'CONFIG', 'REWRITE').catch(() => {});
+  }
 }
 
 export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {

@@ -69,7 +69,7 @@ export class Roster {
     const member = this.#newMember(kind);
     const instance = await create(
       kind === 'redis'
-        ? this.#dataPlan(member, this.#addressOf(this.#owner.primary))
+        ? this.#dataPlan(member, this.addressOf(this.#owner.primary))
         : this.#sentinelPlan(member, false),
     );
     this.#kit.assertRunning();
@@ -218,14 +218,12 @@ export class Roster {
     return { ...address, ip: hostname ?? address.ip };
   }
 
-  #addressOf(node: TestNode): NodeAddress {
+  addressOf(node: TestNode): NodeAddress {
     return this.#placeOf(this.#of(node), node.instance.addressForNodes);
   }
 
   #monitoredPlace(primary: TestNode): Place {
-    const { ip, port } = this.#resolvesHostnames
-      ? this.#addressOf(primary)
-      : primary.instance.addressForNodes;
+    const { ip, port } = this.#resolvesHostnames ? this.addressOf(primary) : primary.instance.addressForNodes;
     return { host: ip, port };
   }
 
