@@ -12,6 +12,14 @@ async function startShard() {
 }
 
 describe('a failover in a cluster', () => {
+  it.each(['force', 'takeover'] as const)('mode %s passes over a replica on a dead host', async (mode) => {
+    await using cluster = await startCluster({ ...STILL, replicas: 2 });
+    const master = cluster.nodeForKey('lock');
+    const [dead, healthy] = master.replicas as [TestNode, TestNode];
+    dead.blackhole();
+    expect((await cluster.failover(master, { mode })).promoted.name).toBe(healthy.name);
+  });
+
   it.each([
     ['force', '2s'],
     ['takeover', '2s'],

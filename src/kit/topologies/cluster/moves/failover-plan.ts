@@ -60,7 +60,9 @@ function candidateOf(
   }
   if (mode === 'crash') return null;
   const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
-  return preferUndisturbed(links, running, mode).reduce((best, replica) =>
+  // An isolated replica gets no votes, and no other node would hear of its takeover.
+  const reachable = running.filter((replica) => !links.isolates('bus', replica));
+  return preferUndisturbed(links, reachable.length > 0 ? reachable : running, mode).reduce((best, replica) =>
     offset(replica) > offset(best) ? replica : best,
   );
 }
