@@ -171,6 +171,23 @@ describe('the events of a socket', () => {
     },
   );
 
+  it.each([
+    [100, '127.76.0.1'],
+    [2000, '127.76.0.2'],
+  ])('include the attempt that destroy() cancels after %i ms', async (ms, ip) => {
+    await using server = await start();
+    server.pointHostname(host, server.nodes);
+    await server.inVirtualTime(async () => {
+      for (const node of server.nodes) node.blackhole();
+      const failures: string[] = [];
+      const socket = net.connect({ host, port: 6379 });
+      socket.on('connectionAttemptFailed', (_ip, _port, _family, error) => failures.push(error.message));
+      await sleep(ms);
+      await new Promise((resolve) => socket.destroy().on('close', resolve));
+      expect(failures).toEqual([`connect ECANCELED ${ip}:6379`]);
+    });
+  });
+
   it('include ready under TLS, when the attempted addresses are known', async () => {
     await using server = await start({ tls: true });
     server.pointHostname(host, server.nodes);

@@ -19,7 +19,13 @@ import {
   type RoutedNode,
   type Rule,
 } from './rule.js';
-import { emitAttempt, emitFailedLookup, emitLastAttempt, emitLookup } from './socket-events.js';
+import {
+  emitAttempt,
+  emitFailedLookup,
+  emitIfCancelled,
+  emitLastAttempt,
+  emitLookup,
+} from './socket-events.js';
 import { checkOptions, familyOf, lookupOptionsOf, unassignedAddressIn } from './socket-options.js';
 
 /** A connection that begins with a lookup. */
@@ -156,6 +162,7 @@ function tryInTurn(
   socket.autoSelectFamilyAttemptedAddresses?.push(`${ip}:${port}`);
   if (failure === null || (rest.length === 0 && errors.length === 0)) {
     steps.follow(ip, outcome);
+    if (rest.length > 0 || errors.length > 0) emitIfCancelled(socket, ip, port);
     emitLastAttempt(socket, ip, port);
     return;
   }
@@ -170,6 +177,7 @@ function tryInTurn(
     if (rest.length > 0) resume(() => tryInTurn(socket, options, rest, steps, all));
     else socket.destroy(allFailedError(all));
   };
+  emitIfCancelled(socket, ip, port);
   emitAttempt(socket, ip, port);
   if (failure === 'ECONNREFUSED') {
     noteRefusal(outcome);

@@ -2,6 +2,7 @@
 import { type EventEmitter, errorMonitor } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { isIntercepted, wireStateOf } from '../../runtime/internals/sockets.js';
+import { connectError } from '../../runtime/net/system-errors.js';
 
 const EVENTS = [
   'lookup',
@@ -35,6 +36,20 @@ export function emitLastAttempt(socket: Socket, ip: string, port: number): void 
   const stop = (): void => void emitter.off(errorMonitor, onError).off('connect', stop).off('close', stop);
   emitter.on(errorMonitor, onError).on('connect', stop).on('close', stop);
   emitAttempt(socket, ip, port);
+}
+
+/** If a name has several addresses, Node.js reports the attempt that destroy() interrupts as failed. */
+export function emitIfCancelled(socket: Socket, ip: string, port: number): void {
+  if (socket.destroyed || wireStateOf(socket) !== null) return;
+  const endings = ['connect', 'connectionAttemptFailed', 'connectionAttemptTimeout'];
+  const onClose = (): void =>
+    void socket.emit('connectionAttemptFailed', ip, port, isIP(ip), connectError('ECANCELED', ip, port));
+  const stop = (): void => {
+    socket.off('close', onClose);
+    for (const event of endings) socket.off(event, stop);
+  };
+  socket.prependListener('close', onClose);
+  for (const event of endings) socket.on(event, stop);
 }
 
 /** Reports a lookup with one answer and the attempt at that address, once the caller of connect() has added its listeners. */
