@@ -20,6 +20,14 @@ describe('a failover in a cluster', () => {
     expect((await cluster.failover(master, { mode })).promoted.name).toBe(healthy.name);
   });
 
+  it('lets an isolated replica take over beside a healthy one', async () => {
+    await using cluster = await startCluster({ ...STILL, replicas: 2 });
+    const master = cluster.nodeForKey('lock');
+    const [isolated] = master.replicas as [TestNode];
+    cluster.isolate(isolated);
+    expect((await cluster.failover(master, { mode: 'takeover' })).promoted.name).toBe(isolated.name);
+  });
+
   it.each([
     ['force', '2s'],
     ['takeover', '2s'],

@@ -60,8 +60,10 @@ function candidateOf(
   }
   if (mode === 'crash') return null;
   const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
-  // An isolated replica gets no votes, and no other node would hear of its takeover.
-  const reachable = running.filter((replica) => !links.isolates('bus', replica));
+  // An isolated replica gets no votes. A takeover needs none, and tests use it to cause a split brain.
+  const reachable = running.filter((replica) =>
+    mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica),
+  );
   return preferUndisturbed(links, reachable.length > 0 ? reachable : running, mode).reduce((best, replica) =>
     offset(replica) > offset(best) ? replica : best,
   );
