@@ -25,6 +25,21 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites()).toEqual([]);
   });
 
+  it.each([['RPOP'], ['BRPOP', 0]] as const)('lists %s only if its element is back', async (pop, ...rest) => {
+    await using server = await startServer();
+    const { primary } = server;
+    await primary.command('LPUSH', 'jobs', 'saved');
+    await primary.command('SAVE');
+    await primary.command('LPUSH', 'jobs', 'done');
+    await primary.command('LPUSH', 'jobs', 'waiting');
+    await primary.command(pop, 'jobs', ...rest);
+    await primary.command(pop, 'jobs', ...rest);
+    await primary.kill();
+    await primary.restart();
+    expect(await primary.command('LRANGE', 'jobs', 0, -1)).toEqual(['saved']);
+    expect(server.lostWrites().map(({ command }) => command.toUpperCase())).toEqual(['LPUSH', pop]);
+  });
+
   it('forgets only the writes of the database that FLUSHDB empties', async () => {
     await using server = await startServer();
     await server.primary.command('SET', 'kept', 1);

@@ -31,6 +31,8 @@ interface Texts {
   readonly argvs: (readonly ByteString[])[];
   /** By the index of their script. */
   readonly steps: Record<number, readonly PlainStep[]>;
+  /** By the index of their pop. */
+  readonly popped: Record<number, readonly ByteString[]>;
 }
 
 /** Consecutive writes, stored in columns. */
@@ -44,7 +46,7 @@ class Page {
   readonly #created = new Uint8Array(PAGE_LENGTH);
   readonly #stepCommands = new Map<string, KnownCommand>();
   /** One string when the page is full: nothing in it has to be followed by the garbage collector. */
-  #texts: Texts | string = { argvs: [], steps: {} };
+  #texts: Texts | string = { argvs: [], steps: {}, popped: {} };
   #length = 0;
   bytes = 0;
 
@@ -54,10 +56,11 @@ class Page {
 
   add(write: Write): void {
     if (typeof this.#texts === 'string') return;
-    const { node, session, command, db, line, argv, steps } = write;
+    const { node, session, command, db, line, argv, steps, popped } = write;
     const index = this.#length++;
     this.#texts.argvs.push(this.#counted(argv));
     if (steps !== null) this.#texts.steps[index] = steps.map((step) => this.#plain(step));
+    if (popped !== undefined) this.#texts.popped[index] = this.#counted(popped);
     const last = this.#origins.at(-1);
     if (last?.session !== session || last.command !== command || last.db !== db || last.line !== line)
       this.#origins.push({ node, session, command, db, line });
@@ -71,7 +74,8 @@ class Page {
   }
 
   writes(): Write[] {
-    const { argvs, steps }: Texts = typeof this.#texts === 'string' ? JSON.parse(this.#texts) : this.#texts;
+    const { argvs, steps, popped }: Texts =
+      typeof this.#texts === 'string' ? JSON.parse(this.#texts) : this.#texts;
     return argvs.map((argv, index) => {
       const { node, session, command, db, line } = this.#origins[this.#originOf[index] as number] as Origin;
       return {
@@ -86,6 +90,7 @@ class Page {
         offset: this.#offsets[index] as number,
         replyAt: this.#replies[index] as number,
         created: this.#created[index] === 1,
+        popped: popped[index],
         steps: steps[index]?.map((step) => this.#whole(step)) ?? null,
       };
     });

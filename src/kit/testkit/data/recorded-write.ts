@@ -11,6 +11,9 @@ import type { Place } from './lineage.js';
 
 /** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
 const KEPT_LENGTH = 256;
+const POPS: ReadonlySet<string> = new Set(['lpop', 'rpop', 'blpop', 'brpop', 'lmpop', 'blmpop', 'spop']);
+/** A pop of more elements is judged by its key, to save memory. */
+const MAX_POPPED = 16;
 
 /** A command that changed data, sent by a client or called by a script. */
 export interface Step {
@@ -19,6 +22,8 @@ export interface Step {
   readonly db: number;
   /** It wrote a key that did not exist. */
   readonly created: boolean;
+  /** Of a client's pop, the strings in its reply. */
+  readonly popped?: readonly ByteString[] | undefined;
 }
 
 export interface ScriptStep extends Step {
@@ -58,6 +63,12 @@ export function slotOf({ command, argv }: Step): number {
 export function takenBy(reply: Reply): readonly ByteString[] {
   if (typeof reply === 'string') return [isLong(reply) ? beginningOf(reply) : reply];
   return Array.isArray(reply) ? reply.flatMap(takenBy) : [];
+}
+
+export function poppedBy(command: KnownCommand, reply: Reply): readonly ByteString[] | undefined {
+  if (!POPS.has(command.fullName)) return undefined;
+  const taken = takenBy(reply);
+  return taken.length > 0 && taken.length <= MAX_POPPED ? taken : undefined;
 }
 
 /** True of an argument that was shortened, too. */

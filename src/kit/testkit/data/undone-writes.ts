@@ -243,12 +243,13 @@ class Comparison {
   }
 }
 
-/** An LPUSH whose element was popped since is not to blame for the other elements of its list. */
-function accountsFor({ command, argv }: Step, difference: Difference): boolean {
-  if (difference === 'whole' || !namesItsMembers(command)) return true;
+/** An LPUSH whose element was popped since is not to blame for the other elements of its list, and neither is that pop. */
+function accountsFor({ command, argv, popped }: Step, difference: Difference): boolean {
+  const members = namesItsMembers(command) ? argv.slice(2) : popped;
+  if (difference === 'whole' || members === undefined) return true;
   const differs = (argument: ByteString): boolean =>
     isLong(argument) ? difference.size > 0 : difference.has(argument);
-  return argv.slice(2).some(differs);
+  return members.some(differs);
 }
 
 function writtenBy(writes: readonly Write[]): ReadonlySet<KeyId> {

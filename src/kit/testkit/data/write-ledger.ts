@@ -22,7 +22,7 @@ import { Dataset, type Promotion } from './dataset.js';
 import { contains, exceeds, type Lineage, NO_WRITES, union } from './lineage.js';
 import { LostList } from './lost-list.js';
 import { RecentWrites } from './recent-writes.js';
-import { keptArguments, type ScriptStep, slotOf, takenBy, type Write } from './recorded-write.js';
+import { keptArguments, poppedBy, type ScriptStep, slotOf, takenBy, type Write } from './recorded-write.js';
 import type { Master } from './served-slot.js';
 import { StrandedKeys } from './stranded-keys.js';
 import { withEffectGone } from './undone-writes.js';
@@ -125,6 +125,7 @@ export class WriteLedger {
       argv: keptArguments(dataset.run, session, command, argv),
       db: session.dbIndex,
       created,
+      popped: poppedBy(command, reply),
       line,
       offset: line.offset,
       sequence: line.sequence,
