@@ -398,3 +398,21 @@ it('refuses a fault for a misspelt subcommand of SENTINEL', async () => {
     /there is no command .SENTINEL MASTRS.*SENTINEL MASTERS/,
   );
 });
+
+it('fails back to a restarted master beside a partitioned replica', async () => {
+  await using cluster = await startCluster({ ...STILL, replicas: 2 });
+  const master = cluster.nodeForSlot(0);
+  cluster.partition([master.replicas[1]!]);
+  await cluster.failover(master, { mode: 'crash', oldMaster: 'replica' });
+  expect((await cluster.failover(master)).promoted).toBe(master);
+});
+
+it('ends a crash failover when a replica that has migrated from another shard wins', async () => {
+  await using cluster = await startCluster(STILL);
+  const [master, other] = cluster.masters as [TestNode, TestNode];
+  await cluster.addNode({ replicaOf: other });
+  const spare = other.replicas;
+  cluster.partition([master.replicas[0]!]);
+  await cluster.advance('10s');
+  expect(spare).toContain((await cluster.failover(master, { mode: 'crash' })).promoted);
+});

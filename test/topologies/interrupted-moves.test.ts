@@ -38,6 +38,18 @@ describe('abort() returns the keys', () => {
   );
 });
 
+it.each(['source', 'target'] as const)(
+  'abort() right after a failover closes the slot on the former %s on Valkey',
+  async (end) => {
+    const { cluster, route } = await start({ version: 'valkey-9.0' });
+    const move = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
+    await cluster.failover(move[end]);
+    await move.abort();
+    await cluster.advance('10s');
+    expect(await move[end].command('CLUSTER', 'NODES')).not.toContain('[');
+  },
+);
+
 describe('an atomic migration', () => {
   it('stays in the handshake with a frozen source that has been replaced', async () => {
     const { cluster, source, target } = await start({ version: '8.8' });

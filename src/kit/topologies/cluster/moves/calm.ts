@@ -58,6 +58,24 @@ export async function untilVotersAreLinked(kit: Kit, replica: TestNode): Promise
   if (!canWin()) await kit.time.runUntil(canWin, { timeout: RECONNECT_MS });
 }
 
+/** A replica refuses a graceful failover while it has no bus link to its master, as for a moment after a restart. */
+export async function untilLinkedToMaster(kit: Kit, replica: TestNode, master: TestNode): Promise<void> {
+  const isLinked = (): boolean => stateOf(replica)?.nodes.get(master.id)?.hasLink !== false;
+  if (!isLinked() && !kit.links.separates('bus', replica, master))
+    await kit.time.runUntil(isLinked, { timeout: RECONNECT_MS });
+}
+
+/** Valkey closes a slot on replicas through the replication stream. A replica that is still synchronizing would keep it open. */
+export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestNode[]): Promise<void> {
+  const hears = (replica: TestNode): boolean =>
+    !replica.version.startsWith('valkey') ||
+    replica.state !== 'running' ||
+    isHeldBack(kit.links, replica) ||
+    replica.instance.node.replication.isMasterLinkUp();
+  const isReady = (): boolean => masters.every(({ replicas }) => replicas.every(hears));
+  if (!isReady()) await kit.time.runUntil(isReady, { timeout: DISTURBED_PATIENCE_MS });
+}
+
 /** Also true where waiting would not help. */
 export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
   if (!kit.backend.capabilities.has('node-state') || hasBusFault(kit)) return true;

@@ -13,6 +13,7 @@ import {
   electableAtMs,
   followsWell,
   hasLinkedVoters,
+  untilLinkedToMaster,
   untilSettled,
   untilSettledForLoss,
   untilVotersAreLinked,
@@ -56,7 +57,7 @@ function cannotWinElection(target: TestNode): boolean {
 class Failover {
   readonly #kit: ClusterKit;
   readonly #plan: FailoverPlan;
-  readonly #candidates: readonly TestNode[];
+  readonly #candidates: TestNode[];
   /** Replicas that may not start an election yet, each with the time from which it may. */
   readonly #postponed = new Map<TestNode, number>();
   #partition: Partition | null = null;
@@ -67,7 +68,7 @@ class Failover {
     this.#kit = kit;
     this.#plan = plan;
     const { candidate, master } = plan;
-    this.#candidates = candidate === null ? master.replicas : [candidate];
+    this.#candidates = candidate === null ? [...master.replicas] : [candidate];
   }
 
   async run(calledAtMs: number): Promise<FailoverResult> {
@@ -226,7 +227,9 @@ class Failover {
       this.#kit.time.now() >= atMs &&
       (mode !== 'graceful' || links.isCutting || this.#candidates.every((node) => followsWell(node, master)));
     if (!isReady()) await this.#waitUntil(isReady, `${master.name} to be ready for a failover`);
-    if (candidate !== null) await untilVotersAreLinked(this.#kit, candidate);
+    if (candidate === null) return;
+    if (mode === 'graceful') await untilLinkedToMaster(this.#kit, candidate, master);
+    await untilVotersAreLinked(this.#kit, candidate);
   }
 
   /** Redis gives up after 5 seconds and does not retry. */
@@ -246,10 +249,13 @@ class Failover {
   }
 
   async #untilPromoted(): Promise<TestNode> {
-    const { master, mode } = this.#plan;
+    const { master, mode, candidate } = this.#plan;
     let promoted: TestNode | undefined;
     await this.#waitUntil(async () => {
       await this.#allowElections(this.#kit.time.now());
+      // A replica of another shard can migrate to the master before its failure is known.
+      if (candidate === null)
+        this.#candidates.push(...master.replicas.filter((node) => !this.#candidates.includes(node)));
       promoted = this.#candidates.find((node) => node.state === 'running' && node.role === 'master');
       if (promoted === undefined) this.#askAgain();
       return promoted !== undefined;

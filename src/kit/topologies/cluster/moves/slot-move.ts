@@ -10,6 +10,7 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { isStarting } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import type { ClusterKit } from '../cluster-topology.js';
+import { untilReplicasHearOfSlots } from './calm.js';
 import { hearsOfMove } from './membership.js';
 import { deleteKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
@@ -63,9 +64,9 @@ export class SlotMove implements AsyncDisposable {
   readonly #shards: Readonly<Record<keyof Ends, Shard>>;
   #state: SlotMoveState = 'importing';
   #moved: ByteString[] = [];
-  /** Overlapping calls run one after the other. */
   /** abort() could not reach the source or the target, so another call has work left. */
   #hasSkippedEnd = false;
+  /** Overlapping calls run one after the other. */
   #work: Promise<void> = Promise.resolve();
 
   /** @internal `batch` is the number of keys per MIGRATE. */
@@ -304,6 +305,7 @@ export class SlotMove implements AsyncDisposable {
     const { source, target } = ends;
     const isOpen = ({ state }: TestNode): boolean => state === 'running';
     this.#hasSkippedEnd ||= !isOpen(source) || !isOpen(target);
+    await untilReplicasHearOfSlots(this.#kit, [source, target].filter(isOpen));
     if (isOpen(source)) await this.#setSlot(source, 'STABLE');
     if (!isOpen(target)) return;
     if (isOpen(source)) {
