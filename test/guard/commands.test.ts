@@ -21,6 +21,8 @@ writeFileSync(join(folder, 'clears'), '#!/bin/sh\nunset NODE_OPTIONS\nnode tool\
 writeFileSync(join(folder, 'shebang.cjs'), '#!/usr/bin/env -S NODE_OPTIONS=--no-warnings node\n');
 writeFileSync(join(folder, 'Makefile'), 'export PATH := /usr/bin:$(PATH)\nclean:\n\tredis-cli flushall\n');
 writeFileSync(join(folder, 'seed'), '# /usr/bin/redis-cli\nPATH=$PWD/bin:$PATH\nredis-cli ping\n');
+writeFileSync(join(folder, 'written-url'), 'env -i redis-cli -u redis://localhost:6379 ping\n');
+writeFileSync(join(folder, 'given-url'), '/usr/bin/redis-cli -u "$REDIS_URL" ping\n');
 const scripts = { redis: 'redis-server redis.conf', start: 'npm run redis', loop: 'npm run loop' };
 writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
 
@@ -177,6 +179,8 @@ it.each([
   [true, 'cd nested && ./flush'],
   [true, 'cd "$PWD/nested"; sh flush'],
   [false, 'sh seed'],
+  [true, 'sh written-url'],
+  [false, 'sh given-url'],
   [false, 'PATH=/usr/bin ls'],
 ])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {
   expect(missesCliWrapper(inShell(script), ['/bin/sh', '-c', script], { CLI: '/usr/bin/redis-cli' })).toBe(

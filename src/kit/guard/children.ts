@@ -147,7 +147,7 @@ function guarded(
     variables['NODE_OPTIONS'] = withPreload(nodeOptions);
     if (!isKept && addCliWrappers(variables, options.file) && missesCliWrapper(command, options.args, given))
       warnOnce(
-        `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
+        `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or set REDIS_URL in the test's environment and give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
       );
     const { scriptAt } = command;
     if (scriptAt >= 0 && nodeOptions === undefined)

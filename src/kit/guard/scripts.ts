@@ -26,6 +26,8 @@ const WORKING_FOLDER = /^\$(PWD|\{PWD\}|\(pwd\))(?=\/)/;
 const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
 /** A URL in its arguments or variables has been rewritten. */
 const CLI = /\b(redis|valkey)-(cli|benchmark)\b(?!.* -u )/;
+/** A file cannot be rewritten, so a URL that is written in it stays as it is. */
+const WRITTEN_URL = / -u +(?!["']?\$)/g;
 const CLI_PATH = /^[^:]*\/(redis|valkey)-(cli|benchmark)( |$)/;
 /** A full path, a PATH that begins with a folder of the system, and a login shell. */
 const PAST_WRAPPER =
@@ -106,7 +108,7 @@ export function missesCliWrapper(
   variables: Variables,
 ): boolean {
   const texts = filesNamedBy(steps.flat().map(String)).flatMap((word) =>
-    NO_SCRIPT.test(word) ? [] : startOf(resolve(folder, word), MAX_FILE_BYTES),
+    NO_SCRIPT.test(word) ? [] : startOf(resolve(folder, word), MAX_FILE_BYTES).replace(WRITTEN_URL, ' '),
   );
   // withGuardInScript() covers these calls.
   const rest = script?.replace(new RegExp(CLEARING_ENV.source + CLI_WITH_PATH.source, 'g'), 'redis-cli');
