@@ -32,10 +32,12 @@ const NOTABLE_SLOW_MS = 400;
 const NOTABLE_FAKED_TRANSIT_MS = 100;
 /** In real time. A command this shortly before a timeout shows that the test was not idle. */
 const RECENT_TRANSIT_MS = 50;
+/** A single command after a long computation is no loop. */
+const POLLING_TRANSITS = 10;
 const IGNORES_FOLLOW =
   "clock: 'follow' has no effect while a file is in virtual time, so fake timers do not move the nodes' clock. Set virtualTime: false, or move both clocks with advance(duration, { timers }).";
 const FAKED_TIMERS =
-  ' Fake timers were on. Virtual time does not fire them, and they are not listed as pending timers.';
+  ' Fake timers were on. They fire only when the test or their option shouldAdvanceTime (in Jest, advanceTimers) advances them, and they are not listed as pending timers.';
 const LATE_START =
   'The nodes started at their first use in this test, which counts against its timeout. To start them earlier, call currentDeployment() at the top of the file.';
 
@@ -86,6 +88,7 @@ export class FileScope implements FileClockPolicy {
   #runningTests = 0;
   /** In real time. */
   #lastTransitMs = Number.NEGATIVE_INFINITY;
+  #transitsInRow = 0;
   /** The time that an inner suite has skipped on its own clock in the present test. Null once that has been reported. */
   #missedMs: number | null = 0;
   /** False once the warning is given, and if the user has chosen `roundTrip`. */
@@ -314,7 +317,9 @@ export class FileScope implements FileClockPolicy {
 
   beforeTransit(durationMs: number): void {
     this.#timeouts.beforeTransit(durationMs);
-    this.#lastTransitMs = realMonotonicMs();
+    const nowMs = realMonotonicMs();
+    this.#transitsInRow = nowMs - this.#lastTransitMs < RECENT_TRANSIT_MS ? this.#transitsInRow + 1 : 1;
+    this.#lastTransitMs = nowMs;
     const transit = this.#runningTests > 0 ? this.#transit : this.#hookTransit;
     transit.tookMs += durationMs;
     transit.hasExpiredKey ||= this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs));
@@ -419,7 +424,8 @@ export class FileScope implements FileClockPolicy {
         ? ' The clock stopped jumping then. If that wait is expected, use advance() or raise the option timeout.'
         : '';
     // The lists that follow are empty between a command and its reply.
-    const isPolling = realMonotonicMs() - this.#lastTransitMs < RECENT_TRANSIT_MS;
+    const isPolling =
+      this.#transitsInRow >= POLLING_TRANSITS && realMonotonicMs() - this.#lastTransitMs < RECENT_TRANSIT_MS;
     const polling = isPolling ? ' Its clients were still sending commands, as in a loop that polls.' : '';
     const faked = areTimeoutsFaked() || areTimeoutsMocked() || isNextTickFaked() ? FAKED_TIMERS : '';
     return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}${polling}${faked}${this.#noteOnHolds(waitedMs) || this.#noteOnSlowClock() || this.#noteOnBusyWaits()}`;

@@ -147,8 +147,8 @@ export class Network implements ConnectionNetwork {
     return [...this.partitions].some((crosses) => crosses(frame));
   }
 
-  /** Ends the wait of those clients, so that it does not last into the next test. */
-  retrySyns(): void {
+  /** Sends what waits for a retransmission, so that the wait does not last into the next test. */
+  retransmitNow(): void {
     for (const retry of [...this.retransmissions]) retry();
   }
 

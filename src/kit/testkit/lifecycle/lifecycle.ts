@@ -93,7 +93,7 @@ export class Lifecycle {
     const unwinding = this.#kit.calls.unwinding();
     if (unwinding !== null) await unwinding;
     this.#kit.faults.disposeAll();
-    this.#kit.network.retrySyns();
+    this.#kit.network.retransmitNow();
     if (this.#kit.backend.kind !== 'built-in') await awaitReleasedCommands(this.#kit);
     const forwardFormerPorts = this.formerPorts.beforeReset();
     this.#kit.hostnames.clear();
