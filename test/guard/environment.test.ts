@@ -203,6 +203,12 @@ describe('the environment of a child that is not Node.js', () => {
       { CONFIG: '["redis:\\/\\/a\\/1","redis:\\/\\/b:20000"]' },
       { CONFIG: '["redis://[::1]:16379/1","redis:\\/\\/b:20000"]' },
     ],
+    [
+      { REDIS_CACHE: 'localhost:7001', REDIS_MASTER: 'tcp://db.test:7003' },
+      { REDIS_CACHE: '[::1]:17001', REDIS_MASTER: 'tcp://[::1]:17003' },
+    ],
+    [{ REDIS_URL: '7002' }, { REDIS_URL: '17002' }],
+    [{ URL: 'redis://cache?port=7005' }, { URL: 'redis://[::1]:17005?port=17005' }],
     [{ REDIS_PATH: '/opt/redis', REDIS_SOCKET_DIR: '/run/redis' }, {}],
     [{ REDIS_EXPORTER_PORT: '9121', UPSTASH_REDIS_REST_URL: 'localhost:8079' }, {}],
     [{ REDIS_NODES: 'a:7000,b:7001' }, { REDIS_NODES: '[::1]:17000,[::1]:17001' }],

@@ -1,5 +1,5 @@
 /** Finds the addresses and logins of Redis in environment variables, and rewrites the addresses for a child process. */
-import { canonicalHost, isSame } from '../routing/hosts.js';
+import { type Address, canonicalHost, isSame } from '../routing/hosts.js';
 import { addressesInJson, separateLoginsInJson, withJsonReplaced } from './json-addresses.js';
 import {
   addressesOfUrls,
@@ -115,9 +115,15 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
   const result: Variables = { ...variables };
   const named = variablesOfRedis(variables).filter((one) => !isOfHttp(one));
   for (const [name, value] of textsOf(variables)) result[name] = withUrlsReplaced(value, replace);
-  for (const { name, role } of named)
-    if (role === 'host' || role === 'port' || role === 'location')
-      result[name] = withHostsAndPortsReplaced(result[name] as string, replace);
+  // In a variable such as REDIS_QUEUE, `jobs:1` is the name of a key.
+  const replaceEvident: Replacement = (address) => (isEvidentAddress(address) ? replace(address) : undefined);
+  for (const { name, role, value } of named) {
+    if (role === 'username' || role === 'password') continue;
+    const isPort = /UR[LI]$/i.test(name) && /^\d{4,5}$/.test(value);
+    result[name] = isPort
+      ? String(replace({ host: 'localhost', port: Number(value) })?.port ?? value)
+      : withHostsAndPortsReplaced(result[name] as string, role === 'other' ? replaceEvident : replace);
+  }
   for (const { name, value } of named)
     result[name] =
       withSocketReplaced(name, value, replace) ?? withJsonReplaced(result[name] as string, replace);
@@ -139,6 +145,15 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
     result[port?.name ?? partnerOf(host as Variable, 'PORT')] = String(real.port);
   }
   return result;
+}
+
+function isEvidentAddress({ host, port }: Address): boolean {
+  return (
+    host === 'localhost' ||
+    port === REDIS_PORT ||
+    port === SENTINEL_PORT ||
+    (/[.:]/.test(host) && port >= 1024)
+  );
 }
 
 /** JSON may escape its slashes, and may write any character by its code. */

@@ -107,8 +107,11 @@ function withPlainUrlsReplaced(text: string, replace: Replacement): string {
     const real = replace(whole);
     if (real === undefined) return text;
     const [, product = '', kind = ''] = WHOLE_URL.exec(text) ?? [];
-    const [, credentials = '', rest] = /:\/\/([^/?#]*@)?[^/?#]*(.*)/s.exec(text.trim()) ?? [];
-    return `${schemeOf(product, kind, real.isSecure)}${credentials}${textOf(real)}${rest}`;
+    const [, credentials = '', rest = ''] = /:\/\/([^/?#]*@)?[^/?#]*(.*)/s.exec(text.trim()) ?? [];
+    const tail = rest
+      .replace(/(?<=[?&]port=)\d+/, String(real.port))
+      .replace(/(?<=[?&]host=)[^&#]+/, real.host);
+    return `${schemeOf(product, kind, real.isSecure)}${credentials}${textOf(real)}${tail}`;
   }
   return text.replace(
     URL_START,
