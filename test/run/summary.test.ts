@@ -18,6 +18,7 @@ it.each([
   [{ server: {}, cluster: { addresses: ['127.0.0.1:30001'] } }, '30001'],
   [{ server: {}, cluster: {}, addresses: ['*:7000'] }, undefined],
   [{ cluster: { port: 7000 }, addresses: ['*:7000'] }, undefined],
+  [{ cluster: {}, servers: [], addresses: ['*:7000'] }, '7000'],
   [{ cluster: {} }, undefined],
   [{ addresses: ['*:7000'] }, undefined],
 ])('suggests the option port only for a seed that is not announced: %j', (options, port) => {

@@ -103,7 +103,8 @@ export class Summary implements MemberListener {
   /** Call it after a failure. Announcing the seed by default would lead clients that are not redirected to a real server. */
   noteUnannouncedSeed({ cluster, server, servers, addresses }: SetupOptions): void {
     if (cluster === undefined || cluster.port || cluster.mapAddresses) return;
-    const seeds = cluster.addresses ?? (server || servers ? undefined : addresses) ?? [];
+    const hasServers = Array.isArray(servers) ? servers.length > 0 : Boolean(servers);
+    const seeds = cluster.addresses ?? (server || hasServers ? undefined : addresses) ?? [];
     const port = seeds.map((seed) => /^(?:\*|localhost|127\.0\.0\.1):(\d+)$/.exec(seed)?.[1]).find(Boolean);
     if (port !== undefined)
       this.notice(

@@ -100,7 +100,7 @@ export interface ExploreSentinelOptions
 
 /** What every scenario receives. */
 export interface ScenarioTools {
-  /** Runs `action` and returns its result. Faults happen only in here. When it settles, the nodes have healed and have the date of the application. */
+  /** Runs `action` and returns its result. Faults happen only in here. When it settles, the nodes have the date of the application, and have healed, except after `node-down`, `node-frozen` and `sentinel-down`. */
   readonly withFaults: <T>(action: () => T) => Promise<Awaited<T>>;
   /** Registers cleanup for the end of the run, also if it fails or hangs. The last one registered runs first. If one does not end, the summary names it and its timers are dropped. */
   readonly defer: (cleanup: () => unknown) => void;

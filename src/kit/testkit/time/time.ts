@@ -187,9 +187,11 @@ export class Time {
     timeoutMs: number = this.#control.patienceMs,
   ): Promise<void> {
     this.#kit.assertRunning();
-    const startedAtMs = this.#control.nowMs;
+    // The clock of idle nodes catches up with real time only when it is read.
+    const read = (): number => (this.#lentMode === null ? this.now() : this.#control.nowMs);
+    const startedAtMs = read();
     if (await this.#waits.wait(condition, timeoutMs)) return;
-    const virtualMs = this.#control.nowMs - startedAtMs;
+    const virtualMs = read() - startedAtMs;
     const waited = `${timeoutMs} ms of real time (${virtualMs} ms of virtual time)`;
     throw this.#kit.events.timeout(
       `waited ${this.#lentMode === null ? waited : `${virtualMs} ms of virtual time`} for ${what()}`,
