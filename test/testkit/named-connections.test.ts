@@ -27,6 +27,13 @@ const attempt = (options: object = {}) => roleAt(net.connect({ host, port: 6379,
 const addresses = async () => (await dns.promises.lookup(host, { all: true })).map(({ address }) => address);
 
 describe('a name with several addresses', () => {
+  it('reports the errors of all attempts if every host is dark', async () => {
+    await using server = await start();
+    server.pointHostname(host, server.nodes);
+    for (const node of server.nodes) node.blackhole();
+    expect(await server.inVirtualTime(() => attempt())).toBe('all ETIMEDOUT');
+  });
+
   it('lists them in order, and replaces only that of a rescheduled node', async () => {
     await using server = await start();
     const [first, second] = server.nodes as [TestNode, TestNode];

@@ -51,6 +51,16 @@ it.each(['source', 'target'] as const)(
 );
 
 describe('an atomic migration', () => {
+  it("pauses in 'stream-eof' before the target takes the slot", async () => {
+    const { cluster, source, target, route } = await start({ version: '8.8' });
+    const move = await cluster.migrateSlot({ ...route, how: 'atomic', pauseAt: 'stream-eof' });
+    await cluster.advance('1s');
+    expect(move.state).toBe('stream-eof');
+    expect(cluster.nodeForKey('b')).toBe(source);
+    await move.continue();
+    expect(await target.command('DBSIZE')).toBe(2);
+  });
+
   it('stays in the handshake with a frozen source that has been replaced', async () => {
     const { cluster, source, target } = await start({ version: '8.8' });
     source.pause();

@@ -4,6 +4,7 @@
  */
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamilyAttemptTimeout, isIP, type LookupFunction, type Socket } from 'node:net';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { allFailedError, bindError, connectError } from '../../runtime/net/system-errors.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import { nextTurn } from '../../server/io/natives.js';
@@ -169,6 +170,7 @@ function tryInTurn(
   const failure = isForeign ? 'ECONNREFUSED' : failureOf(outcome, rest.length === 0);
   socket.autoSelectFamilyAttemptedAddresses?.push(`${ip}:${port}`);
   if (failure === null || (rest.length === 0 && errors.length === 0)) {
+    if (errors.length > 0) failWithAll(socket, ip, port, errors);
     steps.follow(ip, outcome);
     if (rest.length > 0 || errors.length > 0) emitIfCancelled(socket, ip, port);
     emitLastAttempt(socket, ip, port);
@@ -195,6 +197,21 @@ function tryInTurn(
   const attemptMs = options['autoSelectFamilyAttemptTimeout'] ?? getDefaultAutoSelectFamilyAttemptTimeout();
   const timer = setTimeout(next, rest.length > 0 ? Number(attemptMs) : CONNECT_TIMEOUT_MS);
   socket.once('close', () => clearTimeout(timer));
+}
+
+/** If the attempt that is really made fails too, the socket reports the errors of all attempts. */
+function failWithAll(socket: Socket, ip: string, port: number, errors: readonly Error[]): void {
+  const { destroy } = socket;
+  const restore = (): void => {
+    socket.off('connect', restore).destroy = destroy;
+  };
+  socket.prependListener('connect', restore);
+  socket.destroy = (error?: NodeJS.ErrnoException) => {
+    restore();
+    if (error?.syscall !== 'connect') return socket.destroy(error);
+    if (wireStateOf(socket) === null) socket.emit('connectionAttemptFailed', ip, port, isIP(ip), error);
+    return socket.destroy(allFailedError([...errors, error]));
+  };
 }
 
 /** @param isLast the attempt lasts long enough for a partition to heal. @returns null for an attempt that is really made. */

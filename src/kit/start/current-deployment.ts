@@ -82,7 +82,7 @@ export function currentDeployment(kind?: string, index = 0): Deployment {
   if (setUpDeployments.length === 0)
     throw new RedisTestClusterError(
       'NOT_STARTED',
-      `${CALL}: the setup entry is not running. Add 'redis-test-cluster/setup' to setupFiles (vitest), --require (Mocha) or --import (node:test), or 'redis-test-cluster/setup/jest' to setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29).`,
+      `${CALL}: the setup entry is not running. Add 'redis-test-cluster/setup' to setupFiles (vitest), --require (Mocha) or --import (node:test), or 'redis-test-cluster/setup/jest' to setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29). Under "redis-test-cluster run", call connectServer(), connectCluster() or connectSentinel() instead.`,
     );
   const found = setUpDeployments.filter(
     ({ parts }) => kind === undefined || parts.topology.kind === KINDS.get(kind),

@@ -92,6 +92,8 @@ export class AtomicMove implements AsyncDisposable {
       invalid(call, `pauseAt must be one of ${POINTS[family].join(', ')}, got ${show(point)}`);
     const { pump } = this.#kit;
     if (point !== undefined) for (const holds of this.#holds) holds.hold(point);
+    // The source has no step left in that state, so it stays there only while the target waits.
+    if (point === 'stream-eof') for (const holds of this.#holds) holds.hold('takeover');
     if (family === 'valkey')
       await runOn(source, pump, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', target.id);
     else await runOn(target, pump, 'CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
