@@ -159,7 +159,7 @@ export class Logins {
     const isNamed = addressesIn(variables).some((named) => named.isCertain && isSame(named, address));
     if (isNamed || isSame(address, { host: 'localhost', port: REDIS_PORT }))
       warnOnce(
-        `The environment has a password for ${other} and none for ${textOf(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json.`,
+        `The environment has a password for ${other} and none for ${textOf(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json, or a higher number if there are more addresses.`,
       );
   }
 }

@@ -6,6 +6,7 @@ import { followParent, guardFile } from '../kit/guard/guard.js';
 import { warnOnce } from '../kit/guard/warnings.js';
 import type { MochaHooks, Runner } from '../runners/adapter.js';
 import { whenJestHasHooks } from '../runners/jest.js';
+import { stateOfJest } from '../runners/jest-state.js';
 import { findRunner } from '../runners/runners.js';
 import { setFakesAside } from '../runtime/clocks/left-fakes.js';
 import { perThread } from '../runtime/thread.js';
@@ -18,6 +19,8 @@ import { ENTRY, readOptions, type SetupOptions } from './options.js';
 
 /** The real time after the last hook from which the timers that were left get a warning. */
 const LINGERING_MS = 2500;
+/** The real time after which tests that run without the entry's hooks get a warning. */
+const JOIN_MS = 2500;
 
 /** Shared by all sandboxes. A file that fails to load runs no hook, so the next one closes its installation. */
 const latest = perThread('setup', (realm) => new realm.Set<() => Promise<void>>());
@@ -66,8 +69,21 @@ export async function setUp(
   const { folders } = runner;
   const join = (): void => register(runner, own, given, folders);
   if (runner.whenReady === undefined) join();
-  else runner.whenReady(join);
+  else {
+    const reminder = startRealTimer(JOIN_MS, warnOfMissingGlobals);
+    runner.whenReady(() => {
+      reminder.cancel();
+      join();
+    });
+  }
   return mochaHooks;
+}
+
+function warnOfMissingGlobals(): void {
+  if (stateOfJest()?.currentlyRunningTest)
+    warnOnce(
+      'Time passes at real speed, because the entry in setupFiles gets no hooks with injectGlobals: false. With Jest 30, move the entry to setupFilesAfterEnv. Otherwise use "npx redis-test-cluster run".',
+    );
 }
 
 /**

@@ -16,6 +16,9 @@ const replace: Replacement = (address) => {
   const outcome = outcomeOf(address);
   if (typeof outcome === 'object' && 'error' in outcome) return undefined;
   if (typeof outcome !== 'object' || !('route' in outcome)) {
+    // A URL in the child's command already has the node's real address.
+    const ownTls = firstAnswer(presentRules(), (rule) => rule.tlsAt?.(address.host, address.port));
+    if (typeof ownTls === 'object') return { ...address, isSecure: true };
     const refusal = checkUnlisted(address);
     if (refusal !== undefined) throw refusal;
     return undefined;
