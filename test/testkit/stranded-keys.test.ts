@@ -64,7 +64,7 @@ describe.each(['7.2', 'valkey-9.0'] as const)('lostWrites() in an interrupted mi
     }
     const { promoted } = await cluster.failover(source, { mode: 'crash' });
     const lost = () => cluster.lostWrites().map(({ command, keys }) => `${command} ${keys}`);
-    const expected = ['RESTORE-ASKING {a}changed', 'DEL {a}deleted', 'APPEND {a}changed'];
+    const expected = ['DEL {a}deleted', 'APPEND {a}changed'];
     expect(lost()).toEqual(expected);
     await migration.abort();
     expect(await promoted.command('MGET', '{a}deleted', '{a}changed')).toEqual(['old', 'old']);

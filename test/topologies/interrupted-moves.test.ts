@@ -120,3 +120,31 @@ it.each(['source', 'target'] as const)('completes an abort() that had to skip th
   expect(await migration[end].command('CLUSTER', 'NODES')).not.toContain('[');
   expect(cluster.lostWrites()).toEqual([]);
 });
+
+describe('lostWrites() after the promoted source has kept a migrated key', () => {
+  async function duplicate(...later: string[]) {
+    const { cluster, source, target, route } = await start({});
+    const move = await cluster.migrateSlot({ ...route, pauseAt: 'migrating' });
+    source.replicas[0]!.pauseReplication();
+    await move.step();
+    for (const text of later) {
+      await target.command('ASKING');
+      await target.command('APPEND', '{b}1', text);
+    }
+    await cluster.failover(source, { mode: 'crash' });
+    return { cluster, target, slot: move.slot };
+  }
+
+  it('lists nothing when the target takes the slot', async () => {
+    const { cluster, target, slot } = await duplicate();
+    await target.command('CLUSTER', 'SETSLOT', slot, 'NODE', target.id);
+    await cluster.advance('5s');
+    expect(await target.command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
+    expect(cluster.lostWrites()).toEqual([]);
+  });
+
+  it('lists only what was written after the migration', async () => {
+    const { cluster } = await duplicate('more');
+    expect(cluster.lostWrites()).toMatchObject([{ command: 'APPEND' }]);
+  });
+});

@@ -1,11 +1,12 @@
 /** What is wrong with the replicas, for the timeout of a failover. */
+import type { LinkFaults } from '../testkit/faults/link-faults.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { isStarting } from './replication.js';
 
-/** A line for each replica that a fault keeps from being promoted; undefined if there is none. */
-export function replicaObstacles(replicas: readonly TestNode[]): string | undefined {
+/** A line for each replica that a fault keeps from being promoted; undefined if there is none. @param links those of a cluster. */
+export function replicaObstacles(replicas: readonly TestNode[], links?: LinkFaults): string | undefined {
   const lines = replicas.flatMap((node) => {
-    if (node.isDark)
+    if (node.isDark || links?.isolates('bus', node))
       return `The replica ${node.name} is cut off by blackhole() or a partition. End that fault first.`;
     return isStarting(node) ? `The replica ${node.name} is loading its data. Let it finish first.` : [];
   });

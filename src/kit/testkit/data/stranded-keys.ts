@@ -5,7 +5,7 @@
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { Contents, type KeyId, keyOf } from './contents.js';
 import type { Dataset } from './dataset.js';
-import { contains, type Line } from './lineage.js';
+import { contains, type Line, type Lineage } from './lineage.js';
 import type { LostList } from './lost-list.js';
 import { OlderCopies } from './older-copies.js';
 import type { RecentWrites } from './recent-writes.js';
@@ -25,7 +25,7 @@ import {
   serves,
 } from './served-slot.js';
 import { withEffectUnseen } from './undone-writes.js';
-import { isFlush, keysOf, replacesItsKeys } from './written-keys.js';
+import { idsOf, isFlush, keysOf, replacesItsKeys } from './written-keys.js';
 
 /** Of a write whose value has moved to an unknown key. The limit keeps the comparison linear. */
 const MAX_CAUSES = 16;
@@ -231,6 +231,11 @@ export class StrandedKeys {
 function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Write, Finding[]> {
   const blamed = new Map<Write, Finding[]>();
   const unexplained = new Set(findings);
+  const byKey = grouped(
+    writes.flatMap((write) => idsOf(write).map((id) => ({ id, write }))),
+    ({ id }) => id,
+  );
+  const writesOf = (id: KeyId): Write[] => (byKey.get(id) ?? []).map(({ write }) => write);
   const add = (write: Write, causes: readonly Finding[]): void => {
     if (!blamed.has(write)) blamed.set(write, []);
     for (const one of causes) blamed.get(write)?.push(one);
@@ -251,9 +256,11 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         const own = flushes(write)
           ? group.filter(isRevived)
           : idsOf(write).flatMap((id) => byId.get(id) ?? []);
-        // Clients may still read what was migrated, and miss only a later deletion or TTL.
+        // Clients may still read what was migrated, and miss only a later write.
         const isRead = (one: Finding): boolean =>
-          isRevived(one) || hasSameValue(one.loss.written, one.served);
+          isRevived(one) ||
+          hasSameValue(one.loss.written, one.served) ||
+          (one.served.entry !== undefined && hasOriginal(has, write, writesOf(one.loss.id)));
         if (isMigration(write) && own.length > 0 && own.every(isRead)) continue;
         // Without a lost key of its own, its value has been moved to one.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
@@ -263,13 +270,9 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
     }
   }
   // A copy from elsewhere has replaced the key, so no dataset lacks a write. The key's latest write is always to blame.
-  const byKey = grouped(
-    unexplained.size === 0 ? [] : writes.flatMap((write) => idsOf(write).map((id) => ({ id, write }))),
-    ({ id }) => id,
-  );
   const flush = writes.findLast(flushes);
   for (const one of unexplained) {
-    const ofKey = (byKey.get(one.loss.id) ?? []).map((each) => each.write);
+    const ofKey = writesOf(one.loss.id);
     const write = ofKey.findLast((each) => !isMigration(each)) ?? ofKey[0];
     const isFlushed = isRevived(one) && (flush?.sequence ?? 0) > (write?.sequence ?? 0);
     if (isFlushed && flush !== undefined) add(flush, [one]);
@@ -277,6 +280,15 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
     for (const earlier of overwritten(one, ofKey)) if (earlier !== write) add(earlier, [one]);
   }
   return blamed;
+}
+
+/** The dataset got all writes of a key before its migration, and missed the migration itself. @param writes those of the key. */
+function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[]): boolean {
+  return writes.every((write) =>
+    write.sequence < restore.sequence
+      ? contains(content, write)
+      : !(isMigration(write) && contains(content, write)),
+  );
 }
 
 /** The writes that have built the replaced copy since the key was last migrated. @param writes those of the key. */
@@ -314,11 +326,6 @@ function flushes(write: Write): boolean {
 /** A script need not name its keys. */
 function slotWrittenBy(write: Write): number {
   return slotOf(write.steps?.at(-1) ?? write);
-}
-
-function idsOf(write: Write): KeyId[] {
-  const steps: readonly Step[] = write.steps ?? [write];
-  return [...new Set(steps.flatMap((step) => keysOf(step, (db) => db).written))];
 }
 
 function grouped<Item, Key>(items: readonly Item[], keyFor: (item: Item) => Key): Map<Key, Item[]> {

@@ -9,7 +9,7 @@ import { type Contents, dbOf, type KeyId, keyOf } from './contents.js';
 import { type Difference, differenceOf } from './differences.js';
 import { isIndexBack, isIndexChangeGone } from './index-changes.js';
 import { isLong, type ScriptStep, type Step, type Write } from './recorded-write.js';
-import { isFlush, isScript, keysOf, namesItsMembers } from './written-keys.js';
+import { idsOf, isFlush, isScript, keysOf, namesItsMembers } from './written-keys.js';
 
 /** If a key's values have moved to more keys than this, all its writes count. That keeps the comparison linear. */
 const MAX_TARGETS = 16;
@@ -36,6 +36,16 @@ export function withEffectGone(
 /** The same for writes to a slot that has been in a migration, compared with what clients read. */
 export function withEffectUnseen(writes: readonly Write[], written: Contents, served: Contents): Write[] {
   return new Comparison(writes, [], written, served, () => false).select(writes);
+}
+
+/** Leaves out the writes whose keys were migrated afterwards. @param received the writes of the migration's target. */
+export function withoutMigrated(writes: readonly Write[], received: readonly Write[]): Write[] {
+  const restores = received.filter(({ command }) => command.fullName === 'restore-asking');
+  const restoredAt = new Map(restores.map((write) => [idsOf(write)[0], write.sequence]));
+  return writes.filter((write) => {
+    const ids = idsOf(write);
+    return ids.length === 0 || ids.some((id) => (restoredAt.get(id) ?? 0) < write.sequence);
+  });
 }
 
 /** Walks back in time, so it knows at each write what became of its keys later. */
@@ -253,6 +263,5 @@ function accountsFor({ command, argv, popped }: Step, difference: Difference): b
 }
 
 function writtenBy(writes: readonly Write[]): ReadonlySet<KeyId> {
-  const steps = writes.flatMap((write): readonly Step[] => write.steps ?? [write]);
-  return new Set(steps.flatMap((step) => keysOf(step, (db) => db).written));
+  return new Set(writes.flatMap(idsOf));
 }

@@ -25,7 +25,7 @@ import { RecentWrites } from './recent-writes.js';
 import { keptArguments, poppedBy, type ScriptStep, slotOf, takenBy, type Write } from './recorded-write.js';
 import type { Master } from './served-slot.js';
 import { StrandedKeys } from './stranded-keys.js';
-import { withEffectGone } from './undone-writes.js';
+import { withEffectGone, withoutMigrated } from './undone-writes.js';
 import { isScript } from './written-keys.js';
 
 const KEPT_WRITES = 50_000;
@@ -256,14 +256,15 @@ export class WriteLedger {
       const contents = new Contents(run);
       return contents.keep(contents.idsInSlots(lost));
     };
+    const received = writes.filter((write) => contains(kept, write));
     const gone = withEffectGone(
       // A former master that returns may hear first of a successor that has nothing in common with it.
       this.#lost.unlisted(writes.filter((write) => contains(had, write) && !contains(from.settled, write))),
-      writes.filter((write) => contains(kept, write)),
+      received,
       contentsOf(from),
       contentsOf(to),
     );
-    for (const write of gone) {
+    for (const write of withoutMigrated(gone, received)) {
       const why = `${node.name} deleted the keys of slot ${slotOf(write)} when ${owner.name} claimed it with a greater epoch`;
       // A line of its own: the replicas delete the keys too, so no failover brings the write back.
       this.#lost.add({ ...write, line: {} }, atMs, 'stale-master', why);

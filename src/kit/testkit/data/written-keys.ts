@@ -5,7 +5,7 @@ import { keyReferencesOf } from '../../../server/commands/key-references.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { idOf, type KeyId } from './contents.js';
-import type { Step } from './recorded-write.js';
+import type { Step, Write } from './recorded-write.js';
 
 interface WrittenKeys {
   /** All that it may change. */
@@ -75,4 +75,10 @@ export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => num
     drawn: where((flags) => flags.includes('delete') && !flags.includes('RM')),
     removed: REMOVALS.has(name) ? where(isSource) : [],
   };
+}
+
+/** The keys that a command or a script has written. */
+export function idsOf(write: Write): KeyId[] {
+  const steps: readonly Step[] = write.steps ?? [write];
+  return [...new Set(steps.flatMap((step) => keysOf(step, (db) => db).written))];
 }

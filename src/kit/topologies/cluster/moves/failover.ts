@@ -204,7 +204,7 @@ class Failover {
     if (mode === 'crash' || candidate === null) return;
     await this.#ask(candidate).catch((error: unknown) => {
       // A replica that is cut off blames its master.
-      const obstacle = replicaObstacles([candidate]);
+      const obstacle = replicaObstacles([candidate], this.#kit.links);
       if (error instanceof Error && obstacle !== undefined) error.message += `\n${obstacle}`;
       throw error;
     });
@@ -295,7 +295,9 @@ class Failover {
 
   #waitUntil(condition: () => boolean | Promise<boolean>, what: string): Promise<number> {
     const timeout = Math.max(LEAST_LIMIT_MS, TIMEOUTS_TO_WAIT * this.#nodeTimeoutMs);
-    return this.#kit.time.waitFor(condition, { what, timeout }, () => replicaObstacles(this.#candidates));
+    return this.#kit.time.waitFor(condition, { what, timeout }, () =>
+      replicaObstacles(this.#candidates, this.#kit.links),
+    );
   }
 
   get #nodeTimeoutMs(): number {
