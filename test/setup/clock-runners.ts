@@ -125,6 +125,11 @@ const fakedSleep = project(
   0,
 );
 
+const withoutGlobals = {
+  ...project('the entry in setupFiles', `require('@jest/globals').it('sleeps', () => sleep(4000));`, 1),
+  jestConfig: { setupFiles: ['redis-test-cluster/setup/jest'], setupFilesAfterEnv: [] },
+};
+
 const slowTurns = project(
   'a sleep beside a loop with slow turns',
   `it('ends', async () => {
@@ -640,6 +645,7 @@ export const clockOfEntryInOtherModes: readonly Runner[] = [
   printing(jest(narrowOverrun), '[^]*restarts" passed after 3'),
   failing(jest(wrongSnapshot), /To repeat its random values/),
   failing(vitest(fakedSleep), /Fake timers were on/),
+  printing(jest(withoutGlobals, '--injectGlobals=false'), '[^]*gets no hooks with injectGlobals'),
   jest(stubbedBuiltIns),
   nodeTest(weakInterval),
   printing(nodeTest(blockingSleeps), '[^]*deasync runs the event loop[^]*because of sleeps that block'),

@@ -47,6 +47,14 @@ describe('VirtualClock', () => {
     expect(clock.nowUs()).toBeGreaterThanOrEqual(8000);
   });
 
+  it('measures at least the time that has passed between two readings in microseconds', () => {
+    const clock = new VirtualClock(0);
+    clock.nowUs();
+    const startUs = clock.nowUs();
+    clock.moveTo(50);
+    expect(clock.nowUs() - startUs).toBeGreaterThan(50_000);
+  });
+
   it('tells when a timer becomes the earliest', () => {
     const clock = new VirtualClock(0);
     const earliest: number[] = [];

@@ -34,6 +34,8 @@ const NOTABLE_FAKED_TRANSIT_MS = 100;
 const RECENT_TRANSIT_MS = 50;
 /** A single command after a long computation is no loop. */
 const POLLING_TRANSITS = 10;
+/** A large pipeline also takes many rounds, but few round trips. */
+const NOTABLE_POLLING_MS = 100;
 const IGNORES_FOLLOW =
   "clock: 'follow' has no effect while a file is in virtual time, so fake timers do not move the nodes' clock. Set virtualTime: false, or move both clocks with advance(duration, { timers }).";
 const FAKED_TIMERS =
@@ -445,10 +447,10 @@ export class FileScope implements FileClockPolicy {
     if (slowMs < NOTABLE_SLOW_MS) return '';
     const { tookMs } = this.#transit;
     const trips =
-      cause === COMMAND_LOOP && tookMs > 0
+      cause === COMMAND_LOOP && tookMs >= NOTABLE_POLLING_MS && this.#scopeOptions.roundTrip === ROUND_TRIP_MS
         ? ` Round trips took ${tookMs} ms of virtual time. A local server answers sooner, so tasks that queue for a lock poll it less often. To match it, lower the option roundTrip, for example to 0.1 (milliseconds).`
         : '';
-    return ` Waiting for the clock took at least ${Math.floor(slowMs)} ms of real time, mostly because of ${cause}.${trips}`;
+    return ` Waiting for the clock took at least ${Math.floor(slowMs)} ms of real time, mostly because of ${cause}. That figure includes all computing while a timer was pending, so the test may also just have too much work for its timeout.${trips}`;
   }
 
   /** Many short holds never reach `maxHold`, but together they can make the clock much slower than real time. */

@@ -2,6 +2,9 @@
 import type { Clock, Timer } from './clock.js';
 import { TimerQueue } from './timer-queue.js';
 
+/** Leaves at least as many distinct readings for the next millisecond. */
+const MAX_CARRIED_US = 499;
+
 export class VirtualClock implements Clock {
   secondPhaseMs = 0;
   cronsSleep = true;
@@ -128,7 +131,8 @@ export class VirtualClock implements Clock {
   moveTo(timeMs: number): void {
     if (timeMs <= this.#nowMs) return;
     this.#nowMs = Math.floor(timeMs);
-    this.#microseconds = 0;
+    // Starting from 0 each time would make a sleep look a few microseconds too short in TIME.
+    if (this.#microseconds > MAX_CARRIED_US) this.#microseconds = 0;
   }
 
   /** The listener is called when a new timer becomes the earliest, so that the clock's driver can wake sooner. */
