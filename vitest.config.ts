@@ -35,6 +35,15 @@ const SHORT_RUNS = [
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
 ];
 
+/** These combine features that have quick tests of their own. */
+const COMBINATIONS = [
+  within('laws'),
+  within('scenarios/cookbook'),
+  'test/clients/redis-cli.test.ts',
+  'test/explore/two-clients.test.ts',
+  'test/topologies/{failover-under-faults,fault-effects,interrupted-moves,sentinel/idle-time}.test.ts',
+];
+
 /** A file belongs to the first kind that matches it. */
 const KINDS: readonly Kind[] = [
   { name: 'matrix', tier: 'matrix', include: [within('matrix')], sequence: { groupOrder: 2 } },
@@ -71,6 +80,7 @@ const KINDS: readonly Kind[] = [
   },
   { name: 'browser', tier: 'slow', include: [within('web-ui')] },
   { name: 'isolated', tier: 'quick', include: [named('isolated')], execArgv: SHORT_RUNS },
+  { name: 'combinations', tier: 'slow', include: COMBINATIONS, isolate: false, execArgv: SHORT_RUNS },
   // The hooks keep state for their process, which the other files must not see.
   { name: 'hooks', tier: 'quick', include: [within('hooks')], isolate: false, execArgv: SHORT_RUNS },
   // Loading and warming up the nodes takes longer than most of these files.
