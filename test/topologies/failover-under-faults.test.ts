@@ -416,3 +416,31 @@ it('ends a crash failover when a replica that has migrated from another shard wi
   await cluster.advance('10s');
   expect(spare).toContain((await cluster.failover(master, { mode: 'crash' })).promoted);
 });
+
+describe.each(['graceful', 'crash'] as const)('beside a replica that has missed a %s failover', (mode) => {
+  it.each([[['removeNode']], [['rollingReplace']], [['removeNode', 'rollingReplace']]])(
+    '%j leaves a healthy cluster',
+    async (calls) => {
+      await using cluster = await startCluster({ ...STILL, replicas: 2 });
+      const master = cluster.nodeForKey('lock');
+      await master.command('SET', 'lock', 1);
+      await cluster.waitFor('in-sync');
+      cluster.isolate(master.replicas[0]!);
+      await cluster.failover(master, { mode });
+      if (calls.includes('removeNode')) await cluster.removeNode(master);
+      if (calls.includes('rollingReplace')) await cluster.rollingReplace();
+      cluster.heal();
+      await cluster.waitFor('ok');
+      expect(cluster.masters).toHaveLength(3);
+      expect(await cluster.nodeForKey('lock').command('GET', 'lock')).toBe('1');
+    },
+  );
+});
+
+it('lets the former master synchronize before a crash failover beside an isolated replica', async () => {
+  await using cluster = await startCluster({ ...STILL, replicas: 2 });
+  const master = cluster.nodeForSlot(0);
+  cluster.isolate(master.replicas[0]!);
+  const { promoted } = await cluster.failover(master);
+  expect((await cluster.failover(promoted, { mode: 'crash' })).promoted).toBe(master);
+});

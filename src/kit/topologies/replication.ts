@@ -68,8 +68,9 @@ export function isOutOfTouch(links: LinkFaults, node: TestNode): boolean {
   if (node.state !== 'running') return false;
   if (node.role !== 'replica') return node.busPort !== 0 && links.isCutting && links.isolates('bus', node);
   if (isStarting(node) || node.instance.busFilter !== null) return true;
-  const master = links.isDisturbing ? node.master : null;
-  return master !== null && node.busPort !== 0 && links.silences('bus', master, node);
+  if (!links.isDisturbing || node.busPort === 0) return false;
+  const { master } = node;
+  return master === null ? links.isolates('bus', node) : links.silences('bus', master, node);
 }
 
 /** A graceful failover waits for its replica to catch up, so it takes one that no fault keeps behind if there is one. No failover prefers one that is loading. */

@@ -14,6 +14,7 @@ import type {
   ReshardOptions,
   RollingReplaceOptions,
 } from '../../testkit/types.js';
+import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
 import {
   problemApartFromLag,
@@ -75,7 +76,12 @@ function actingMasters(kit: ClusterKit): TestNode[] {
 /** The master that serves the node's shard now. */
 function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
   const master = node.role === 'master' ? node : node.master;
-  if (master === null || !isReplaced(kit, master)) return master;
+  if (master === null || !master.isRunning || master.role === 'replica') {
+    // The replica has missed a failover, but still knows the slots of its shard.
+    const slot = stateOf(node)?.myself.replicaOf?.slots.ranges[0]?.[0];
+    return slot === undefined ? (master?.master ?? master) : kit.nodes.nodeForSlot(slot);
+  }
+  if (!isReplaced(kit, master)) return master;
   return kit.nodes.nodeForSlot(slotsOf(master)[0] as number);
 }
 

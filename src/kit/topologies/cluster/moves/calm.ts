@@ -116,7 +116,9 @@ export function problemApartFromLag(kit: Kit): string | null {
 /** A replica that has restarted empty is missing from CLUSTER SLOTS until the others have heard of its offset. */
 export async function untilReplicasAreListed(kit: Kit): Promise<void> {
   const isOk = (): boolean => problemApartFromLag(kit) === null;
-  if (!isOk() && readinessProblem(kit, () => true) === null)
+  // Beside a partition, untilSettled() has not waited for the end of the previous change.
+  const hasCutReplica = kit.nodes.replicas.some((node) => isOutOfTouch(kit.links, node));
+  if (!isOk() && (hasCutReplica || readinessProblem(kit, () => true) === null))
     await kit.time.runUntil(isOk, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
 }
 

@@ -7,7 +7,7 @@ import type { Hold, Partition } from '../../../testkit/faults/link-faults.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { replicaObstacles } from '../../replica-obstacles.js';
-import { isOutOfTouch, isStarting, warnUnlessHandedOver } from '../../replication.js';
+import { isHeldBack, isOutOfTouch, isStarting, warnUnlessHandedOver } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
 import {
   electableAtMs,
@@ -26,6 +26,7 @@ export type FailoverResult = FailoverResultOf<TestNode, Partition>;
 
 /** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
 const TIMEOUTS_TO_WAIT = 8;
+const SYNC_PATIENCE_MS = 15_000;
 const REAL_RETRY_MS = 2000;
 const LEAST_LIMIT_MS = 60_000;
 const NO_FAILOVER = 'cluster-replica-no-failover';
@@ -42,6 +43,7 @@ export async function failover(
     const needsSync = (replica: TestNode): boolean =>
       kit.topology.resyncing.has(replica) || (mode === 'crash' && cannotWinElection(target));
     await untilSettledForLoss(kit, target, needsSync);
+    if (mode === 'crash' && cannotWinElection(target)) await untilReplicaCanWin(kit, target);
   }
   return await new Failover(kit, planFailover(kit.links, target, options)).run(calledAtMs);
 }
@@ -52,6 +54,17 @@ function cannotWinElection(target: TestNode): boolean {
     const replication = isRunning ? instance.builtIn?.node.replication : undefined;
     return replication?.isMasterLinkUp() !== true && (replication?.masterLinkDownSinceMs() ?? 0) === 0;
   });
+}
+
+/** A fault elsewhere has cut the other waits short, but does not keep these replicas from synchronizing. */
+async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
+  const isReady = (): boolean => {
+    const free = (target.role === 'master' ? target.replicas : [target]).filter(
+      (node) => node.state === 'running' && !isHeldBack(links, node),
+    );
+    return free.length === 0 || !free.every(cannotWinElection);
+  };
+  if (!isReady()) await time.runUntil(isReady, { timeout: SYNC_PATIENCE_MS });
 }
 
 class Failover {

@@ -55,8 +55,11 @@ export async function leave(kit: Kit, node: TestNode, heir: TestNode | null): Pr
   const { id } = node;
   const replicates = (other: TestNode): boolean =>
     other.instance.node.cluster?.state.myself.replicaOf?.id === id;
+  // A replica that has missed a failover refuses to forget the former master, and to replicate its successor.
   const cannotFollow = (other: TestNode): boolean =>
-    heir !== null && replicates(other) && isOutOfTouch(kit.links, other) && !knows(other, heir);
+    replicates(other) &&
+    isOutOfTouch(kit.links, other) &&
+    !(heir !== null && knows(other, heir) && viewOf(other, heir)?.isMaster);
   const others = runningBeside(kit, node).filter((other) => !isStarting(other) && !cannotFollow(other));
   for (const other of others) {
     if (heir !== null && other !== heir && replicates(other))
