@@ -488,6 +488,16 @@ for (const virtualTime of [true, false])
       expect(warning).not.toHaveBeenCalled();
     });
 
+    it("reaches the test's own server right after listen()", async () => {
+      const own = net.createServer((socket) => socket.resume().end('mine')).listen(0);
+      const { port } = own.address() as net.AddressInfo;
+      await once(own.close(), 'close');
+      await install({ addresses: [`*:${port}`] });
+      own.listen(port);
+      onTestFinished(() => void own.close());
+      expect(String(await once(net.connect(port, '127.0.0.1').end('PING\r\n'), 'data'))).toBe('mine');
+    });
+
     it("requires the password in a URL's query", async () => {
       vi.stubEnv('REDIS_URL', 'redis://cache.test?password=secret');
       await install();

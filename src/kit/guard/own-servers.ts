@@ -30,7 +30,7 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     if (book === undefined) return real.apply(self, args);
     const { data } = book;
     const isChosen = Number(Object(args[0]).port ?? args[0]) > 0;
-    listener.prependOnceListener('listening', () => {
+    const note = (): void => {
       const address = addressOf(listener, isChosen);
       if (address === undefined) return;
       // An address that the environment has already is redirected again after a check that its port is free.
@@ -43,8 +43,12 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
         delete data.own[key];
         data.own[key] = served.has(listener) || before === 'server' ? 'server' : 'closed';
       });
-    });
-    return real.apply(self, args);
+    };
+    const result = real.apply(self, args);
+    // Without a host to look up, the port is bound already, and a client may connect before the event.
+    if (isChosen && listener.listening) note();
+    else listener.prependOnceListener('listening', note);
+    return result;
   });
 }
 
