@@ -438,7 +438,11 @@ describe.each(['graceful', 'crash'] as const)('beside a replica that has missed 
 });
 
 it('lets the former master synchronize before a crash failover beside an isolated replica', async () => {
-  await using cluster = await startCluster({ ...STILL, replicas: 2 });
+  await using cluster = await startCluster({
+    ...STILL,
+    replicas: 2,
+    config: { 'cluster-allow-replica-migration': 'no' },
+  });
   const master = cluster.nodeForSlot(0);
   cluster.isolate(master.replicas[0]!);
   const { promoted } = await cluster.failover(master);
