@@ -349,3 +349,17 @@ it('lets no time pass in HTTP requests without keep-alive', () =>
       await new Promise((resolve) => http.get(options, (response) => response.resume().on('end', resolve)));
     expect(Date.now()).toBe(startMs);
   }));
+
+it.each([
+  [1e6, 1],
+  [1e7, 0],
+])('destroy() after a write of %i bytes leaves %i keys', (length, keys) =>
+  withServer({}, async (server) => {
+    const socket = connect(server);
+    await once(socket, 'connect');
+    socket.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${length}\r\n${'x'.repeat(length)}\r\n`);
+    socket.destroy();
+    await sleep(100);
+    expect(await server.primary.command('DBSIZE')).toBe(keys);
+  }),
+);

@@ -465,7 +465,13 @@ class End implements SocketDriver {
     const resets = isReset || this.#queuedBytes > 0;
     this.#tcp?.close(resets);
     this.holdProcess(false);
-    if (this.#peer !== null) this.#peer.#onEnding(resets ? 'reset' : 'end');
+    const peer = this.#peer;
+    // The part of a client's write that did not fit into the buffers has never left Node.js.
+    if (peer !== null && this.#isClient && peer.#queuedBytes > BUFFER_BYTES) {
+      peer.#chunks = [Buffer.concat(peer.#chunks, BUFFER_BYTES)];
+      peer.#queuedBytes = BUFFER_BYTES;
+    }
+    if (peer !== null) peer.#onEnding(resets ? 'reset' : 'end');
     this.#take();
     this.#scheduler[this.#isClient ? 'last' : 'later'](this.#context, done);
   }
