@@ -448,3 +448,22 @@ it('lets the former master synchronize before a crash failover beside an isolate
   const { promoted } = await cluster.failover(master);
   expect((await cluster.failover(promoted, { mode: 'crash' })).promoted).toBe(master);
 });
+
+describe('beside a replica that is cut off from most masters', () => {
+  it('failover() chooses another replica', async () => {
+    await using cluster = await startCluster({ ...STILL, replicas: 2 });
+    const [master, ...others] = cluster.masters;
+    const [cut, healthy] = master!.replicas;
+    cluster.partition([cut!], others);
+    expect((await cluster.failover(master!)).promoted).toBe(healthy);
+  });
+
+  it('changeAddress() does not wait for that replica', async () => {
+    await using cluster = await startCluster(STILL);
+    cluster.partition(cluster.replicas);
+    await cluster.advance('30s');
+    const master = cluster.nodeForKey('lock');
+    await cluster.changeAddress(master);
+    expect(await master.command('SET', 'lock', 1)).toBe('OK');
+  });
+});

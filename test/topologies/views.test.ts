@@ -226,3 +226,15 @@ it('serves keys after changeAddress() right after a failover, beside an isolated
   expect(await promoted.command('SET', keyForSlot(0), 'value')).toBe('OK');
   expect((await cluster.failover(promoted)).demoted).toBe(promoted);
 });
+
+it('changeAddress() keeps the keys right after the AOF has been turned on', async () => {
+  const cluster = await startStill({});
+  const master = cluster.nodeForKey('k');
+  await master.command('SET', 'k', 1);
+  await master.command('CONFIG', 'SET', 'appendonly', 'yes');
+  await master.command('INCR', 'k');
+  await master.command('CONFIG', 'REWRITE');
+  await cluster.changeAddress(master);
+  expect(await master.command('GET', 'k')).toBe('2');
+  expect(cluster.lostWrites()).toEqual([]);
+});

@@ -69,6 +69,9 @@ export function isOutOfTouch(links: LinkFaults, node: TestNode): boolean {
   if (node.role !== 'replica') return node.busPort !== 0 && links.isCutting && links.isolates('bus', node);
   if (isStarting(node) || node.instance.busFilter !== null) return true;
   if (!links.isDisturbing || node.busPort === 0) return false;
+  // It may still reach its own master, but not the majority.
+  if (node.instance.node.cluster?.state.ok === false && [...links.separatedFrom('bus', node)].length > 0)
+    return true;
   const { master } = node;
   return master === null ? links.isolates('bus', node) : links.silences('bus', master, node);
 }

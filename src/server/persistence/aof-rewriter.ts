@@ -88,6 +88,14 @@ export class AofRewriter {
     }
   }
 
+  /** Makes the dataset the whole AOF at once, for a process that ends before its first rewrite is complete. */
+  writeForNextStart(): void {
+    const { config } = this.#host;
+    const manifest = this.#files.manifest.withNewBase(config.appendfilename, config['aof-use-rdb-preamble']);
+    if (this.#files.makeDirectory() && this.writeBase(this.#files.pathOf(manifest.base?.name ?? '')))
+      this.#files.commit(manifest.withIncrementsAsHistory(false));
+  }
+
   /** The child is no longer needed. */
   kill(): void {
     const { running } = this.#child;

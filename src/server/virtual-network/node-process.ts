@@ -349,6 +349,9 @@ export class NodeProcess implements NodeHost {
     const name = node.config.values.dbfilename;
     const former = isForOneStart ? { name, content: this.storage.read(name) } : null;
     if (node.persistence.rdb.saveNow()) formerRdbs.set(this.storage, former);
+    // A start with appendonly ignores the RDB file.
+    const { aof, rewriter } = node.persistence;
+    if (aof.state === 'wait-rewrite') rewriter.writeForNextStart();
   }
 
   /** Deletes nodes.conf, or a Sentinel's rewritten file, so that it restarts as a new node. The process must be stopped. */

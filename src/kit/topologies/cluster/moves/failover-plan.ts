@@ -4,7 +4,7 @@ import type { FailoverMode, FailoverOptions } from '../../../../api/types/topolo
 import { invalid } from '../../../../base/arguments.js';
 import { limitOf } from '../../../../base/limit.js';
 import { replacesEmptyMasters } from '../../../../server/cluster/failover/election.js';
-import type { LinkFaults } from '../../../testkit/faults/link-faults.js';
+import type { Kit } from '../../../testkit/kit.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { preferUndisturbed } from '../../replication.js';
 
@@ -23,7 +23,7 @@ export interface FailoverPlan {
 const CALL = 'failover()';
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function planFailover(links: LinkFaults, node: TestNode, options: FailoverOptions): FailoverPlan {
+export function planFailover(kit: Kit, node: TestNode, options: FailoverOptions): FailoverPlan {
   const mode = options.mode ?? 'graceful';
   const oldMaster = options.oldMaster ?? (mode === 'crash' ? 'dead' : 'replica');
   if (mode === 'graceful' && oldMaster === 'partitioned')
@@ -38,7 +38,7 @@ export function planFailover(links: LinkFaults, node: TestNode, options: Failove
     invalid(CALL, `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`);
   if (!master.isRunning && options.oldMaster === 'replica')
     invalid(CALL, `${master.name} is not running; omit oldMaster, and restart() it after the failover`);
-  const candidate = candidateOf(links, node, master, mode);
+  const candidate = candidateOf(kit, node, master, mode);
   if (
     (mode !== 'takeover' || oldMaster === 'replica') &&
     options.after === undefined &&
@@ -64,7 +64,7 @@ export function lacksElection(master: TestNode, { version }: Pick<TestNode, 'ver
 
 /** The node itself when it is a replica; of a master the replica with most data, as the election would have it. */
 function candidateOf(
-  links: LinkFaults,
+  { links, nodes }: Kit,
   node: TestNode,
   master: TestNode,
   mode: FailoverMode,
@@ -76,9 +76,12 @@ function candidateOf(
   }
   if (mode === 'crash') return null;
   const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
+  const voters = nodes.masters.filter((one) => one.slots.length > 0);
+  const getsVotes = (replica: TestNode): boolean =>
+    2 * voters.filter((voter) => !links.separates('bus', voter, replica)).length > voters.length;
   // An isolated replica gets no votes. A takeover needs none, and tests use it to cause a split brain.
   const reachable = running.filter((replica) =>
-    mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica),
+    mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica) && getsVotes(replica),
   );
   return preferUndisturbed(links, reachable.length > 0 ? reachable : running, mode).reduce((best, replica) =>
     offset(replica) > offset(best) ? replica : best,

@@ -45,7 +45,7 @@ export async function failover(
     await untilSettledForLoss(kit, target, needsSync);
     if (mode === 'crash' && cannotWinElection(target)) await untilReplicaCanWin(kit, target);
   }
-  return await new Failover(kit, planFailover(kit.links, target, options)).run(calledAtMs);
+  return await new Failover(kit, planFailover(kit, target, options)).run(calledAtMs);
 }
 
 /** A replica that has never been connected to its master starts no election, so a crash would never end in a failover. */
