@@ -191,7 +191,7 @@ describe('a service', () => {
     ['command: --user u on >p', "the command of cache ends before '>'"],
     ['volumes: [data:/data]', "does not define 'data', which cache has under volumes."],
     ['depends_on: { db: {} }', "does not define 'db'"],
-    ['', 'No server is published at localhost:6379, but here it leads to cache.'],
+    ['', 'No server is published at localhost:6379, but here it leads to cache, unless'],
     ['command: --replica-announce-ip 10.0.0.1', 'in place of their replica-announce-ip.'],
     ['command: --cluster-enabled yes', 'No service is seen to create the cluster.'],
     [
@@ -340,6 +340,9 @@ describe('a group', () => {
       `services: { ${nodes.join(', ')}, init: { image: redis, command: sh -c 'redis-cli --cluster create ${create}' } }`,
     );
   };
+
+  it('names a node that is listed twice', () =>
+    expect(clusterWith('a:6379 b:6379 b:6379 -a p --cluster-yes')).rejects.toThrow('lists a node twice'));
 
   it.each([
     ['a:6379 b:6379 c:6379 --cluster-yes', 'it does not have the password of a'],

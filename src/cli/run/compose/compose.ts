@@ -84,7 +84,7 @@ export async function readCompose(file: string, environment = process.env): Prom
     if (publishes) unreachable.push(USUAL_ADDRESS);
     const result = publishes
       ? 'so it refuses connections unless the option addresses lists it'
-      : `but here it leads to ${escaped(names[0] ?? '')}`;
+      : `but here it leads to ${escaped(names[0] ?? '')}, unless the option unreachable or passThrough lists it`;
     notes.push(`No server is published at ${USUAL_ADDRESS}, ${result}.`);
   }
   return {

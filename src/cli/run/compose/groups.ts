@@ -107,6 +107,10 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
       skip(one, `${escaped(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
     return [];
   }
+  if (isKnown && nodes.length < listed.length) {
+    for (const one of nodes) skip(one, '--cluster create lists a node twice, which is not supported');
+    return [];
+  }
   if (Number.isInteger(masters))
     return [{ kind: 'cluster', nodes, sentinels: [], options: { ...optionsOf(nodes), masters, replicas } }];
   for (const one of nodes)

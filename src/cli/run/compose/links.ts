@@ -61,7 +61,7 @@ export function mistakeOfCreation(
   const locked = nodes.find(isLocked);
   if (locked !== undefined) return `it does not have the password of ${escaped(locked.service.name)}`;
   const isOfRedis = !by.text('image')?.includes('valkey');
-  if (isOfRedis && nodes.length < MIN_MASTERS * (1 + replicas))
+  if (isOfRedis && Math.max(nodes.length, addresses.length) < MIN_MASTERS * (1 + replicas))
     return `redis-cli needs at least ${MIN_MASTERS} masters`;
   return isConfirmed ? null : 'nothing answers the question of redis-cli, so it needs --cluster-yes';
 }
