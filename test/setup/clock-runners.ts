@@ -228,6 +228,20 @@ const lateStart = project(
   { timeouts: 'both' },
 );
 
+const equalLoops = project(
+  'equal loops of commands',
+  `const redis = new (require('ioredis'))();
+  beforeAll(() => redis.ping());
+  afterAll(() => redis.disconnect());
+  for (const name of ['first', 'second'])
+    it(name, async () => {
+      const startMs = Date.now();
+      for (let sent = 0; sent < 900; sent++) await redis.ping();
+      assert.equal(Date.now() - startMs, 900);
+    });`,
+  2,
+);
+
 const fakesOfJest = project(
   "the fake timers of Jest after a jump of the file's clock",
   `it('start at its date', async () => {
@@ -646,6 +660,7 @@ export const clockOfEntryInOtherModes: readonly Runner[] = [
   failing(jest(wrongSnapshot), /To repeat its random values/),
   failing(vitest(fakedSleep), /Fake timers were on/),
   printing(jest(withoutGlobals, '--injectGlobals=false'), '[^]*gets no hooks with injectGlobals'),
+  jest(equalLoops),
   jest(stubbedBuiltIns),
   nodeTest(weakInterval),
   printing(nodeTest(blockingSleeps), '[^]*deasync runs the event loop[^]*because of sleeps that block'),

@@ -485,6 +485,11 @@ export class Driver {
     return this.#rounds > RESTLESS_ROUNDS && this.#attempts > this.#seenAttempts && !hasPending;
   }
 
+  /** The commands of earlier tests must not make this one look like a loop that polls. */
+  beginTest(): void {
+    this.#rounds = 0;
+  }
+
   #onBusyRound(isHeld: boolean): void {
     this.#probeMs = FIRST_PROBE_MS;
     const rounds = ++this.#rounds;

@@ -101,8 +101,6 @@ export class FileScope implements FileClockPolicy {
   #hang: string | null = null;
   /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
   #hangsSinceMs: number | null = null;
-  /** The nodes have started during the present test. */
-  #hasJoined = false;
   /** How often each test has begun. */
   readonly #attempts = new Map<string, number>();
 
@@ -168,7 +166,6 @@ export class FileScope implements FileClockPolicy {
   /** @param kit has just started, with the clock and the seed that openAhead() was given. */
   join(kit: Kit): void {
     this.#kits.push(kit);
-    this.#hasJoined = true;
     this.#scope?.join(kit);
   }
 
@@ -197,7 +194,7 @@ export class FileScope implements FileClockPolicy {
     this.application.random = new SeededRandomness(seedOfText(`${this.#seeding.seed} ${attempt} ${name}`));
     this.#hang = null;
     this.#slowTransit = null;
-    this.#hasJoined = false;
+    this.#scope?.beginTest();
     this.#missedMs &&= 0;
     this.#runningTests++;
     this.application.sockets.remoteClients.beginTest();
@@ -390,12 +387,13 @@ export class FileScope implements FileClockPolicy {
         this.application.work.holdWhile(resource, 'the test runner', () => timeout.isPending);
       return;
     }
+    const earlierKits = this.#kits.length;
     timeout.beforeFiring(() => {
       if (this.#timeouts.isMoot(timeout)) return;
       const waiting = this.#scope?.describePending() ?? '';
       // Once the nodes have started, their handle adds this list to the error.
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;
-      const blamesStart = this.#hasJoined && timeout.delayMs <= SHORT_TIMEOUT_MS;
+      const blamesStart = this.#kits.length > earlierKits && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
       this.onTimeout?.(this.#slowTransit === null ? waiting : `${waiting}\n${this.#slowTransit}`);
       // The hooks that clean up need the clock.

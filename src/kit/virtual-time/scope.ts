@@ -312,6 +312,10 @@ export class Scope implements DriverHost {
     if (this.#rejections.length > 0) this.closed = this.#endRejections();
   }
 
+  beginTest(): void {
+    this.#driver.beginTest();
+  }
+
   // For the driver
 
   get isOpen(): boolean {
