@@ -65,6 +65,8 @@ export interface NodeHost {
   readonly random: Random;
   /** For heartbeats and elections, so that they and commands such as SPOP do not change each other. Default: `random`. */
   readonly timing?: Random;
+  /** The IP address of a node that has a machine of its own. */
+  readonly ownIp?: string | null;
   readonly storage: NodeStorage;
   /** Without one, commands are not intercepted. */
   readonly interceptor?: CommandInterceptor | null;

@@ -17,6 +17,26 @@ const published = ({ events }: SentinelGroup): string[] =>
   events.flatMap(({ event }) => (event.kind === 'sentinel' ? event.event : []));
 const domain = 'redis.test';
 
+describe.each(['SENTINELS', 'REPLICAS'])('the order of SENTINEL %s', (subcommand) => {
+  const seeds = [1, 2, 3, 4, 5, 6];
+  async function orderOf(options: SentinelOptions) {
+    await using group = await start({ replicas: 2, ...options });
+    const ports = [...group.nodes, ...group.sentinels].map(({ port }) => String(port));
+    return (await ask(group, subcommand)).map((fields) => ports.indexOf(fields[5]!)).join();
+  }
+
+  it('depends on the seed, and on nothing else, with ownAddresses', async () => {
+    const orders = () => Promise.all(seeds.map((seed) => orderOf({ seed, ownAddresses: true })));
+    const first = await orders();
+    expect(new Set(first).size).toBe(2);
+    expect(await orders()).toEqual(first);
+  });
+
+  it('is the same for every seed without ownAddresses', async () => {
+    expect(new Set(await Promise.all(seeds.map((seed) => orderOf({ seed })))).size).toBe(1);
+  });
+});
+
 describe('announced addresses', () => {
   it('lists a rescheduled replica twice if it announces a name and the Sentinels do not, as Redis does', async () => {
     await using group = await start({

@@ -10,6 +10,7 @@ import { NOT_AN_INTEGER, wrongArity } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, NULL_ARRAY, OK, type Reply, SimpleString } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
+import { murmurHash32 } from '../../structures/murmur-hash.js';
 import { majorityOf, vote } from '../election.js';
 import { selectReplica, startFailover } from '../failover.js';
 import type { Instance, Primary } from '../instances.js';
@@ -73,8 +74,21 @@ function onPrimary(handler: (state: SentinelState, primary: Primary, args: Args)
   };
 }
 
+/**
+ * Redis lists instances in the order of a hash table, which differs in each process, and clients try them in that order. The
+ * run id stands for the table's seed. Ports are left out of the hash, because they differ between runs of one seed. Sentinels
+ * that share a machine keep the order of insertion, on which seeded tests rely.
+ */
+function inListedOrder({ host, node }: SentinelState, instances: Instance[]): Instance[] {
+  if (host.ownIp == null) return instances;
+  const seed = Number.parseInt(node.runId.slice(0, 8), 16);
+  const rankOf = (instance: Instance): number =>
+    murmurHash32(Buffer.from(instance.kind === 'slave' ? instance.address.host : instance.name), seed);
+  return instances.sort((a, b) => rankOf(a) - rankOf(b));
+}
+
 function describeAll(state: SentinelState, instances: ReadonlyMap<string, Instance>): Reply {
-  return [...instances.values()]
+  return inListedOrder(state, [...instances.values()])
     .filter((instance) => instance.kind !== 'slave' || instance.isAnnounced)
     .map((instance) => describeInstance(state, instance));
 }
