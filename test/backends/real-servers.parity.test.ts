@@ -17,6 +17,7 @@ import type { ServerDisk } from '../../src/kit/backends/process/server-disk.js';
 import { ServerGuard } from '../../src/kit/backends/process/server-guard.js';
 import { ApiSession } from '../../src/kit/control/http/api-session.js';
 import type { UiState } from '../../src/kit/report/ui-state.js';
+import { Time } from '../../src/kit/testkit/time/time.js';
 import { Random } from '../../src/server/time/random.js';
 import { firstLine, startProgram } from '../cli/program.js';
 import { needs, program } from '../support/needs.js';
@@ -89,6 +90,14 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     const { promoted } = await cluster.failover(source, { mode: 'crash' });
     await move.abort();
     expect([await promoted.command('DBSIZE'), await to.command('DBSIZE')]).toEqual([1, 0]);
+  });
+
+  it('lets no wait run out in a crash failover to a replica that is in sync', async () => {
+    const cluster = await start();
+    using waits = vi.spyOn(Time.prototype, 'runUntil');
+    const { promoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
+    expect(cluster.nodeForSlot(0)).toBe(promoted);
+    expect(waits.mock.settledResults.map(({ value }) => value)).not.toContain(false);
   });
 
   it('injects client and bus faults', async () => {

@@ -467,3 +467,22 @@ describe('beside a replica that is cut off from most masters', () => {
     expect(await master.command('SET', 'lock', 1)).toBe('OK');
   });
 });
+
+it(
+  'joins the failover that the Sentinels begin while it waits for them to rule out a frozen replica',
+  SLOW,
+  async () => {
+    for (let seed = 1; seed <= 8; seed++) {
+      await using group = await startSentinel({
+        ...STILL,
+        seed,
+        replicas: 2,
+        downAfter: '2s',
+        failoverTimeout: '10s',
+      });
+      const [frozen, healthy] = group.replicas as [TestNode, TestNode];
+      frozen.pause();
+      expect((await group.failover({ oldMaster: 'dead' })).promoted.name).toBe(healthy.name);
+    }
+  },
+);

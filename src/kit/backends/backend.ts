@@ -258,6 +258,8 @@ interface PeerView {
   /** The Sentinel has not resolved the peer's hostname to its new address since reschedule(). Only for built-in Sentinels. */
   readonly isAtOldAddress?: boolean;
   readonly isConnected: boolean;
+  /** The time since its last valid reply to PING. */
+  readonly silentMs: number;
   readonly priority: number;
   /** The error with which it refuses the login of a built-in Sentinel. */
   readonly refusal?: string | null;

@@ -198,6 +198,17 @@ export function behavesAsGroup(backend: SentinelOptions): void {
     );
   });
 
+  it('passes over the preferred replica right after it has frozen', async ({ expect }) => {
+    await using group = await start({ replicas: 2, downAfter: '2s' });
+    const [frozen, healthy] = group.replicas as [TestNode, TestNode];
+    await frozen.command('CONFIG', 'SET', 'replica-priority', 7);
+    await group.waitFor(async () =>
+      String(await group.sentinels[0]?.command('SENTINEL', 'REPLICAS', group.name)).includes('priority,7,'),
+    );
+    frozen.pause();
+    expect((await group.failover()).promoted.name).toBe(healthy.name);
+  });
+
   it('starts with a wrong replica-announce-ip, and then finds no replica to promote', async ({ expect }) => {
     await using group = await start({ replicas: 1, config: { 'replica-announce-ip': '127.0.0.9' } });
     const failover = group.sentinels[0]?.command('SENTINEL', 'FAILOVER', group.name);

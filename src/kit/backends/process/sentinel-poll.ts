@@ -28,6 +28,7 @@ export async function pollSentinel(control: ServerCommands, name: string): Promi
         seen && {
           isDown: hasFlag(seen, 's_down'),
           isConnected: !hasFlag(seen, 'disconnected') && hasInfo(seen),
+          silentMs: Number(seen.get('last-ok-ping-reply')),
           priority: Number(seen.get('slave-priority') ?? 0),
         }
       );

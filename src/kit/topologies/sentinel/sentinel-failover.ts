@@ -13,7 +13,7 @@ import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
 import { isHeldBack, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
-import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
+import { untilChoosesWell } from './replica-choice.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -26,11 +26,8 @@ const TILT_MS = 30_000;
 const FOLLOW_MS = 30_000;
 /** A forced failover leaves the old primary at least 8 s in which it accepts writes. A test needs the rest of them. */
 const FORCED_FOLLOW_MS = 6000;
-
-/** A Sentinel promotes no replica that has not answered for five seconds. */
-const SILENCE_MS = 6000;
-/** A Sentinel keeps a link for at least 15 seconds, and may need ten more for the next INFO. */
-const RECONNECT_MS = 25_000;
+/** Sentinels send a hello message every two seconds. */
+const HELLOS_MS = 6000;
 
 type GroupKit = Kit<SentinelTopology>;
 
@@ -164,7 +161,7 @@ function planOf(
 
 async function request(
   kit: GroupKit,
-  { watching, candidates }: Plan,
+  { demoted, watching, candidates }: Plan,
   flags: readonly string[],
 ): Promise<void> {
   const { topology, links, pump, time } = kit;
@@ -173,29 +170,17 @@ async function request(
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
     watching.find((sentinel) => candidates.some(reaches(sentinel))) ??
     (watching[0] as TestNode);
-  // A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain.
-  const isSilent = (node: TestNode): boolean =>
-    node.state !== 'running' || links.silences('replication', leader, node);
-  const hasMoved = (node: TestNode): boolean => usesOldAddress(topology, leader, node);
-  const choosesWell = (): boolean => {
-    const view = topology.viewOf(leader);
-    if (view?.preferredPort === undefined) return true;
-    const port = view.preferredPort();
-    // Right after its start it has not reached any replica, and after reschedule() it may prefer an address that is gone.
-    return topology.dataNodes.some(
-      (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
-    );
-  };
-  if (!choosesWell() && !candidates.every(isSilent))
-    await time.runUntil(choosesWell, {
-      timeout: candidates.some(hasMoved) ? RECONNECT_MS + rediscoveryMs(kit, candidates) : SILENCE_MS,
-    });
+  const hasWaited = await untilChoosesWell(kit, leader, candidates);
   // A coordinated failover needs votes, and a Sentinel that has lost its file knows nobody to ask until the next hello messages.
   const knowsVoters = (): boolean =>
     watching.filter(reaches(leader)).every((node) => node === leader || topology.reaches(leader, node));
   if (flags.includes('COORDINATED') && !knowsVoters())
-    await time.runUntil(knowsVoters, { timeout: SILENCE_MS });
-  await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags);
+    await time.runUntil(knowsVoters, { timeout: HELLOS_MS });
+  // The wait can outlast down-after-milliseconds, so the Sentinels may have begun to replace a dead primary by themselves.
+  if (hasWaited && topology.primary !== demoted) return;
+  await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags).catch((error: Error) => {
+    if (!hasWaited || !error.message.includes('INPROG')) throw error;
+  });
 }
 
 /** After an abort the Sentinels try again only if they find the primary down, so with a healthy primary the wait ends there. */

@@ -51,6 +51,7 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
           isDown: seen.isSdown,
           isAtOldAddress: addresses.routeOf(seen.address.ip) === 'swallowed',
           isConnected: !seen.link.isDisconnected && (seen.kind === 'sentinel' || seen.infoAtMs > 0),
+          silentMs: sentinel.nowMs - seen.link.availableAtMs,
           refusal: seen.link.refusal,
           priority: seen.kind === 'slave' ? seen.priority : 0,
         }

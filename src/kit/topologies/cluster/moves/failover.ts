@@ -51,8 +51,9 @@ export async function failover(
 /** A replica that has never been connected to its master starts no election, so a crash would never end in a failover. */
 function cannotWinElection(target: TestNode): boolean {
   return (target.role === 'master' ? target.replicas : [target]).every(({ isRunning, instance }) => {
-    const replication = isRunning ? instance.builtIn?.node.replication : undefined;
-    return replication?.isMasterLinkUp() !== true && (replication?.masterLinkDownSinceMs() ?? 0) === 0;
+    if (!isRunning) return true;
+    const wasLinked = (instance.builtIn?.node.replication.masterLinkDownSinceMs() ?? 0) !== 0;
+    return !wasLinked && !instance.node.replication.isMasterLinkUp();
   });
 }
 
@@ -60,7 +61,7 @@ function cannotWinElection(target: TestNode): boolean {
 async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
   const isReady = (): boolean => {
     const free = (target.role === 'master' ? target.replicas : [target]).filter(
-      (node) => node.state === 'running' && !isHeldBack(links, node),
+      (node) => node.state === 'running' && node.master?.isRunning === true && !isHeldBack(links, node),
     );
     return free.length === 0 || !free.every(cannotWinElection);
   };

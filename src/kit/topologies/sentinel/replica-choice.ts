@@ -1,0 +1,49 @@
+/** A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain. */
+import type { Kit } from '../../testkit/kit.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
+import type { SentinelTopology } from './sentinel-topology.js';
+
+/** A Sentinel promotes no replica that has not answered for five seconds. */
+const MAX_SILENCE_MS = 5000;
+/** A Sentinel keeps a link for at least 15 seconds, and may need ten more for the next INFO. */
+const RECONNECT_MS = 25_000;
+
+/** Waits until the leader would promote a replica that answers. @returns whether it had to wait. */
+export async function untilChoosesWell(
+  kit: Kit<SentinelTopology>,
+  leader: TestNode,
+  candidates: readonly TestNode[],
+): Promise<boolean> {
+  const { topology, links, time } = kit;
+  const peerOf = (node: TestNode) => topology.viewOf(leader)?.peerAt(node.instance.addressForNodes.port);
+  const isSilent = (node: TestNode): boolean =>
+    node.state !== 'running' || links.silences('replication', leader, node);
+  const hasMoved = (node: TestNode): boolean => usesOldAddress(topology, leader, node);
+  const mayChoose = (node: TestNode): boolean => {
+    const peer = peerOf(node);
+    if (peer === undefined || peer.isDown || (!peer.isConnected && !node.isRunning)) return false;
+    return peer.priority > 0 && peer.silentMs <= MAX_SILENCE_MS;
+  };
+  // The Sentinel closes a silent link, but the kernel of a frozen replica accepts the next one.
+  const isAboutToReturn = (node: TestNode): boolean =>
+    node.state === 'paused' && peerOf(node)?.isConnected === false && mayChoose(node);
+  const choosesWell = (): boolean => {
+    const view = topology.viewOf(leader);
+    // A real Sentinel does not say whom it prefers, so it has to rule out every silent replica.
+    if (view?.preferredPort === undefined) return !topology.dataNodes.filter(isSilent).some(mayChoose);
+    if (topology.dataNodes.some(isAboutToReturn)) return false;
+    const port = view.preferredPort();
+    // Right after its start it has not reached any replica, and after reschedule() it may prefer an address that is gone.
+    return topology.dataNodes.some(
+      (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
+    );
+  };
+  if (choosesWell() || candidates.every(isSilent)) return false;
+  await time.runUntil(choosesWell, {
+    timeout: candidates.some(hasMoved)
+      ? RECONNECT_MS + rediscoveryMs(kit, candidates)
+      : MAX_SILENCE_MS + 1000,
+  });
+  return true;
+}
