@@ -486,3 +486,25 @@ it(
     }
   },
 );
+
+it('fails over again while a lagging replica keeps the Sentinel in the previous failover', SLOW, async () => {
+  await using group = await startSentinel({ ...STILL, replicas: 2, failoverTimeout: '60s' });
+  const { primary } = group;
+  const [lagging, to] = group.replicas as [TestNode, TestNode];
+  lagging.lag('1h');
+  await group.failover({ to, oldMaster: 'replica' });
+  expect((await group.failover({ oldMaster: 'replica' })).promoted.name).toBe(primary.name);
+  expect((await group.failover({ to })).promoted.name).toBe(to.name);
+});
+
+it.each(['blackhole', 'pause'] as const)(
+  'lets a restarted replica synchronize before a crash, after %s() of the other one',
+  async (fault) => {
+    await using cluster = await startCluster({ ...STILL, replicas: 2, nodeTimeout: '2s' });
+    const master = cluster.nodeForKey('lock');
+    const [silent, restarted] = master.replicas as [TestNode, TestNode];
+    silent[fault]();
+    await restarted.restart();
+    expect((await cluster.failover(master, { mode: 'crash' })).promoted.name).toBe(restarted.name);
+  },
+);

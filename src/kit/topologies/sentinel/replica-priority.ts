@@ -29,11 +29,14 @@ export async function whilePreferring(
         links.silences('replication', sentinel, node) ||
         topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.priority === meanwhile,
     );
+  // Until its previous failover has ended, a Sentinel does not list the old primary as a replica.
+  const isBusy = topology.sentinels.some((node) => topology.viewOf(node)?.isFailingOver === true);
+  const busyMs = isBusy ? topology.shape.failoverTimeoutMs : 0;
   try {
     for (const { node, meanwhile } of changes)
       await runOn(node, pump, 'CONFIG', 'SET', 'replica-priority', meanwhile);
     await time.waitFor(() => topology.sentinels.every(hasNoticed), {
-      timeout: NOTICE_MS + rediscoveryMs(kit, [wanted, ...rivals]),
+      timeout: NOTICE_MS + busyMs + rediscoveryMs(kit, [wanted, ...rivals]),
       what: `the Sentinels to see the replica-priority of ${wanted.name}`,
     });
     await work();

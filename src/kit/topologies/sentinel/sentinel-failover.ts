@@ -161,7 +161,7 @@ function planOf(
 
 async function request(
   kit: GroupKit,
-  { demoted, watching, candidates }: Plan,
+  { demoted, watching, candidates, limitMs }: Plan,
   flags: readonly string[],
 ): Promise<void> {
   const { topology, links, pump, time } = kit;
@@ -170,7 +170,11 @@ async function request(
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
     watching.find((sentinel) => candidates.some(reaches(sentinel))) ??
     (watching[0] as TestNode);
-  const hasWaited = await untilChoosesWell(kit, leader, candidates);
+  // A replica that is cut off can keep the leader in the previous failover until its timeout, and it would answer INPROG.
+  const isFree = (): boolean => topology.viewOf(leader)?.failoverState !== 'reconf_slaves';
+  const wasBusy = !isFree();
+  if (wasBusy) await time.runUntil(isFree, { timeout: limitMs });
+  const hasWaited = (await untilChoosesWell(kit, leader, candidates)) || wasBusy;
   // A coordinated failover needs votes, and a Sentinel that has lost its file knows nobody to ask until the next hello messages.
   const knowsVoters = (): boolean =>
     watching.filter(reaches(leader)).every((node) => node === leader || topology.reaches(leader, node));

@@ -43,7 +43,7 @@ export async function failover(
     const needsSync = (replica: TestNode): boolean =>
       kit.topology.resyncing.has(replica) || (mode === 'crash' && cannotWinElection(target));
     await untilSettledForLoss(kit, target, needsSync);
-    if (mode === 'crash' && cannotWinElection(target)) await untilReplicaCanWin(kit, target);
+    if (mode === 'crash') await untilReplicaCanWin(kit, target);
   }
   return await new Failover(kit, planFailover(kit, target, options)).run(calledAtMs);
 }
@@ -59,11 +59,14 @@ function cannotWinElection(target: TestNode): boolean {
 
 /** A fault elsewhere has cut the other waits short, but does not keep these replicas from synchronizing. */
 async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
+  const canWin = (node: TestNode): boolean => !cannotWinElection(node) && !links.isolates('bus', node);
+  const canSync = (node: TestNode): boolean =>
+    cannotWinElection(node) && node.master?.isRunning === true && !isHeldBack(links, node);
   const isReady = (): boolean => {
-    const free = (target.role === 'master' ? target.replicas : [target]).filter(
-      (node) => node.state === 'running' && node.master?.isRunning === true && !isHeldBack(links, node),
+    const running = (target.role === 'master' ? target.replicas : [target]).filter(
+      ({ state }) => state === 'running',
     );
-    return free.length === 0 || !free.every(cannotWinElection);
+    return running.some(canWin) || !running.some(canSync);
   };
   if (!isReady()) await time.runUntil(isReady, { timeout: SYNC_PATIENCE_MS });
 }
