@@ -64,6 +64,8 @@ export class ReplicaSide {
   #upSinceMs = 0;
   #downSeconds = 0;
   #refusal: ByteString | null = null;
+  /** The master is only known from the configuration so far. */
+  #isStarting = false;
 
   constructor(
     host: ReplicationHost,
@@ -162,9 +164,17 @@ export class ReplicaSide {
     return { totalBytes, readBytes: receivedBytes, lastIoMs: this.#lastTransferMs };
   }
 
+  /** A configured replica reports its master while it loads its data at the start. It connects with follow(). */
+  nameMaster(master: MasterAddress): void {
+    this.#master = master;
+    this.#state = 'connect';
+    this.#isStarting = true;
+  }
+
   /** Starts replicating from this master. @param knowsStream false if the dataset cannot be continued by a partial resync. */
   follow(master: MasterAddress, knowsStream = true): void {
-    const wasMaster = this.#master === null;
+    const hasOwnPosition = this.#master === null || this.#isStarting;
+    this.#isStarting = false;
     this.#master = null;
     if (this.#live !== null) this.#loseMaster('keep position');
     this.#host.disconnectBlockedClients(master);
@@ -172,7 +182,7 @@ export class ReplicaSide {
     // Sub-replicas stay connected, because a partial resync may keep their history valid.
     this.#cancelHandshake();
     if (!knowsStream) this.#discardCached();
-    else if (wasMaster) this.#cacheOwnPosition();
+    else if (hasOwnPosition) this.#cacheOwnPosition();
     this.#state = 'connect';
     this.#host.log('notice', `Connecting to MASTER ${master.host}:${master.port}`);
     this.#refusal = null;

@@ -81,6 +81,11 @@ export class Replication {
     this.#link.follow({ host, port }, knowsStream);
   }
 
+  /** Makes a node that is still loading a replica of this master, without connecting. */
+  nameMaster(master: MasterAddress): void {
+    this.#link.nameMaster(master);
+  }
+
   /** CLIENT KILL of the master link, which then reconnects with a partial resync. */
   disconnectMaster(): void {
     this.#link.disconnect();

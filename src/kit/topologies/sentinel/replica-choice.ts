@@ -1,6 +1,7 @@
 /** A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain. */
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { isStarting } from '../replication.js';
 import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -8,6 +9,17 @@ import type { SentinelTopology } from './sentinel-topology.js';
 const MAX_SILENCE_MS = 5000;
 /** A Sentinel keeps a link for at least 15 seconds, and may need ten more for the next INFO. */
 const RECONNECT_MS = 25_000;
+
+/** Two seconds until the next hello message, and ten until the next INFO. */
+const FIRST_OFFSET_MS = 12_000;
+
+/** A loading replica reports the offset 1, which beats the other replicas of a new group until they have replicated a hello message. */
+export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopology>): Promise<void> {
+  const { primary } = topology;
+  const isLoaded = (): boolean => !primary.replicas.some(isStarting);
+  if (primary.state !== 'running' || primary.instance.node.replication.offset() > 1) return;
+  await time.runUntil(isLoaded, { timeout: FIRST_OFFSET_MS });
+}
 
 /** Waits until the leader would promote a replica that answers. @returns whether it had to wait. */
 export async function untilChoosesWell(
@@ -18,16 +30,16 @@ export async function untilChoosesWell(
   const { topology, links, time } = kit;
   const peerOf = (node: TestNode) => topology.viewOf(leader)?.peerAt(node.instance.addressForNodes.port);
   const isSilent = (node: TestNode): boolean =>
-    node.state !== 'running' || links.silences('replication', leader, node);
+    node.state !== 'running' || isStarting(node) || links.silences('replication', leader, node);
   const hasMoved = (node: TestNode): boolean => usesOldAddress(topology, leader, node);
   const mayChoose = (node: TestNode): boolean => {
     const peer = peerOf(node);
     if (peer === undefined || peer.isDown || (!peer.isConnected && !node.isRunning)) return false;
     return peer.priority > 0 && peer.silentMs <= MAX_SILENCE_MS;
   };
-  // The Sentinel closes a silent link, but the kernel of a frozen replica accepts the next one.
+  // The Sentinel closes a silent link, but the kernel of a frozen replica accepts the next one. So does a loading replica.
   const isAboutToReturn = (node: TestNode): boolean =>
-    node.state === 'paused' && peerOf(node)?.isConnected === false && mayChoose(node);
+    (node.state === 'paused' || isStarting(node)) && peerOf(node)?.isConnected === false && mayChoose(node);
   const choosesWell = (): boolean => {
     const view = topology.viewOf(leader);
     // A real Sentinel does not say whom it prefers, so it has to rule out every silent replica.
@@ -41,9 +53,10 @@ export async function untilChoosesWell(
   };
   if (choosesWell() || candidates.every(isSilent)) return false;
   await time.runUntil(choosesWell, {
-    timeout: candidates.some(hasMoved)
-      ? RECONNECT_MS + rediscoveryMs(kit, candidates)
-      : MAX_SILENCE_MS + 1000,
+    timeout:
+      candidates.some(hasMoved) || topology.dataNodes.some(isStarting)
+        ? RECONNECT_MS + rediscoveryMs(kit, candidates)
+        : MAX_SILENCE_MS + 1000,
   });
   return true;
 }

@@ -11,9 +11,9 @@ import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
-import { isHeldBack, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
+import { isHeldBack, isStarting, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
-import { untilChoosesWell } from './replica-choice.js';
+import { untilAheadOfLoading, untilChoosesWell } from './replica-choice.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -70,6 +70,7 @@ export async function failOver(
   const plan = planOf(kit, options);
   const { demoted, candidates } = plan;
   const startMs = time.now();
+  if (demoted.replicas.some(isStarting)) await untilAheadOfLoading(kit);
   let partition: Partition | null = null;
   const replacePrimary = async (): Promise<void> => {
     if (oldMaster === 'partitioned') partition = links.partition(CALL, [demoted], undefined, {});
@@ -117,9 +118,11 @@ function planOf(
   const running = topology.sentinels.filter(({ state }) => state === 'running');
   const views = running.flatMap((node) => topology.viewOf(node) ?? []);
   const watching = running.filter((node) => topology.namedBy(node) === demoted);
-  const candidates = demoted.replicas.filter((node) => node.state === 'running' && priorityOf(node) > 0);
+  const candidates = demoted.replicas.filter(
+    (node) => node.state === 'running' && !isStarting(node) && priorityOf(node) > 0,
+  );
   const late = (to === undefined ? (candidates.length === 0 ? topology.dataNodes : []) : [to]).find(
-    (node) => node !== demoted && node.state === 'running' && node.master !== demoted,
+    (node) => node !== demoted && node.state === 'running' && (node.master !== demoted || isStarting(node)),
   );
   if (late !== undefined)
     invalid(

@@ -57,6 +57,8 @@ export class NodeStart {
     this.#loadingMs = node.persistence.loadDurationMs;
     if (this.#loadingMs === 0) node.persistence.open();
     else node.loading = true;
+    const { replicaof } = node.config.values;
+    if (node.loading && replicaof !== null) node.replication.nameMaster(replicaof);
   }
 
   begin(): void {
