@@ -508,3 +508,35 @@ it.each(['blackhole', 'pause'] as const)(
     expect((await cluster.failover(master, { mode: 'crash' })).promoted.name).toBe(restarted.name);
   },
 );
+
+describe('a replica that is loading its data after a restart', () => {
+  it('reports its master as Redis does, and then continues with a partial resync', async () => {
+    await using server = await startServer({ ...STILL, replicas: 1 });
+    const { primary } = server;
+    const [replica] = server.replicas as [TestNode];
+    await replica.restart({ data: 'kept', loadingFor: '20s' });
+    await server.advance('10s');
+    expect(await replica.command('ROLE')).toEqual(['slave', primary.host, primary.port, 'connect', -1]);
+    expect(await replica.command('INFO', 'replication')).toContain('role:slave');
+    await expect(replica.command('SET', 'a', 1)).rejects.toThrow('READONLY');
+    await expect(replica.command('GET', 'a')).rejects.toThrow('LOADING');
+    await server.waitFor('in-sync');
+    expect(await primary.command('INFO', 'stats')).toContain('sync_partial_ok:1');
+  });
+
+  it.each([0, 1])('is not promoted by the Sentinels (replica %i)', async (index) => {
+    await using group = await startSentinel({ ...STILL, replicas: 2 });
+    const { replicas } = group;
+    await replicas[index]!.restart({ data: 'kept', loadingFor: '1h' });
+    await group.advance(700);
+    expect((await group.failover()).promoted.name).toBe(replicas[1 - index]!.name);
+  });
+});
+
+it('leaves the link of a cut-off replica alone when its master changes its address', async () => {
+  await using shard = await startShard();
+  const { cluster, master, replica } = shard;
+  cluster.isolate(replica);
+  await cluster.changeAddress(master);
+  expect(await replica.command('INFO', 'replication')).toContain('master_link_status:up');
+});

@@ -69,6 +69,8 @@ export interface ClientHost {
   };
   /** The connection comes from another node, not from a client. */
   isPeer(address: string): boolean;
+  /** Of a relay: the server at the other end of a replication link or a Sentinel's link. */
+  readonly peerNames?: WeakMap<ClientSession, string>;
   acceptClient(connection: ClientConnection): ClientSession;
   /** Loads the code that a request needs. Call it before the input, which reads the clock. */
   warmUp?(request: Uint8Array): void;
@@ -358,6 +360,7 @@ export class ClientLink implements ClientConnection, NodeEnd {
       this.#swallow(fromClient, step);
       return;
     }
+    if (!fromClient && step === 'close' && this.#holdsCloseForPeer(payload)) return;
     const lane = fromClient ? this.#incoming : this.#outgoing;
     // Rules for clients do not apply to a real server that connects to another.
     if (this.isOurs || (!network.hasRules && (lane === null || lane.isEmpty))) {
@@ -377,6 +380,17 @@ export class ClientLink implements ClientConnection, NodeEnd {
       this.#laneOf(fromClient).push(frame, network.clock.nowMs(), verdict),
     );
     if (passes) this.#deliver(fromClient, step, payload);
+  }
+
+  /** A real server does not learn of its peer's close, or death, through a partition. */
+  #holdsCloseForPeer(payload: unknown): boolean {
+    const { network, name: from, peerNames } = this.#process;
+    const to = this.#session === null ? undefined : peerNames?.get(this.#session);
+    if (to === undefined) return false;
+    const frame: FrameInfo = { from, to, traffic: 'replication', step: 'close', payload, bytes: 0 };
+    if (!network.isCut(frame)) return false;
+    this.#laneOf(false).push(frame, network.clock.nowMs(), 'hold');
+    return true;
   }
 
   #swallow(fromClient: boolean, step: FrameInfo['step']): void {

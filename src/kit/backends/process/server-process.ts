@@ -62,6 +62,7 @@ export abstract class ServerProcess implements RelayHost {
   readonly commands: RelayHost['commands'];
   readonly monitoring: NodePlan['monitoring'];
   readonly replicaAddresses = new Set<string>();
+  readonly peerNames = new WeakMap<ClientSession, string>();
   interceptor: Instance['interceptor'] = null;
   advertisedAddresses: Instance['advertisedAddresses'] = null;
   busFilter: Instance['busFilter'] = null;

@@ -34,7 +34,15 @@ export interface RelayBackend {
 export interface RelayHost
   extends Pick<
     Instance,
-    'name' | 'version' | 'state' | 'network' | 'node' | 'interceptor' | 'login' | 'advertisedAddresses'
+    | 'name'
+    | 'version'
+    | 'state'
+    | 'network'
+    | 'node'
+    | 'interceptor'
+    | 'login'
+    | 'advertisedAddresses'
+    | 'peerNames'
   > {
   readonly backend: RelayBackend;
   readonly config: Config;

@@ -32,6 +32,7 @@ export class RelayedConnection {
   listeningPort = 0;
   /** Set when the connection has become a link between two nodes. */
   toPeer: ReplicationPipe | null = null;
+  #fromPeer: ReplicationPipe | null = null;
   readonly #context: RelayContext;
   readonly #session: ClientSession;
   readonly #link: ServerLink;
@@ -164,6 +165,7 @@ export class RelayedConnection {
   /** The client is gone. The server still runs what the client had sent. */
   end(): void {
     this.#context.clientAddresses.remove(this.#session);
+    if (this.#fromPeer?.holdsClose(() => this.close()) === true) return;
     if (this.current === null && !this.#hasSubscribed) this.close();
     else this.#endLink();
   }
@@ -223,7 +225,9 @@ export class RelayedConnection {
     if (peer !== null) {
       this.toPeer = new ReplicationPipe(host.network, host.name, peer, this.#fromServer);
       this.#fromServer = this.toPeer.send;
-      this.#toServer = new ReplicationPipe(host.network, peer, host.name, this.#toServer).send;
+      this.#fromPeer = new ReplicationPipe(host.network, peer, host.name, this.#toServer);
+      this.#toServer = this.#fromPeer.send;
+      host.peerNames?.set(this.#session, peer);
     }
     this.#send(argv);
   }

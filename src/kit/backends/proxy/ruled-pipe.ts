@@ -40,15 +40,33 @@ export class ReplicationPipe {
   readonly to: string;
   /** The bytes of the heartbeats that were sent and have not arrived. */
   heartbeatBytesInFlight = 0;
+  readonly #network: Network;
   readonly #from: string;
   readonly #pipe: RuledPipe;
   readonly #deliver: (bytes: string) => void;
 
   constructor(network: Network, from: string, to: string, deliver: (bytes: string) => void) {
     this.#pipe = new RuledPipe(network);
+    this.#network = network;
     this.#from = from;
     this.to = to;
     this.#deliver = deliver;
+  }
+
+  /** The sender has closed. Behind a partition, its held data are lost and `close` runs at the heal. @returns false without a partition. */
+  holdsClose(close: () => void): boolean {
+    const frame: FrameInfo = {
+      from: this.#from,
+      to: this.to,
+      traffic: 'replication',
+      step: 'close',
+      payload: undefined,
+      bytes: 0,
+    };
+    if (!this.#network.isCut(frame)) return false;
+    this.#pipe.clear();
+    this.#pipe.push(frame, close);
+    return true;
   }
 
   readonly send = (payload: string): void => {
