@@ -147,6 +147,16 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return start && [...this.servers].find(({ monitoring }) => monitoring?.id.startsWith(start))?.name;
   }
 
+  migrationTo(target: string): { source: string; command: object } | undefined {
+    const running = [...this.servers].filter(({ isRunning }) => isRunning);
+    const port = running.find(({ name }) => name === target)?.ports.port ?? 0;
+    for (const { name, node } of running) {
+      const command = node.relay.migrateTo(port);
+      if (command !== undefined) return { source: name, command };
+    }
+    return undefined;
+  }
+
   relayAt(port: number): AdvertisedAddress | undefined {
     return this.#serverAt(port)?.ports;
   }

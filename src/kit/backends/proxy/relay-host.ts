@@ -25,6 +25,8 @@ export interface RelayBackend {
   nameOfSentinel?(clientName: ByteString): string | undefined;
   /** The address of the relay of the server that announces this port. */
   relayAt?(port: number): AdvertisedAddress | undefined;
+  /** The server that is running a MIGRATE to the server of this name. */
+  migrationTo?(target: string): { readonly source: string; readonly command: object } | undefined;
   /** Opens relays for nodes that have joined the cluster. */
   discoverNodes?(): Promise<void>;
   /** Why a command must not reach a server; null if it may. */

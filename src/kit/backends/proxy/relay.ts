@@ -13,6 +13,7 @@ import { ErrorReply } from '../../../server/resp/reply.js';
 import type { NodeView } from '../backend.js';
 import { ClientAddresses } from './client-addresses.js';
 import { CloseBarrier } from './close-barrier.js';
+import { holdCutMigration } from './cut-migration.js';
 import type { RelayHost } from './relay-host.js';
 import { RelayedConnection } from './relayed-connection.js';
 import type { RelayContext } from './relayed-output.js';
@@ -93,6 +94,13 @@ export class Relay {
     );
   }
 
+  /** The unanswered MIGRATE to that port. */
+  migrateTo(port: number): object | undefined {
+    for (const { current } of this.#connections.values())
+      if (current?.name === 'migrate' && Number(current.argv[2]) === port) return current;
+    return undefined;
+  }
+
   heartbeatBytesInFlightTo(replica: string): number {
     let bytes = 0;
     for (const { toPeer } of this.#connections.values())
@@ -148,7 +156,9 @@ export class Relay {
       return;
     }
     try {
-      const fate = session.isIntercepted ? this.#host.interceptor?.onCommand(session, argv) : null;
+      const fate = session.isIntercepted
+        ? (holdCutMigration(this.#host, session, argv) ?? this.#host.interceptor?.onCommand(session, argv))
+        : null;
       if (fate != null) connection.apply(fate, argv);
       else connection.forward(argv, { needsRefresh: this.#isTestKit(session) && this.#mayChangeView(argv) });
     } catch (error) {

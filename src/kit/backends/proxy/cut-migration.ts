@@ -1,0 +1,38 @@
+/** The connection of MIGRATE looks like a client's. Its target recognizes it by the MIGRATE that another server is running. */
+import type { ClientSession } from '../../../server/node/clients/client-session.js';
+import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { FrameInfo } from '../../../server/virtual-network/network.js';
+import type { RelayHost } from './relay-host.js';
+import { RuledPipe } from './ruled-pipe.js';
+
+/** Holds a key that arrives through a partition. It is lost if its source gives up before the heal. @returns null for other commands. */
+export function holdCutMigration(
+  host: RelayHost,
+  session: ClientSession,
+  [name = '']: readonly ByteString[],
+): CommandAction | null {
+  const { network, backend } = host;
+  if (!network.hasRules || !/^restore(?:-asking)?$/i.test(name)) return null;
+  const migration = backend.migrationTo?.(host.name);
+  if (migration === undefined) return null;
+  const { source, command } = migration;
+  const request: FrameInfo = {
+    from: source,
+    to: host.name,
+    traffic: 'migration',
+    step: 'connect',
+    payload: undefined,
+    bytes: 0,
+  };
+  const answer: FrameInfo = { ...request, from: host.name, to: source, step: 'accept' };
+  if (!network.isCut(request) && !network.isCut(answer)) return null;
+  const start = (proceed: () => void): void => {
+    const arrive = (): void => {
+      if (backend.migrationTo?.(host.name)?.command === command) proceed();
+      else session.close('partition');
+    };
+    new RuledPipe(network).push(request, () => new RuledPipe(network).push(answer, () => host.input(arrive)));
+  };
+  return { kind: 'wait', start };
+}
