@@ -1129,3 +1129,34 @@ describe('a MIGRATE that has timed out on its open connection', () => {
     expect(await target.command('EXISTS', 'late')).toBe(keys);
   });
 });
+
+// Linux ended both connections at the second probe.
+describe('a socket that was closed 57 s before the heal', () => {
+  it("still answers the client's probe at 60 s", async () => {
+    await using server = await start();
+    await server.inVirtualTime(async () => {
+      using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 60_000 });
+      const end = endOf(socket);
+      server.primary.blackhole();
+      await server.primary.restart();
+      await sleep(57_000);
+      server.heal();
+      expect(await end).toBe('read ECONNRESET after 120 s');
+    });
+  });
+
+  it("still answers the node's probe at 60 s", async () => {
+    await using server = await start({ config: { 'tcp-keepalive': 60 } });
+    await server.inVirtualTime(async () => {
+      const socket = await open(server);
+      server.primary.blackhole();
+      socket.destroy();
+      await sleep(57_000);
+      server.heal();
+      await sleep(60_000);
+      expect(await server.primary.command('CLIENT', 'LIST')).toContain('cmd=ping');
+      await sleep(5000);
+      expect(await server.primary.command('CLIENT', 'LIST')).not.toContain('cmd=ping');
+    });
+  });
+});

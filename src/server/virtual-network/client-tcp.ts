@@ -53,8 +53,8 @@ export class ClientTcp {
 
   /** The node has accepted the connection. @param keepAliveS its `tcp-keepalive`. @returns the timeouts of its end. */
   attach(end: NodeEnd, keepAliveS: number): TcpTimeouts {
-    const timeouts = new TcpTimeouts(this.#path, () => {
-      if (end.onBroken()) this.client.onForgotten();
+    const timeouts: TcpTimeouts = new TcpTimeouts(this.#path, () => {
+      if (end.onBroken()) this.client.onForgotten(timeouts.lingersUntilMs);
     });
     // Three probes, a third of the delay apart (anetKeepAlive of anet.c).
     const intervalMs = Math.max(1, Math.floor(keepAliveS / 3)) * 1000;
@@ -167,6 +167,6 @@ export class ClientTcp {
   }
 
   #abandon(): void {
-    if (this.#node?.end.onAbandoned() === true) this.#node.timeouts.onForgotten();
+    if (this.#node?.end.onAbandoned() === true) this.#node.timeouts.onForgotten(this.client.lingersUntilMs);
   }
 }

@@ -5,6 +5,7 @@ import type { Clock, Timer } from '../time/clock.js';
 export const RETRANSMISSION_LIMIT_MS = 924_600;
 /** The last of the eight retries that the default tcp_orphan_retries gives a closed socket. Linux waits as long again, but sends nothing more. */
 export const ORPHAN_LIMIT_MS = 51_000;
+const ORPHAN_LIFETIME_MS = 102_200;
 
 /** The wait until Linux resends data that it first sent `ageMs` ago. It begins after 200 ms, and doubles the interval. */
 export function nextRetransmissionMs(ageMs: number): number {
@@ -65,6 +66,7 @@ export class TcpTimeouts {
   #isLost = false;
   #isOrphan = false;
   #isForgotten = false;
+  #peerLingersUntilMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | null = null;
 
   constructor(path: Path, onEnd: (error: TcpError) => void) {
@@ -129,8 +131,15 @@ export class TcpTimeouts {
     return this.#isForgotten;
   }
 
-  /** The peer has given up unheard. It answers the next packet that reaches it with a reset. */
-  onForgotten(): void {
+  /** Until when the kernel keeps this socket after its program has closed it unheard. */
+  get lingersUntilMs(): number {
+    if (!this.#isOrphan || this.#unacknowledgedSinceMs === null) return Number.NEGATIVE_INFINITY;
+    return this.#unacknowledgedSinceMs + ORPHAN_LIFETIME_MS;
+  }
+
+  /** The peer has given up unheard, and answers data with a reset. A probe gets a reset only once the peer's socket is gone. */
+  onForgotten(peerLingersUntilMs = Number.NEGATIVE_INFINITY): void {
+    this.#peerLingersUntilMs = peerLingersUntilMs;
     this.#isForgotten = true;
     this.#restart();
   }
@@ -186,9 +195,7 @@ export class TcpTimeouts {
     if (this.#isOutOfProbes) return this.#endOfProbesMs();
     if (this.#isAnswered) return Number.POSITIVE_INFINITY;
     if (!this.#isLost)
-      return (
-        this.#windowFullSinceMs ?? this.#unacknowledgedSinceMs ?? this.#reprobeAtMs ?? this.#nextProbeMs()
-      );
+      return this.#windowFullSinceMs ?? this.#unacknowledgedSinceMs ?? this.#firstRefusedProbeMs();
     if (this.#windowFullSinceMs !== null) return endOfWindowProbesMs(this.#windowFullSinceMs, this.#lostAtMs);
     if (this.#unacknowledgedSinceMs === null) return this.#endOfProbesMs();
     return this.#unacknowledgedSinceMs + (this.#isOrphan ? ORPHAN_LIMIT_MS : RETRANSMISSION_LIMIT_MS);
@@ -198,6 +205,13 @@ export class TcpTimeouts {
   #nextProbeMs(): number {
     if (this.#keepAlive === null) return Number.POSITIVE_INFINITY;
     return Math.max(this.#heardAtMs + this.#keepAlive.idleMs, this.#keepAliveSetAtMs);
+  }
+
+  #firstRefusedProbeMs(): number {
+    const firstMs = this.#reprobeAtMs ?? this.#nextProbeMs();
+    if (this.#keepAlive === null || firstMs >= this.#peerLingersUntilMs) return firstMs;
+    const { idleMs } = this.#keepAlive;
+    return firstMs + Math.ceil((this.#peerLingersUntilMs - firstMs) / idleMs) * idleMs;
   }
 
   #endOfProbesMs(): number {
@@ -218,7 +232,8 @@ export class TcpTimeouts {
   #countAnsweredProbes(): void {
     const nowMs = this.#path.clock.steadyMs();
     const firstMs = this.#reprobeAtMs ?? this.#nextProbeMs();
-    if (this.#isAnswered && this.#keepAlive !== null && firstMs <= nowMs)
+    const areAnswered = this.#isAnswered || (!this.#isLost && firstMs < this.#peerLingersUntilMs);
+    if (areAnswered && this.#keepAlive !== null && firstMs <= nowMs)
       this.#heardAtMs = nowMs - ((nowMs - firstMs) % this.#keepAlive.idleMs);
   }
 }
