@@ -540,3 +540,41 @@ it('leaves the link of a cut-off replica alone when its master changes its addre
   await cluster.changeAddress(master);
   expect(await replica.command('INFO', 'replication')).toContain('master_link_status:up');
 });
+
+describe('a link that was closed during a partition, with ownAddresses', () => {
+  it("loses the REPLICAOF that waited behind the Sentinel's first request", async () => {
+    await using group = await startSentinel({ ...STILL, ownAddresses: true, replicas: 1, downAfter: '5s' });
+    const [replica] = group.replicas as [TestNode];
+    await group.advance('20s');
+    group.isolate(replica);
+    await group.advance('1500ms');
+    await group.sentinels[0]!.command('SENTINEL', 'FAILOVER', group.name);
+    await group.advance('3s');
+    group.heal();
+    await group.advance('10s');
+    expect(replica.role).toBe('replica');
+  });
+
+  it('delivers the key of a MIGRATE with the next retransmission', async () => {
+    await using cluster = await startCluster({
+      ...STILL,
+      ownAddresses: true,
+      replicas: 0,
+      nodeTimeout: '60s',
+    });
+    const [source, to] = cluster.masters as [TestNode, TestNode];
+    const [, ip] = (await to.command('CONFIG', 'GET', 'cluster-announce-ip')) as [string, string];
+    await source.command('MSET', '{b}1', 1, '{b}2', 2);
+    await to.command('CLUSTER', 'SETSLOT', 3300, 'IMPORTING', source.id);
+    await source.command('MIGRATE', ip, to.port, '{b}1', 0, 1000);
+    cluster.partition([source], [to]);
+    const failed = expect(source.command('MIGRATE', ip, to.port, '{b}2', 0, 1000)).rejects.toThrow('IOERR');
+    await cluster.advance('15s');
+    await failed;
+    cluster.heal();
+    await cluster.advance('9s');
+    expect(await to.command('DBSIZE')).toBe(1);
+    await cluster.advance('3s');
+    expect(await to.command('DBSIZE')).toBe(2);
+  });
+});

@@ -146,11 +146,13 @@ class WaitingEnd implements BlockingConnection {
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
     });
-    const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS, () => {
+    // The last retransmission is due at the limit itself.
+    const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
       lane.clear();
       this.#closeFarEnd();
     });
     lane.push(frame, network.clock.nowMs());
+    if (network.hasOwnHosts) lane.orphan(() => false);
   }
 
   #closeFarEnd(): void {

@@ -353,6 +353,11 @@ class End implements ConnectionEnd {
     const { from, to, traffic } = this.#infoOf(CLOSE);
     const isLost = this.#connection.network.dropsPackets(from, to, traffic);
     lane.dropExcess(isLost ? sendBufferBytes(this.largestWrite) : BUFFER_BYTES);
+    // Linux retransmits only the first request. The reply to it resets the closed socket, which discards the others.
+    if (isLost && this.#isClient && traffic === 'replication' && this.#connection.network.hasOwnHosts) {
+      const [first] = lane.waiting;
+      lane.dropData((frame) => frame !== first?.frame);
+    }
     const hasPeerSent = (): boolean => this.#connection.hasFramesFor(this.#isClient);
     if (isLost) lane.orphan(this.#connection.network.hasOwnHosts ? hasPeerSent : undefined);
   }
