@@ -295,3 +295,33 @@ describe('lostWrites() with several copies of a key', () => {
     expect(values(cluster)).toEqual(['late not-replicated']);
   });
 });
+
+describe('lostWrites() after a MIGRATE that timed out and left its key on both nodes', () => {
+  async function duplicated() {
+    const paused = await pausedMigration({ version: 'valkey-9.0' });
+    const { source, target } = paused.migration;
+    target.pause();
+    const failed = expect(
+      source.command('MIGRATE', target.host, target.port, '{a}old', 0, 300),
+    ).rejects.toThrow('IOERR');
+    await paused.cluster.advance('1s');
+    await failed;
+    target.resume();
+    await paused.cluster.advance('1s');
+    expect(await target.command('DBSIZE')).toBe(2);
+    return { ...paused, source, target };
+  }
+
+  it('omits the unacknowledged copy when the target restarts empty', async () => {
+    await using paused = await duplicated();
+    await paused.target.restart();
+    expect(listed(paused.cluster)).toEqual(['{a}order restarted-empty']);
+  });
+
+  it('lists only the DEL that uncovers the copy, also after a failover', async () => {
+    await using paused = await duplicated();
+    await paused.source.command('DEL', '{a}old');
+    await paused.cluster.failover(paused.source);
+    expect(listed(paused.cluster)).toEqual(['{a}old stranded']);
+  });
+});

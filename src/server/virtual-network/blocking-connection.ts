@@ -181,6 +181,7 @@ class WaitingEnd implements BlockingConnection {
   /** The accepting side of the connection. */
   #farEnd(): ConnectionEnd {
     const { fromIp, ip, port, from } = this.#route;
+    let undeliveredBytes = 0;
     return {
       localIp: ip,
       localPort: port,
@@ -188,9 +189,13 @@ class WaitingEnd implements BlockingConnection {
       peerPort: this.#localPort,
       peerHost: from,
       pendingBytes: 0,
-      send: (payload) => {
-        if (this.#left) return;
-        this.#received += typeof payload === 'string' ? payload : bytesToByteString(payload as Uint8Array);
+      get undeliveredBytes() {
+        return undeliveredBytes;
+      },
+      send: (payload, bytes) => {
+        if (this.#left) undeliveredBytes += bytes;
+        else
+          this.#received += typeof payload === 'string' ? payload : bytesToByteString(payload as Uint8Array);
       },
       close: () => {
         if (this.#isSilent) this.#closedUnseen = true;

@@ -30,6 +30,8 @@ export interface ConnectionEnd {
   send(payload: unknown, bytes: number): void;
   /** Bytes sent that have not left because the connection is not open yet, is held or is lost. */
   readonly pendingBytes: number;
+  /** Bytes that were sent to a MIGRATE after it had given up. */
+  readonly undeliveredBytes?: number;
   close(): void;
 }
 

@@ -62,6 +62,9 @@ export function acceptStream(process: StreamProcess, end: ConnectionEnd): Connec
     get pendingBytes() {
       return end.pendingBytes;
     },
+    get undeliveredBytes() {
+      return end.undeliveredBytes ?? 0;
+    },
     isOurs: true,
     write: (bytes) => end.send(bytes, bytes.length),
     end: () => end.close(),

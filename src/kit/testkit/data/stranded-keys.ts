@@ -262,6 +262,13 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
           hasSameValue(one.loss.written, one.served) ||
           (one.served.entry !== undefined && hasOriginal(has, write, writesOf(one.loss.id)));
         if (isMigration(write) && own.length > 0 && own.every(isRead)) continue;
+        // If a deleted key has come back, its deletion is lost, and not the write that had set it.
+        const wasDeletedLater = (one: Finding): boolean =>
+          isRevived(one) &&
+          writesOf(one.loss.id).some(
+            (later) => later.sequence > write.sequence && mayDelete(later, one.loss.id),
+          );
+        if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
         // Without a lost key of its own, its value has been moved to one.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
         // The key may have been deleted on another node before the flush.
