@@ -236,6 +236,11 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
     ({ id }) => id,
   );
   const writesOf = (id: KeyId): Write[] => (byKey.get(id) ?? []).map(({ write }) => write);
+  const lastDeletions = new Map(
+    findings
+      .filter(isRevived)
+      .map(({ loss: { id } }) => [id, writesOf(id).findLast((write) => mayDelete(write, id))]),
+  );
   const add = (write: Write, causes: readonly Finding[]): void => {
     if (!blamed.has(write)) blamed.set(write, []);
     for (const one of causes) blamed.get(write)?.push(one);
@@ -264,10 +269,7 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         if (isMigration(write) && own.length > 0 && own.every(isRead)) continue;
         // If a deleted key has come back, its deletion is lost, and not the write that had set it.
         const wasDeletedLater = (one: Finding): boolean =>
-          isRevived(one) &&
-          writesOf(one.loss.id).some(
-            (later) => later.sequence > write.sequence && mayDelete(later, one.loss.id),
-          );
+          (lastDeletions.get(one.loss.id)?.sequence ?? 0) > write.sequence;
         if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
         // Without a lost key of its own, its value has been moved to one.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
