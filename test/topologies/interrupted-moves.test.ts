@@ -1,6 +1,6 @@
 /** Slot migrations whose source or target is replaced or goes silent. */
 import { describe, expect, it } from 'vitest';
-import type { ClusterOptions } from '../../src/index.js';
+import type { ClusterOptions, TestNode } from '../../src/index.js';
 import { startStill } from '../testkit/testkit.js';
 
 async function start(options: ClusterOptions) {
@@ -147,4 +147,57 @@ describe('lostWrites() after the promoted source has kept a migrated key', () =>
     const { cluster } = await duplicate('more');
     expect(cluster.lostWrites()).toMatchObject([{ command: 'APPEND' }]);
   });
+});
+
+describe('a replica that is cut off until just after a failover', () => {
+  async function failOverWithoutOneReplica(
+    version: NonNullable<ClusterOptions['version']>,
+    end: 'source' | 'target',
+  ) {
+    const { cluster, route } = await start({
+      version,
+      replicas: 2,
+      nodeTimeout: 15_000,
+      ownAddresses: true,
+      seed: 1,
+    });
+    const move = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
+    const [late, winner] = move[end].replicas as [TestNode, TestNode];
+    cluster.isolate(late);
+    await move[end].kill();
+    await cluster.waitFor(() => winner.role === 'master');
+    cluster.heal();
+    await cluster.advance('20s');
+    return { cluster, move, late };
+  }
+
+  it.each([
+    ['valkey-8.1', 'master'],
+    ['valkey-9.0', 'master'],
+    ['valkey-9.1', 'replica'],
+  ] as const)('on %s ends as a %s without slots', async (version, role) => {
+    const { late } = await failOverWithoutOneReplica(version, 'target');
+    expect([late.role, late.slots]).toEqual([role, []]);
+  });
+
+  it('strands the migrated keys, because the source sends clients to it', async () => {
+    const { cluster, move } = await failOverWithoutOneReplica('valkey-8.1', 'target');
+    expect(cluster.lostWrites()).toMatchObject([{ keys: move.movedKeys, reason: 'stranded' }]);
+  });
+
+  it.each(['source', 'target'] as const)('does not count as the %s for abort()', async (end) => {
+    const { cluster, move, late } = await failOverWithoutOneReplica('valkey-8.1', end);
+    expect(late.role).toBe('master');
+    await move.abort();
+    expect(await cluster.nodeForKey('b').command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
+    expect(cluster.lostWrites()).toEqual([]);
+  });
+});
+
+it('rollingReplace() follows a failover beside a replica whose replication link is cut', async () => {
+  const { cluster, source } = await start({ replicas: 2, nodeTimeout: 15_000 });
+  cluster.isolate(source.replicas[0] as TestNode, { scope: 'replication' });
+  await cluster.failover(source);
+  expect(await cluster.rollingReplace()).toHaveLength(9);
+  expect(await cluster.nodeForKey('b').command('DBSIZE')).toBe(2);
 });

@@ -138,6 +138,6 @@ export interface ClusterHost {
   emit(event: ClusterEvent): void;
   /** Another master has taken slots in which this node still has keys. Called before they are deleted. */
   onSlotsLost?(slots: readonly number[], ownerId: string): void;
-  /** CLUSTER SETSLOT has been applied. */
+  /** CLUSTER SETSLOT has been applied, or a migrating slot has got another target. */
   onSlotSet?(slot: number): void;
 }

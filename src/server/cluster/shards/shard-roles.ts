@@ -19,6 +19,8 @@ import { isInSameShard, setShardId } from './shards.js';
 export const knowsShards = since({ valkey: '8.0.0' });
 /** The old master's heartbeat is enough to move its slots to the new master. */
 const movesSlotsAtOnce = since({ valkey: '9.0.0' });
+/** Earlier releases believe a late heartbeat from before the sender's promotion, which can leave a master without slots. */
+const checksEpochOfSender = since({ valkey: '9.1.0' });
 
 /** @returns false when the heartbeat is older than what is known here: nothing more may be taken from it. */
 export function takeRoleInShard(state: ClusterState, sender: ClusterNode, header: MessageHeader): boolean {
@@ -58,7 +60,7 @@ function isStale(
   claimed: ClusterNode,
   { configEpoch }: MessageHeader,
 ): boolean {
-  const known = movesSlotsAtOnce(state.version)
+  const known = checksEpochOfSender(state.version)
     ? Math.max(epochOf(sender), epochOf(claimed))
     : epochOf(claimed);
   if (known <= configEpoch) return false;

@@ -53,6 +53,7 @@ export function followUnclaimedSlots(
       `Failover occurred in migration target. Slot ${slot} is now being migrated to node ${inShard(state, owner)}.`,
     );
     slots.migratingTo.set(slot, owner);
+    if (myself.isMaster) host.onSlotSet?.(slot);
     state.doBeforeSleep(SAVE_AND_UPDATE);
   }
   for (const [slot, source] of slots.importingFrom) {

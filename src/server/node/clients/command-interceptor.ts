@@ -47,7 +47,7 @@ export type DatasetChange =
   | { readonly kind: 'syncing' }
   /** It is about to lose the keys of these slots, which another master has taken. */
   | { readonly kind: 'slots-lost'; readonly slots: readonly number[]; readonly ownerId: string }
-  /** CLUSTER SETSLOT has been applied to this slot on the node. */
+  /** CLUSTER SETSLOT has been applied to this slot on the node, or its migration has got another target. */
   | { readonly kind: 'slot-set'; readonly slot: number }
   /** The node has stopped replicating. */
   | { readonly kind: 'promoted' };

@@ -117,7 +117,9 @@ export function problemApartFromLag(kit: Kit): string | null {
 export async function untilReplicasAreListed(kit: Kit): Promise<void> {
   const isOk = (): boolean => problemApartFromLag(kit) === null;
   // Beside a partition, untilSettled() has not waited for the end of the previous change.
-  const hasCutReplica = kit.nodes.replicas.some((node) => isOutOfTouch(kit.links, node));
+  const hasCutReplica = kit.nodes.replicas.some(
+    (node) => isOutOfTouch(kit.links, node) || hasStreamFault(kit.links, node),
+  );
   if (!isOk() && (hasCutReplica || readinessProblem(kit, () => true) === null))
     await kit.time.runUntil(isOk, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
 }

@@ -40,6 +40,13 @@ const shardOf = (master: TestNode): Shard => ({
   slots: master.slots,
 });
 
+/** In Valkey, a replica that has missed a failover can win a second election. It has the highest epoch, but no slots and no keys. */
+function withoutSpareMasters(original: TestNode, heirs: readonly TestNode[]): TestNode[] {
+  const shard = [original, ...heirs];
+  const owners = shard.filter((node) => node.role === 'master' && node.slots.length > 0);
+  return owners.some((node) => node.isRunning || node !== original) ? owners : shard;
+}
+
 /**
  * A slot migration. It stays paused until step(), continue() or abort(). With `await using`, an unfinished
  * migration is aborted at the end of the block.
@@ -265,7 +272,7 @@ export class SlotMove implements AsyncDisposable {
           isDeepStrictEqual(node.slots, slots),
       );
     const masterOf = (end: keyof Ends): TestNode =>
-      [this[end], ...heirsOf(this.#shards[end])]
+      withoutSpareMasters(this[end], heirsOf(this.#shards[end]))
         .filter((node) => node.isRunning && node.role === 'master')
         .sort((one, other) => epochOf(other) - epochOf(one))[0] ??
       ownerOfSlots(this.#shards[end]) ??
