@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
+import { setCertificatesAside } from './test/support/certificates.js';
 import { RETRIES } from './test/support/needs.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
 
@@ -91,6 +92,7 @@ const TIERS = [...new Set(KINDS.map(({ tier }) => tier))];
 // Watch mode and coverage need each module separately.
 const isBundled = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
 if (isBundled) await buildTestedSources();
+setCertificatesAside();
 
 const COMMON: ProjectConfig = {
   // Not threads: while one thread spawns a server, the child inherits ports that another thread is closing.

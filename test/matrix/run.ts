@@ -1,5 +1,6 @@
 /** Runs a program of the matrix, with its output kept for the case that it fails. */
 import { execFile } from 'node:child_process';
+import { envForRegistry } from '../support/certificates.js';
 
 const LIMIT_MS = 600_000;
 const MAX_OUTPUT = 64 * 1024 * 1024;
@@ -14,7 +15,7 @@ export function run(
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   // Not as a part of the run that this is a test of.
-  const { VITEST: _, NODE_OPTIONS: _options, NODE_TEST_CONTEXT: _context, ...own } = process.env;
+  const { VITEST: _, NODE_OPTIONS: _options, NODE_TEST_CONTEXT: _context, ...own } = envForRegistry();
   const options = {
     cwd,
     timeout: LIMIT_MS,

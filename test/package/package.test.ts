@@ -24,6 +24,7 @@ import { cliProjects, guardedProjects } from '../guard/runners.js';
 import { catalogueComparisons, lateModules } from '../runtime/runners.js';
 import { clockOfEntry } from '../setup/clock-runners.js';
 import { setupEntry } from '../setup/runners.js';
+import { envForRegistry } from '../support/certificates.js';
 import { needs, networkNamespaces, program, redisCli, redisServer, registry } from '../support/needs.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import {
@@ -620,7 +621,7 @@ describe('redis-cli under the setup entry', needs(registry(), redisCli(), progra
 });
 
 function npm(cwd: string, ...args: string[]): string {
-  const result = spawnSync('npm', args, { cwd, encoding: 'utf8' });
+  const result = spawnSync('npm', args, { cwd, env: envForRegistry(), encoding: 'utf8' });
   if (result.status !== 0)
     throw new Error(`npm ${args.join(' ')} failed:\n${result.stdout}\n${result.stderr}`);
   return result.stdout;

@@ -13,6 +13,7 @@ import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { namespaceProblem } from '../../scripts/comparison/namespace.js';
+import { envForRegistry } from './certificates.js';
 
 export interface Need {
   readonly name: string;
@@ -116,11 +117,13 @@ export function networkNamespaces(): Need {
   return { name: 'network-namespaces', isMet: namespaceProblem() === null, remedy };
 }
 
+let hasRegistry: boolean | undefined;
+
 /** The registry that npm is configured to install from. */
 export function registry(): Need {
   const command = 'npm view get-port version --prefer-online --fetch-retries=0 --fetch-timeout=20000';
-  const { status } = spawnSync(command, { shell: true });
-  return { name: 'registry', isMet: status === 0, remedy: 'connect to the npm registry' };
+  hasRegistry ??= spawnSync(command, { shell: true, env: envForRegistry() }).status === 0;
+  return { name: 'registry', isMet: hasRegistry, remedy: 'connect to the npm registry' };
 }
 
 function found(name: string, path: string | undefined, remedy = 'install what is missing'): Program {

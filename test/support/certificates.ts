@@ -1,0 +1,18 @@
+/**
+ * With NODE_EXTRA_CA_CERTS, Node.js 20 parses every root certificate at its start, which doubles the cost of a short process.
+ * The tests start thousands of processes, and only package managers need those certificates.
+ */
+const KEPT = 'TEST_REGISTRY_CA_CERTS';
+
+/** Call it before the workers start. */
+export function setCertificatesAside(): void {
+  const file = process.env['NODE_EXTRA_CA_CERTS'];
+  if (file === undefined) return;
+  process.env[KEPT] = file;
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
+/** The environment for a program that connects to the registry. */
+export function envForRegistry(): NodeJS.ProcessEnv {
+  return { NODE_EXTRA_CA_CERTS: process.env[KEPT], ...process.env };
+}
