@@ -44,6 +44,7 @@ export const LAZY_PARTS = {
   everyday: ['server/commands/server/everyday'],
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
   'blocking-connections': ['server/io/blocking-sockets', 'server/virtual-network/blocking-connection'],
+  'outside-streams': within('server/io', 'neighbour-wire outside-stream socket-wire'),
   // Every import would load it, with the formatting of numbers.
   grisu: ['server/resp/grisu'],
   'long-double': ['server/resp/long-double'],

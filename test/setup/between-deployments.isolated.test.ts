@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { Redis } from 'ioredis';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { currentDeployment, type Server, startServer, type TestNode } from '../../src/index.js';
 import { Installation } from '../../src/setup/installation.js';
 import type { SetupOptions } from '../../src/setup/options.js';
@@ -132,4 +132,97 @@ it('uses the names of a server that a test has started, until it stops', async (
   expect(await portAt('own.test')).toBe(own.port);
   await own.stop();
   expect(await portAt('own.test')).toBe(first.port);
+});
+
+it('cancels the waiting moves of a name in another deployment', async () => {
+  await install({ servers: [{}, { replicas: 1 }] });
+  const [blue, green] = [currentDeployment('server', 0), currentDeployment('server', 1)];
+  green.pointHostname('late.test', green.primary, { delay: '5s' });
+  blue.pointHostname('late.test', blue.primary);
+  green.followPrimary('follow.test');
+  blue.pointHostname('follow.test', blue.primary, { delay: '1m' });
+  await green.failover();
+  await blue.advance('2m');
+  expect([await portAt('late.test'), await portAt('follow.test')]).toEqual([blue.port, blue.port]);
+});
+
+// The expected values are those of Redis 7.2.4, with a network namespace for each server.
+describe('a replica of another deployment', () => {
+  async function replicating(name = 'own.test'): Promise<[master: Server, standby: Server]> {
+    const [standby, master] = await twoServers();
+    master.pointHostname('own.test', master.primary);
+    await master.primary.command('SET', 'cart', 'book');
+    await standby.primary.command('REPLICAOF', name, 6379);
+    await master.advance('7s');
+    expect(await standby.primary.command('GET', 'cart')).toBe('book');
+    return [master, standby];
+  }
+
+  it.for(['own.test', 'listed.test'])(
+    'follows %s to an empty master within one long advance',
+    async (name) => {
+      const [master, standby] = await replicating(name);
+      await master.reschedule(master.primary, { delay: '3m' });
+      const startMs = standby.events.findLast(({ event }) => event.kind === 'in-sync')!.atMs;
+      await master.advance('20m');
+      expect(await standby.primary.command('GET', 'cart')).toBeNull();
+      const endMs = standby.events.findLast(({ event }) => event.kind === 'in-sync')!.atMs;
+      expect(endMs - startMs).toBeLessThan(260_000);
+    },
+  );
+
+  it.for(['reschedule', 'kill behind a blackhole'])(
+    'stays listed after %s, until repl-timeout',
+    async (fault) => {
+      const [master, standby] = await replicating();
+      await master.primary.command('CONFIG', 'SET', 'min-replicas-to-write', 1);
+      if (fault !== 'reschedule') standby.primary.blackhole();
+      await (fault === 'reschedule' ? standby.reschedule(standby.primary) : standby.primary.kill());
+      const seen: string[] = [];
+      for (const step of ['5s', '15s', '50s']) {
+        await master.advance(step);
+        const replicas = /connected_slaves:(\d)/.exec(String(await master.primary.command('INFO')))?.[1];
+        const reply = await master.primary.command('SET', 'key', 1).catch(() => 'NOREPLICAS');
+        seen.push(`${replicas} ${reply}`);
+      }
+      expect(seen).toEqual(['1 OK', '1 NOREPLICAS', '0 NOREPLICAS']);
+    },
+  );
+
+  it('is unlisted at once after kill()', async () => {
+    const [master, standby] = await replicating();
+    await standby.primary.kill();
+    expect(await master.primary.command('INFO')).toContain('connected_slaves:0');
+  });
+
+  it('reconnects when its master is no longer dead, dark or refusing', async () => {
+    const [master, standby] = await replicating();
+    await master.primary.kill();
+    const refusal = master.primary.refuseConnections();
+    await master.primary.restart({ data: 'kept' });
+    await master.advance('10s');
+    expect([await linkOf(standby.primary), refusal.hits > 0]).toEqual(['down', true]);
+    const blackhole = master.primary.blackhole();
+    refusal.dispose();
+    await master.advance('10s');
+    expect(await linkOf(standby.primary)).toBe('down');
+    blackhole.dispose();
+    await master.advance('20s');
+    expect(await linkOf(standby.primary)).toBe('up');
+  });
+
+  it('is found by the Sentinels at its own address, and follows their failover', async () => {
+    await install({ server: { ownAddresses: true }, sentinel: { ownAddresses: true, downAfter: 3000 } });
+    const [group, server] = [currentDeployment('sentinel'), currentDeployment('server')];
+    group.pointHostname('primary.test', group.primary);
+    server.pointHostname('standby.test', server.primary);
+    await server.primary.command('CONFIG', 'SET', 'replica-priority', 0);
+    await server.primary.command('REPLICAOF', (await lookup('primary.test')).address, 6379);
+    await group.advance('25s');
+    const replicas = await group.sentinels[0]!.command('SENTINEL', 'REPLICAS', 'mymaster');
+    expect(JSON.stringify(replicas)).toContain(`"${(await lookup('standby.test')).address}"`);
+    await group.primary.kill();
+    await group.advance('40s');
+    expect(await linkOf(server.primary)).toBe('up');
+  });
 });

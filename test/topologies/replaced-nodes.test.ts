@@ -34,6 +34,21 @@ describe('a rescheduled node', () => {
     expect(await replica.command('GET', 'cart')).toBeNull();
   });
 
+  it('is found by name at the same time in one long advance as in short ones', async () => {
+    const foundAfter = async (stepS: number): Promise<number> => {
+      await using server = await startServer({ ...OPTIONS, replicas: 1 });
+      const [primary, replica] = server.nodes as Pair;
+      server.pointHostname('redis.test', primary);
+      await replica.command('REPLICAOF', 'redis.test', 6379);
+      await server.advance('7s');
+      await server.reschedule(primary, { delay: '70s' });
+      for (let passedS = 0; passedS < 400; passedS += stepS) await server.advance(stepS * 1000);
+      const [before, after] = server.events.filter(({ event }) => event.kind === 'in-sync').slice(-2);
+      return Math.round((after!.atMs - before!.atMs) / 1000);
+    };
+    expect([await foundAfter(10), await foundAfter(400)]).toEqual([127, 127]);
+  });
+
   it('keeps a name whose move to another node is still delayed', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const [primary, replica] = server.nodes as Pair;

@@ -1098,6 +1098,12 @@ describe('a socket that connects by name', () => {
     }),
   );
 
+  it('closes with hadError if its lookup fails', () =>
+    withName({}, async () => {
+      const socket = net.connect({ ...NAMED, family: 6 }).on('error', () => undefined);
+      expect(await new Promise((closed) => socket.on('close', closed))).toBe(true);
+    }));
+
   it('closes with hadError if all addresses refuse', () =>
     withName({ replicas: 1 }, async (server) => {
       for (const node of server.nodes) await node.kill();

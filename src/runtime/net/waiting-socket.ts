@@ -52,6 +52,7 @@ export function keepWaiting(socket: Socket): (connect: () => void) => void {
     } catch (error) {
       socket.destroy(error as Error);
     }
+    if (socket.destroyed) socket.once('close', completeClose(socket));
     for (const [method, args] of calls.splice(0)) Reflect.apply(socket[method], socket, args);
   };
 }

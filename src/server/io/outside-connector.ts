@@ -1,7 +1,6 @@
-/** Real sockets to nodes outside this process, and for the whole bus with `bus: 'tcp'`. Their events enter through the pump. */
+/** Connections to nodes outside the deployment, and for the whole bus with `bus: 'tcp'`. Their events enter through the pump. */
 
-import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { isIP } from 'node:net';
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { BlockingConnection, ConnectFailure } from '../commands/generic/migration-link.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -19,10 +18,11 @@ import { BlockingSockets } from './blocking-sockets.js';
 import { BusListener } from './bus-listener.js';
 import { BusRules } from './bus-rules.js';
 import type { BusTcpHandlers, BusTcpLink } from './bus-tcp-link.js';
-import { openNodeSocket } from './natives.js';
+import { type Neighbour, neighbourWire } from './neighbour-wire.js';
+import { openOutsideStream } from './outside-stream.js';
 import type { RealTimePump } from './real-time-pump.js';
 import { socketOrderOf } from './socket-order.js';
-import { systemWords } from './system-words.js';
+import { socketWire } from './socket-wire.js';
 import type { TlsSettings } from './tls-settings.js';
 
 /** The connectors of all clusters in this process. */
@@ -33,6 +33,8 @@ const OUTSIDE = 'outside';
 
 export class TcpConnector implements OutsideConnector {
   readonly carriesInnerBus: boolean;
+  /** The nodes that other deployments of this thread can reach in memory. */
+  nodes: () => readonly Neighbour[] = () => [];
   readonly #pump: RealTimePump;
   readonly #version: RedisVersion;
   readonly #tls: TlsSettings | null;
@@ -40,7 +42,7 @@ export class TcpConnector implements OutsideConnector {
   readonly #busListeners = new Map<string, BusListener>();
   readonly #processes = new Map<string, NodeProcess>();
   readonly #busHandlers = new Map<BusTcpLink, BusTransportHandlers>();
-  readonly #streams = new Map<Socket, NodeProcess>();
+  readonly #streams = new Map<ByteStream, NodeProcess>();
   #blockingSockets: BlockingSockets | undefined;
   /** The node that accepted each link. */
   readonly #receivers = new Map<BusTcpLink, NodeProcess>();
@@ -109,14 +111,14 @@ export class TcpConnector implements OutsideConnector {
 
   /** Breaks every connection to the outside that is not a bus link. */
   async closeStreams(): Promise<void> {
-    for (const socket of this.#streams.keys()) socket.destroy();
+    for (const stream of this.#streams.keys()) stream.close();
     this.#streams.clear();
     connectors.delete(this);
     await this.#blockingSockets?.stop();
   }
 
   dropStreamsOf(process: NodeProcess): void {
-    for (const [socket, owner] of this.#streams) if (owner === process) socket.destroy();
+    for (const [stream, owner] of this.#streams) if (owner === process) stream.close();
   }
 
   dropBusLinksOf({ options }: NodeProcess): void {
@@ -142,57 +144,25 @@ export class TcpConnector implements OutsideConnector {
   connectStream(process: NodeProcess, host: string, port: number, handlers: ByteStreamHandlers): ByteStream {
     const tls = process.node.config.values['tls-replication'] ? this.#tls : null;
     const target = { host, port, ...boundTo(sourceOf(process)), noDelay: true };
-    const socket = openNodeSocket(() =>
-      tls === null ? connect(target) : connectTls({ ...target, ...tls.client }),
-    );
-    socket.unref();
-    this.#streams.set(socket, process);
-    const { node } = process;
-    let open = true;
-    let failure = 'connection closed';
-    const unlessDark = holdingWhileDark(process);
-    const input = (run: () => void): void =>
-      unlessDark(() =>
-        this.#pump.input(() =>
-          process.deliver(() => {
-            if (open && process.node === node) run();
-          }),
-        ),
+    const neighbour = tls === null ? this.#neighbourFor(process, host, port) : undefined;
+    const wire =
+      neighbour === undefined
+        ? socketWire(target, tls)
+        : neighbourWire({ process, pump: this.#pump }, neighbour);
+    return openOutsideStream(process, this.#pump, handlers, wire, this.#streams);
+  }
+
+  /** The node at this address, if a connection in memory can reach it. That takes virtual time, so the clock must move by itself. */
+  #neighbourFor({ network }: NodeProcess, host: string, port: number): Neighbour | undefined {
+    const { hasOwner, mode } = this.#pump;
+    if (!hasOwner && (network.surroundings === null || mode === 'manual')) return undefined;
+    const ip = host === 'localhost' ? '127.0.0.1' : host;
+    return [...connectors]
+      .flatMap((connector) => connector.nodes())
+      .find(
+        ({ process, ports }) =>
+          ports.port === port && [ports.host, process.ip].includes(ip) && !ports.isSecure,
       );
-    socket.on(tls === null ? 'connect' : 'secureConnect', () => input(() => handlers.onConnected()));
-    socket.on('data', (chunk: Buffer) => input(() => handlers.onData(chunk)));
-    socket.on('error', (error) => {
-      failure = systemWords(error);
-    });
-    socket.on('close', () => {
-      this.#streams.delete(socket);
-      input(() => {
-        open = false;
-        handlers.onClose(failure);
-      });
-    });
-    return {
-      get localIp(): string | undefined {
-        return socket.localAddress;
-      },
-      get remoteIp(): string | undefined {
-        return socket.remoteAddress;
-      },
-      get pendingBytes(): number {
-        return socket.writableLength;
-      },
-      write(bytes): void {
-        unlessDark(() => (typeof bytes === 'string' ? socket.write(bytes, 'latin1') : socket.write(bytes)));
-      },
-      setReading(isReading): void {
-        if (isReading) socket.resume();
-        else socket.pause();
-      },
-      close(): void {
-        open = false;
-        socket.destroy();
-      },
-    };
   }
 
   connectBlocking(
@@ -324,22 +294,6 @@ export class TcpConnector implements OutsideConnector {
     }
     return id;
   }
-}
-
-/** @returns what runs a step of a real connection in order: at once, or when the node's packets are no longer lost. */
-function holdingWhileDark(process: NodeProcess): (step: () => void) => void {
-  const { lossWatchers } = process.network;
-  const held: (() => void)[] = [];
-  const release = (): void => {
-    if (isDark(process)) return;
-    lossWatchers.delete(release);
-    for (let step = held.shift(); step !== undefined; step = held.shift()) step();
-  };
-  return (step) => {
-    if (held.length === 0 && !isDark(process)) return step();
-    held.push(step);
-    lossWatchers.add(release);
-  };
 }
 
 /** The source address of outgoing connections: bind-source-addr, or else the node's cluster address; '' lets the system choose. */

@@ -51,6 +51,8 @@ export class RealTimePump {
   skipsLostTime = false;
   /** Called when an input or a stretch of time has been handled. */
   afterWork: () => void = () => undefined;
+  /** An owner, such as virtual time, moves the manual clock whenever something waits for it. */
+  hasOwner = false;
   /** Set while an owner moves the manual clock: see reachOwner(). */
   moveToOwner: (() => void) | null = null;
   /** Moves a clock that follows the Date forward. What it leaves of the way is covered by shift(). */

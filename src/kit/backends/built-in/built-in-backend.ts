@@ -89,6 +89,8 @@ export class BuiltInBackend implements Backend {
     this.identity = identityFor(options);
     this.#tls = tlsFor(options, this.identity);
     this.#connector = new TcpConnector(this.pump, options.version, options.bus === 'tcp', this.#tls);
+    this.#connector.nodes = () =>
+      this.#processes.map((process) => ({ process, pump: this.pump, ports: process.ports }));
   }
 
   async createNodes(

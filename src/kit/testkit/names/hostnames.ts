@@ -59,7 +59,7 @@ export class Hostnames implements Resolver {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.addresses = new NodeAddresses(kit);
-    this.relocations = new Relocations(kit);
+    this.relocations = new Relocations(kit, () => this.#onChanged());
     this.certificates = new Certificates(kit, () => [
       ...this.addresses.own.values(),
       ...[...this.#entries.values()].flatMap(({ name, nodes }) => (nodes.length === 0 ? [] : name)),
@@ -92,18 +92,18 @@ export class Hostnames implements Resolver {
   }
 
   fail(name: string, { how = 'ENOTFOUND' }: FailHostnameOptions): Fault<FailedLookup> {
-    const { faults, network } = this.#kit;
+    const { faults } = this.#kit;
     const entry = this.#entryOf(name);
     const effect = how === 'hang' ? 'hang' : `fail with ${how}`;
     const fault: Fault<FailedLookup> = new Fault(faults, `lookups of ${entry.name} ${effect}`, () => {
       entry.failures.delete(fault);
       this.#failureCount--;
       if (entry.failures.size === 0 && entry.nodes.length === 0 && !entry.isReserved) this.#remove(entry);
-      network.onChanged();
+      this.#onChanged();
     });
     entry.failures.set(fault, how === 'hang' ? 'hangs' : { error: how });
     this.#failureCount++;
-    network.onChanged();
+    this.#onChanged();
     return fault;
   }
 
@@ -296,7 +296,17 @@ export class Hostnames implements Resolver {
       this.certificates.add(call, canonicalHost(name));
     const entry = this.#entryOf(name);
     this.#cancelMoves(entry);
+    for (const table of this.shared) if (table !== this) table.#stayPut(entry.name);
     return entry;
+  }
+
+  /** Another deployment has given the name a new target, so it moves no more in this table. */
+  #stayPut(name: string): void {
+    const entry = this.#entries.get(name);
+    if (entry === undefined) return;
+    this.#cancelMoves(entry);
+    entry.nodes = entry.ips.flatMap((ip) => this.ownerOf(ip) ?? []);
+    if (!hasAddress(entry) && entry.failures.size === 0 && !entry.isReserved) this.#remove(entry);
   }
 
   #remove(entry: Entry): void {
@@ -343,8 +353,13 @@ export class Hostnames implements Resolver {
     return outdated.find((ip) => this.ownerOf(ip) === node) ?? this.addresses.of(node);
   }
 
+  /** The nodes of all deployments use these names, so none of them is idle any longer. */
+  #onChanged(): void {
+    for (const table of this.shared) table.#kit.network.onChanged();
+  }
+
   #onMoved(entry: Entry, node: TestNode): void {
-    this.#kit.network.onChanged();
+    this.#onChanged();
     this.#kit.record(node.name, {
       kind: 'hostname',
       hostname: entry.name,

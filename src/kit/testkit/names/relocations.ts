@@ -1,5 +1,5 @@
 /** When each node was rescheduled, and when DNS follows. The names that the setup entry redirects move by this record. */
-import type { Clock } from '../../../server/time/clock.js';
+import type { Clock, Timer } from '../../../server/time/clock.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -13,15 +13,21 @@ export class Relocations {
   readonly #kit: Core;
   readonly #clock: Clock;
   readonly #byRole = new Map<Role, { readonly number: number; publishedAtMs: number }[]>();
+  readonly #onPublished: () => void;
+  readonly #delays: Timer[] = [];
 
-  constructor(kit: Core) {
+  /** @param onPublished is called when a delay has passed. */
+  constructor(kit: Core, onPublished: () => void) {
     this.#kit = kit;
+    this.#onPublished = onPublished;
     this.#clock = kit.pump.clock;
   }
 
   add(node: TestNode, delayMs: number): void {
     const relocation = { number: ++count, publishedAtMs: this.#clock.steadyMs() + delayMs };
     this.#byRole.set(this.#roleOf(node), [...(this.#byRole.get(this.#roleOf(node)) ?? []), relocation]);
+    if (delayMs > 0 && this.#kit.network.surroundings !== null)
+      this.#delays.push(this.#clock.scheduleAfter(delayMs, this.#onPublished));
   }
 
   /** The number of the last relocation in the node's role; 0 if there was none. */
@@ -49,6 +55,7 @@ export class Relocations {
 
   clear(): void {
     this.#byRole.clear();
+    for (const timer of this.#delays.splice(0)) timer.cancel();
   }
 
   /** A name follows a failover, and the addresses that it has lost must stay silent then. */

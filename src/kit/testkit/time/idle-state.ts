@@ -10,6 +10,7 @@ import { awaitsFailureReports, haveConverged } from '../../../server/cluster/ind
 import { isIdle, nextDeadlineMs, noticesExpiry } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import type { Network } from '../../../server/virtual-network/network.js';
+import { isName } from '../../routing/hosts.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Heartbeats } from '../topology.js';
 
@@ -62,7 +63,7 @@ export function idleStateOf(
     if (node.cluster !== null) states.set(node.cluster.state.myself.id, node.cluster.state);
   }
   const neededMs = neededUnchangedMs(nodes);
-  const isAssumed = unchangedMs >= neededMs;
+  const isAssumed = unchangedMs >= neededMs && !nodes.some((node) => mayDialFormerAddress(node, unchangedMs));
   if (!isFaultless && !isAssumed) return null;
   const isCluster = states.size > 0;
   if (isCluster && unchangedMs < REPORT_PATIENCE * neededMs && awaitsFailureReports(states)) return null;
@@ -90,6 +91,14 @@ function neededUnchangedMs(nodes: readonly Node[]): number {
     if (cluster !== null) periodMs = Math.max(periodMs, values['cluster-node-timeout']);
   }
   return Math.max(MIN_UNCHANGED_MS, UNCHANGED_PERIODS * periodMs);
+}
+
+/** A replica looks its master's name up again only after its attempt has timed out, and the name may have moved with the last change. */
+function mayDialFormerAddress({ replication, config }: Node, unchangedMs: number): boolean {
+  const master = replication.isMasterLinkUp() ? null : replication.masterAddress();
+  return (
+    master !== null && isName(master.host) && unchangedMs < config.values['repl-timeout'] * 1000 + MARGIN_MS
+  );
 }
 
 /**

@@ -129,11 +129,13 @@ export class Time {
     this.#setMode('manual');
     this.#lentMode = mode;
     clockOwners.set(pump, owner);
+    pump.hasOwner = true;
     this.idle.expireOnTime(true);
     return () => {
       const nextMode = this.#lentMode ?? mode;
       this.#lentMode = null;
       clockOwners.delete(pump);
+      pump.hasOwner = false;
       if (pump.isStopped) return;
       this.idle.expireOnTime(false);
       this.#setMode(nextMode);

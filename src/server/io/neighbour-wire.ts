@@ -1,0 +1,88 @@
+/**
+ * Carries a node's stream in memory to a built-in node of another deployment, which takes it for a client's. Each step is a timer on
+ * the clock of its receiver, so a jump of virtual time cannot overtake it as it would overtake a socket.
+ */
+import type { ByteString } from '../resp/byte-string.js';
+import { shakeHands } from '../virtual-network/client-handshake.js';
+import { type ClientInput, ClientLink } from '../virtual-network/client-link.js';
+import { MIN_CONNECT_MS } from '../virtual-network/connection.js';
+import type { NodeProcess } from '../virtual-network/node-process.js';
+import type { NodePorts } from './node-ports.js';
+import type { OpenWire } from './outside-stream.js';
+import type { RealTimePump } from './real-time-pump.js';
+
+export interface WireEnd {
+  readonly process: NodeProcess;
+  readonly pump: RealTimePump;
+}
+
+export interface Neighbour extends WireEnd {
+  readonly ports: NodePorts;
+}
+
+export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
+  const { process: target, ports } = to;
+  // Only the deployments of one file have distinct made-up addresses, and can reach those of each other.
+  const isInOneFile = [from, to].every(({ process }) => process.network.surroundings !== null);
+  const localIp = isInOneFile ? from.process.ip : from.process.options.ip;
+  const { machine } = target;
+  const hasMoved = (): boolean => target.machine !== machine;
+
+  return (handlers) => {
+    let link: ClientInput | null = null;
+    let isClosed = false;
+    let giveUp = (): void => undefined;
+    const fail = (reason: string): void => deliver(from, () => handlers.onClose(reason));
+    const accept = (): void => {
+      if (!target.isRunning || !ports.admitsClients || (isInOneFile && target.refusesOtherHosts)) {
+        ports.onRefused();
+        fail('Connection refused');
+        return;
+      }
+      deliver(from, () => handlers.onConnected());
+      link = ClientLink.accept(target, {
+        remoteAddress: `${localIp}:${target.network.nextEphemeralPort()}`,
+        localAddress: target.name,
+        pendingBytes: 0,
+        write: (bytes) => deliver(from, () => handlers.onData(toBytes(bytes))),
+        end: () => fail('connection closed'),
+        destroy: () => fail('connection closed'),
+        reset: () => fail('Connection reset by peer'),
+      });
+    };
+    const onHandshake = (outcome: 'reached' | 'timeout'): void =>
+      outcome === 'reached' ? accept() : fail('Connection timed out');
+    const connecting = from.pump.clock.scheduleAfter(MIN_CONNECT_MS, () =>
+      deliver(to, () => {
+        const { network, name } = target;
+        const retries = from.process.network.hasOwnHosts ? network.retransmissions : undefined;
+        if (!isClosed) giveUp = shakeHands(network, name, onHandshake, hasMoved, retries);
+      }),
+    );
+    return {
+      localIp,
+      remoteIp: isInOneFile ? target.ip : ports.host,
+      write(bytes): void {
+        if (!isClosed) deliver(to, () => link?.receive(toBytes(bytes)));
+      },
+      close(): void {
+        if (isClosed) return;
+        isClosed = true;
+        connecting.cancel();
+        deliver(to, () => {
+          giveUp();
+          link?.onClosed();
+        });
+      },
+    };
+  };
+}
+
+/** A node may be in the middle of a command, so the step waits in the queue of its clock. */
+function deliver({ pump }: WireEnd, step: () => void): void {
+  pump.input(() => pump.clock.schedule(pump.clock.nowMs(), step));
+}
+
+function toBytes(bytes: ByteString | Uint8Array): Uint8Array {
+  return typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes;
+}

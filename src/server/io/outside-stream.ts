@@ -1,0 +1,84 @@
+/** A node's stream to a server outside its deployment. The faults of the node's own machine apply to it, whatever carries the bytes. */
+import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
+import { isDark } from '../virtual-network/client-link.js';
+import type { NodeProcess } from '../virtual-network/node-process.js';
+import type { RealTimePump } from './real-time-pump.js';
+
+/** Opens a socket or a connection in memory. It calls no handler before it has returned. */
+export type OpenWire = (handlers: ByteStreamHandlers) => ByteStream;
+
+/** @param streams has the stream, with its process, until the stream ends. */
+export function openOutsideStream(
+  process: NodeProcess,
+  pump: RealTimePump,
+  handlers: ByteStreamHandlers,
+  openWire: OpenWire,
+  streams: Map<ByteStream, NodeProcess>,
+): ByteStream {
+  const { node, network, machine } = process;
+  const unlessDark = holdingWhileDark(process);
+  let isOpen = true;
+  const input = (run: () => void): void =>
+    unlessDark(() =>
+      pump.input(() =>
+        process.deliver(() => {
+          if (isOpen && process.node === node) run();
+        }),
+      ),
+    );
+  const leftBehind = { destroy: (): void => end() };
+  const end = (): void => {
+    streams.delete(stream);
+    network.unansweredClients.delete(leftBehind);
+    wire.close();
+  };
+  const wire = openWire({
+    onConnected: () => input(() => handlers.onConnected()),
+    onData: (chunk) => input(() => handlers.onData(chunk)),
+    onClose: (reason) => {
+      end();
+      input(() => {
+        isOpen = false;
+        handlers.onClose(reason);
+      });
+    },
+  });
+  /** As within a deployment, only a node with an address of its own loses the connections that it has opened. */
+  const isLost = (): boolean => process.ownIp !== null && process.machine !== machine;
+  const stream: ByteStream = {
+    get localIp() {
+      return wire.localIp;
+    },
+    get remoteIp() {
+      return wire.remoteIp;
+    },
+    get pendingBytes() {
+      return wire.pendingBytes ?? 0;
+    },
+    write: (bytes) => unlessDark(() => isLost() || wire.write(bytes)),
+    setReading: (isReading) => wire.setReading?.(isReading),
+    close(): void {
+      isOpen = false;
+      if (network.isStopping) end();
+      else unlessDark(() => (isLost() ? network.unansweredClients.add(leftBehind) : end()));
+    },
+  };
+  streams.set(stream, process);
+  return stream;
+}
+
+/** @returns what runs a step of a connection in order: at once, or when the node's packets are no longer lost. */
+function holdingWhileDark(process: NodeProcess): (step: () => void) => void {
+  const { lossWatchers } = process.network;
+  const held: (() => void)[] = [];
+  const release = (): void => {
+    if (isDark(process)) return;
+    lossWatchers.delete(release);
+    for (let step = held.shift(); step !== undefined; step = held.shift()) step();
+  };
+  return (step) => {
+    if (held.length === 0 && !isDark(process)) return step();
+    held.push(step);
+    lossWatchers.add(release);
+  };
+}

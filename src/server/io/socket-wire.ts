@@ -1,0 +1,44 @@
+/** A real socket that carries a node's stream. */
+import { connect, type TcpNetConnectOpts } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { openNodeSocket } from './natives.js';
+import type { OpenWire } from './outside-stream.js';
+import { systemWords } from './system-words.js';
+import type { TlsSettings } from './tls-settings.js';
+
+/** @param tls null = without TLS. */
+export function socketWire(target: TcpNetConnectOpts, tls: TlsSettings | null): OpenWire {
+  return (handlers) => {
+    const socket = openNodeSocket(() =>
+      tls === null ? connect(target) : connectTls({ ...target, ...tls.client }),
+    );
+    let failure = 'connection closed';
+    socket.unref();
+    socket.on(tls === null ? 'connect' : 'secureConnect', () => handlers.onConnected());
+    socket.on('data', (chunk: Buffer) => handlers.onData(chunk));
+    socket.on('error', (error) => {
+      failure = systemWords(error);
+    });
+    socket.on('close', () => handlers.onClose(failure));
+    return {
+      get localIp() {
+        return socket.localAddress;
+      },
+      get remoteIp() {
+        return socket.remoteAddress;
+      },
+      get pendingBytes() {
+        return socket.writableLength;
+      },
+      write(bytes): void {
+        if (typeof bytes === 'string') socket.write(bytes, 'latin1');
+        else socket.write(bytes);
+      },
+      setReading(isReading): void {
+        if (isReading) socket.resume();
+        else socket.pause();
+      },
+      close: () => void socket.destroy(),
+    };
+  };
+}
