@@ -1,5 +1,5 @@
 /**
- * Carries a node's stream in memory to a built-in node of another deployment, which takes it for a client's. Each step is a timer on
+ * Carries a node's stream in memory to a node of another deployment of the same file or run, which takes it for a client's. Each step is a timer on
  * the clock of its receiver, so a jump of virtual time cannot overtake it as it would overtake a socket.
  */
 import type { ByteString } from '../resp/byte-string.js';
@@ -22,9 +22,7 @@ export interface Neighbour extends WireEnd {
 
 export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
   const { process: target, ports } = to;
-  // Only the deployments of one file have distinct made-up addresses, and can reach those of each other.
-  const isInOneFile = [from, to].every(({ process }) => process.network.surroundings !== null);
-  const localIp = isInOneFile ? from.process.ip : from.process.options.ip;
+  const localIp = from.process.ip;
   const { machine } = target;
   const hasMoved = (): boolean => target.machine !== machine;
 
@@ -34,7 +32,7 @@ export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
     let giveUp = (): void => undefined;
     const fail = (reason: string): void => deliver(from, () => handlers.onClose(reason));
     const accept = (): void => {
-      if (!target.isRunning || !ports.admitsClients || (isInOneFile && target.refusesOtherHosts)) {
+      if (!target.isRunning || !ports.admitsClients || target.refusesOtherHosts) {
         ports.onRefused();
         fail('Connection refused');
         return;
@@ -61,7 +59,7 @@ export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
     );
     return {
       localIp,
-      remoteIp: isInOneFile ? target.ip : ports.host,
+      remoteIp: target.ip,
       write(bytes): void {
         if (!isClosed) deliver(to, () => link?.receive(toBytes(bytes)));
       },

@@ -152,13 +152,16 @@ export class TcpConnector implements OutsideConnector {
     return openOutsideStream(process, this.#pump, handlers, wire, this.#streams);
   }
 
-  /** The node at this address, if a connection in memory can reach it. That takes virtual time, so the clock must move by itself. */
+  /**
+   * The node at this address, if it is reached in memory. Only the deployments of the setup entry or the launcher share a clock and
+   * have distinct made-up addresses. Connecting takes virtual time, so that clock must move by itself.
+   */
   #neighbourFor({ network }: NodeProcess, host: string, port: number): Neighbour | undefined {
     const { hasOwner, mode } = this.#pump;
-    if (!hasOwner && (network.surroundings === null || mode === 'manual')) return undefined;
+    if (network.surroundings === null || (mode === 'manual' && !hasOwner)) return undefined;
     const ip = host === 'localhost' ? '127.0.0.1' : host;
     return [...connectors]
-      .flatMap((connector) => connector.nodes())
+      .flatMap((connector) => (connector.network?.surroundings ? connector.nodes() : []))
       .find(
         ({ process, ports }) =>
           ports.port === port && [ports.host, process.ip].includes(ip) && !ports.isSecure,
