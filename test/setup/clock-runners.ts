@@ -530,7 +530,11 @@ export const clockOfEntry: readonly Runner[] = [
   printing(mocha(viaFile(slowTrips)), NAMES_ROUND_TRIP),
   {
     ...failing(
-      mocha(viaFile(project('round trips that end in a timeout', COMMANDS, 0, { ...SLOW_TRIPS, ...BOTH }))),
+      // Otherwise Mocha waits in real time for the rest of the failed test's sleep.
+      mocha(
+        viaFile(project('round trips that end in a timeout', COMMANDS, 0, { ...SLOW_TRIPS, ...BOTH })),
+        '--exit',
+      ),
       /also sleeps:(?:(?!roundTrip).)*sends commands:.*option roundTrip/s,
     ),
     status: 2, // Mocha exits with the number of failures.
