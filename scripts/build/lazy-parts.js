@@ -43,7 +43,10 @@ export const LAZY_PARTS = {
   ...Object.fromEntries(MODULES.map((name) => [name, [`server/modules/${name}/index`]])),
   everyday: ['server/commands/server/everyday'],
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
-  'blocking-connections': ['server/io/blocking-sockets', 'server/virtual-network/blocking-connection'],
+  'blocking-connections': [
+    'server/io/blocking-sockets',
+    ...within('server/virtual-network', 'blocking-connection silent-target'),
+  ],
   'outside-streams': within('server/io', 'neighbour-wire outside-stream socket-wire'),
   // Every import would load it, with the formatting of numbers.
   grisu: ['server/resp/grisu'],

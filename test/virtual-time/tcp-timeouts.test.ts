@@ -3,7 +3,7 @@ import net, { type Socket } from 'node:net';
 import tls from 'node:tls';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { type Server, type ServerOptions, startServer } from '../../src/index.js';
+import { type Server, type ServerOptions, startServer, type TestNode } from '../../src/index.js';
 import { keepAliveDelayOf } from '../../src/runtime/internals/sockets.js';
 import { sleep } from './helpers.js';
 
@@ -1110,6 +1110,63 @@ describe('a socket that connects by name', () => {
       const socket = net.connect(NAMED).on('error', () => undefined);
       expect(await new Promise((closed) => socket.on('close', closed))).toBe(true);
     }));
+});
+
+// The outcomes are those of Redis 7.2.4, with a network namespace for each server.
+describe('a MIGRATE to a silent target', () => {
+  async function migrating(options: object, isOpen: boolean) {
+    const server = await start({ replicas: 1, ...options });
+    const [source, target] = server.nodes as [TestNode, TestNode];
+    const migrate = (key: string) =>
+      source.command('MIGRATE', 'target.test', 6379, key, 0, 5000).catch(String);
+    server.pointHostname('target.test', target);
+    await target.command('REPLICAOF', 'NO', 'ONE');
+    await source.command('MSET', 'first', 1, 'late', 1);
+    if (isOpen) await migrate('first');
+    return { server, source, target, migrate };
+  }
+
+  it.for([
+    ['blackhole', false, false, 1500, 'OK after 1500'],
+    ['blackhole', false, true, 1500, 'OK after 2000'],
+    ['blackhole', true, true, 1500, 'OK after 1500'],
+    ['pause', false, false, 1500, 'OK after 1500'],
+    ['pause', true, false, 1500, 'OK after 1500'],
+    ['blackhole', false, false, 7000, 'OK after 7000'],
+    ['blackhole', false, false, 11_000, 'IOERR after 10000'],
+    ['blackhole', true, false, 7000, 'IOERR after 5000'],
+    ['pause', false, false, 7000, 'IOERR after 5000'],
+  ] as const)(
+    'after %s() (open: %s, ownAddresses: %s) for %i ms replies %s ms',
+    async ([fault, isOpen, ownAddresses, outageMs, expected]) => {
+      const { server, source, target, migrate } = await migrating({ ownAddresses }, isOpen);
+      await using _ = server;
+      await server.inVirtualTime(async () => {
+        const startMs = Date.now();
+        target[fault]();
+        const healed = sleep(outageMs).then(() => (fault === 'pause' ? target.resume() : server.heal()));
+        const reply = /OK|IOERR/.exec(String(await migrate('late')))?.[0];
+        expect(`${reply} after ${Date.now() - startMs}`).toBe(expected);
+        await healed;
+        expect(await source.command('EXISTS', 'late')).toBe(Number(reply === 'IOERR'));
+        expect(await source.command('SLOWLOG', 'LEN')).toBeGreaterThan(0);
+      });
+    },
+  );
+
+  it('has sent its key if the source is killed while it waits', async () => {
+    const { server, source, target, migrate } = await migrating({}, false);
+    await using _ = server;
+    await server.inVirtualTime(async () => {
+      target.pause();
+      const reply = migrate('late');
+      await sleep(1000);
+      await source.kill();
+      target.resume();
+      expect(await reply).not.toMatch(/OK|IOERR/);
+      expect(await target.command('GET', 'late')).toBe('1');
+    });
+  });
 });
 
 describe('a MIGRATE that has timed out on its open connection', () => {

@@ -5,6 +5,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Reply } from '../resp/reply.js';
 import type { CommandFacts } from './command-facts.js';
 import type { CommandContext, NodeContext } from './context.js';
+import type { MigrationTarget } from './generic/migration-link.js';
 import type { CommandTraits, KnownCommand } from './known-command.js';
 
 /** @param argv the whole command, name first (for a subcommand the container's name is argv[0]). */
@@ -27,6 +28,12 @@ export interface Command extends CommandFacts {
     command: KnownCommand,
     argv: readonly ByteString[],
   ) => CommandTraits | null;
+  /** For MIGRATE: the node that the command is going to wait for; null if it has nothing to send. */
+  readonly targetOf?: (
+    node: NodeContext,
+    dbIndex: number,
+    argv: readonly ByteString[],
+  ) => MigrationTarget | null;
   /** Where an argument may be longer than a JavaScript string; the handler reads it with `bulkAt`. */
   readonly takesLongAt?: (position: number) => boolean;
   /** Missing only in a container whose bare form is an arity error. */

@@ -214,8 +214,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.migrationLinks = new KeptMigrationLinks({
       clock: host.clock,
       random: host.random,
-      connect: (target, port, timeoutMs) =>
-        host.connectBlocking(target, port, timeoutMs, (durationMs) => this.freeze(durationMs)),
+      connect: (target, port, timeoutMs, spend) => host.connectBlocking(target, port, timeoutMs, spend),
+      awaitTarget: (target, onEnd) => host.awaitTarget?.(target, onEnd) === true,
+      freeze: (durationMs) => this.freeze(durationMs),
+      countWait: (durationMs) => this.executor.hold(durationMs),
     });
     this.limits = new ClientLimits({
       version: this.version,

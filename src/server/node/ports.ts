@@ -4,7 +4,12 @@ import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import type { ClusterEvent } from '../cluster/events.js';
 import type { PreconfiguredState } from '../cluster/membership/formed-view.js';
 import type { ConfigFile } from '../commands/context.js';
-import type { BlockingConnection, ConnectFailure } from '../commands/generic/migration-link.js';
+import type {
+  BlockingConnection,
+  ConnectFailure,
+  MigrationTarget,
+  TargetWait,
+} from '../commands/generic/migration-link.js';
 import type { LuaEngine } from '../lua/engine.js';
 import type { ChildProcess } from '../persistence/ports.js';
 import type { Storage } from '../persistence/storage.js';
@@ -96,6 +101,8 @@ export interface NodeHost {
     timeoutMs: number,
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure;
+  /** Freezes the node while the target of a MIGRATE is silent, and then calls `onEnd` as an input. @returns false if there is nothing to wait for. */
+  awaitTarget?(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
   log(level: LogLevel, text: string): void;
   emit(event: NodeEvent): void;
   /** The node handles nothing for that long (DEBUG SLEEP). */

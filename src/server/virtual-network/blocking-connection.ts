@@ -75,6 +75,10 @@ class WaitingEnd implements BlockingConnection {
     this.#localPort = route.network.nextEphemeralPort();
   }
 
+  get peer(): { readonly host: string; readonly port: number } {
+    return { host: this.#route.ip, port: this.#route.port };
+  }
+
   /** @returns false when the listener refuses. */
   open(): boolean {
     this.#enter(() => {

@@ -38,6 +38,8 @@ export interface ConnectionEnd {
 export interface Listener {
   readonly host: HostId;
   readonly traffic: Traffic;
+  /** Its process is frozen, and answers nothing. */
+  isSuspended?(): boolean;
   /** @returns the handlers of the accepted end, or null to refuse. */
   accept(end: ConnectionEnd): ConnectionHandlers | null;
 }

@@ -6,7 +6,12 @@ import type { BusMessage } from '../cluster/bus/message.js';
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import type { PreconfiguredState } from '../cluster/membership/formed-view.js';
 import type { ConfigFile } from '../commands/context.js';
-import type { BlockingConnection, ConnectFailure } from '../commands/generic/migration-link.js';
+import type {
+  BlockingConnection,
+  ConnectFailure,
+  MigrationTarget,
+  TargetWait,
+} from '../commands/generic/migration-link.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import { attachClients, type DetachedClients, detachClients } from '../node/lifecycle/client-handover.js';
 import { renewContacts, restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
@@ -34,6 +39,7 @@ import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
 import { configFileFor, type NodeProcessOptions, readConfig } from './process-options.js';
 import { LOOKUP_TIMEOUT_MS } from './resolver.js';
+import { silenceOf } from './silent-target.js';
 
 /** How a node reaches addresses that are not in this process. */
 export interface OutsideConnector {
@@ -120,6 +126,8 @@ export class NodeProcess implements NodeHost {
   #isEnding = false;
   /** The timer of DEBUG RESTART. */
   #comingBack: Timer | null = null;
+  /** Runs the MIGRATE that waits for its target, because a real node has sent the keys before it dies. */
+  #sendWaitingMigration: (() => void) | null = null;
   #preconfigured: PreconfiguredState | null;
   /** Between discard() and start(). */
   #keptClients: DetachedClients | null = null;
@@ -284,6 +292,7 @@ export class NodeProcess implements NodeHost {
       this.network.listen(ip, port, {
         host: this.name,
         traffic: 'replication',
+        isSuspended: () => this.isSuspended,
         accept: (end) =>
           this.refusesOtherHosts && end.peerHost !== this.name ? null : acceptStream(this, end),
       }),
@@ -300,6 +309,7 @@ export class NodeProcess implements NodeHost {
     this.#comingBack?.cancel();
     const node = this.#node;
     if (node === null) return;
+    this.#sendWaitingMigration?.();
     this.network.makeLazyConnections(this.name);
     const myself = node.cluster?.state.myself;
     if (myself !== undefined) this.lastIdentity = { id: myself.id, isReplica: myself.isReplica };
@@ -325,6 +335,7 @@ export class NodeProcess implements NodeHost {
    * @param keepsClients its ports stay open and its clients connected. Call start() before anything else can arrive.
    */
   discard(keepsClients: boolean): void {
+    this.#sendWaitingMigration?.();
     if (keepsClients) this.#keptClients = detachClients(this.node);
     // No peer is left to see links break, so those that were never used need not be made.
     this.network.connectLazily(this.name, () => undefined);
@@ -508,6 +519,32 @@ export class NodeProcess implements NodeHost {
       { from, fromIp: this.ip, ip, port: to.port, ...route, network, spend, isLost },
       timeoutMs,
     );
+  }
+
+  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean {
+    const { network, node } = this;
+    const listed = this.lookUp(target.host, false);
+    const silence =
+      listed === null ? null : silenceOf(network, this.name, listed ?? this.#ipOf(target.host), target);
+    if (silence === null || this.#inputs === null) return false;
+    const startMs = network.clock.steadyMs();
+    let hasTimedOut = true;
+    const end = (): void => {
+      stopWatching();
+      this.#sendWaitingMigration = null;
+      onEnd({ waitedMs: network.clock.steadyMs() - startMs, hasTimedOut });
+    };
+    const thaw = this.#inputs.freeze(silence.limitMs, end);
+    const stopWatching = silence.watch(() => {
+      hasTimedOut = false;
+      stopWatching();
+      thaw();
+    });
+    this.#sendWaitingMigration = () => {
+      hasTimedOut = false;
+      node.handle(end);
+    };
+    return true;
   }
 
   log(level: LogLevel, text: string): void {

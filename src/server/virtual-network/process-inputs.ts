@@ -139,14 +139,22 @@ export class ProcessInputs implements LinkOwner {
     }
   }
 
-  freeze(durationMs: number): void {
-    this.#frozenUntilMs = Math.max(this.#frozenUntilMs, this.#process.network.clock.nowMs()) + durationMs;
+  /** @param onWake is its first input afterwards. @returns a function that ends the freeze early. */
+  freeze(durationMs: number, onWake = (): void => undefined): () => void {
+    const { network } = this.#process;
+    this.#frozenUntilMs = Math.max(this.#frozenUntilMs, network.clock.nowMs()) + durationMs;
     // On waking, it first finishes its current work.
-    this.#inbox.putFirst([{ run: () => undefined, kind: 'data', source: null, bytes: 0 }]);
-    this.#process.network.clock.schedule(this.#frozenUntilMs, () => {
+    this.#inbox.putFirst([{ run: onWake, kind: 'data', source: null, bytes: 0 }]);
+    const wake = (): void => {
       this.#drainInbox();
-      this.#process.network.onLossChanged();
-    });
+      network.onLossChanged();
+    };
+    const timer = network.clock.schedule(this.#frozenUntilMs, wake);
+    return () => {
+      timer.cancel();
+      this.#frozenUntilMs = network.clock.nowMs();
+      wake();
+    };
   }
 
   continueScript(step: () => void, busy: boolean): void {

@@ -17,10 +17,10 @@ import { argvOf, bytesToBulk } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.js';
 import { requestPieces } from '../../resp/request-encoder.js';
 import type { Command } from '../command.js';
-import type { CommandContext } from '../context.js';
+import type { CommandContext, NodeContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { rdbVersionOf } from './dump.js';
-import type { MigrationLink } from './migration-link.js';
+import type { MigrationLink, MigrationTarget } from './migration-link.js';
 
 const DEFAULT_TIMEOUT_MS = 1000;
 const NO_KEY = new SimpleString('NOKEY');
@@ -67,6 +67,19 @@ function runMigrate(context: CommandContext, argv: readonly ByteString[]): Reply
   if (attempt.kind === 'failed') return attempt.error;
   if (attempt.moved.length > 0) context.propagateAs(['DEL', ...attempt.moved]);
   return attempt.error ?? OK;
+}
+
+function targetOfMigrate(
+  node: NodeContext,
+  dbIndex: number,
+  argv: readonly ByteString[],
+): MigrationTarget | null {
+  const options = parseMigrateOptions(argv);
+  if (options instanceof ErrorReply) return null;
+  const { host, port, keys, timeoutMs } = options;
+  if (!keys.some((key) => node.keyspace.databases[dbIndex]?.peek(key) !== undefined)) return null;
+  const connectTimeoutMs = ignoresConnectTimeout(node.version) ? 2 * timeoutMs : timeoutMs;
+  return { host, port: Number.parseInt(port, 10) || 0, timeoutMs, connectTimeoutMs };
 }
 
 function attemptTransfer(
@@ -247,5 +260,6 @@ export const migrate = {
     ['6.0.0', 'Added `AUTH2`.'],
   ],
   keyPositions: keyPositionsOfMigrate,
+  targetOf: targetOfMigrate,
   run: runMigrate,
 } as const satisfies Command;

@@ -4,6 +4,8 @@ import type {
   ConnectFailure,
   MigrationLink,
   MigrationLinks,
+  MigrationTarget,
+  TargetWait,
 } from '../../commands/generic/migration-link.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Random } from '../../time/random.js';
@@ -16,7 +18,17 @@ const LIFE_SECONDS = 10;
 export interface MigrationLinksHost {
   readonly clock: { nowMs(): number };
   readonly random: Random;
-  connect(host: string, port: number, timeoutMs: number): BlockingConnection | ConnectFailure;
+  connect(
+    host: string,
+    port: number,
+    timeoutMs: number,
+    spend: (durationMs: number) => void,
+  ): BlockingConnection | ConnectFailure;
+  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
+  /** The running command blocks the node for that long. */
+  freeze(durationMs: number): void;
+  /** The running command has already blocked the node for that long. */
+  countWait(durationMs: number): void;
 }
 
 interface KeptLink extends MigrationLink {
@@ -27,6 +39,10 @@ export class KeptMigrationLinks implements MigrationLinks {
   readonly #host: MigrationLinksHost;
   /** By host and port as they were given. */
   readonly #links = new Map<string, KeptLink>();
+  /** The wait that has preceded the next MIGRATE. */
+  #wait: TargetWait | null = null;
+  /** The part of the running MIGRATE's timeouts that has passed in that wait. */
+  #creditMs = 0;
 
   constructor(host: MigrationLinksHost) {
     this.#host = host;
@@ -37,7 +53,33 @@ export class KeptMigrationLinks implements MigrationLinks {
     return this.#links.size;
   }
 
+  /** Runs a MIGRATE, unless its target is silent. @param postpone holds the command back, and returns what brings it here again. */
+  whenAnswering(target: MigrationTarget | null, run: () => void, postpone: () => () => void): void {
+    if (this.#wait === null && target !== null) {
+      const kept = this.#links.get(nameOf(target.host, String(target.port)))?.connection;
+      const awaited = kept === undefined ? target : { ...target, ...kept.peer, connectTimeoutMs: null };
+      let goOn = (): void => undefined;
+      const onEnd = (wait: TargetWait): void => {
+        this.#wait = wait;
+        goOn();
+      };
+      if (this.#host.awaitTarget(awaited, onEnd)) {
+        goOn = postpone();
+        return;
+      }
+    }
+    try {
+      run();
+    } finally {
+      this.#wait = null;
+      this.#creditMs = 0;
+    }
+  }
+
   open(host: ByteString, port: ByteString, timeoutMs: number): MigrationLink | ConnectFailure {
+    if (this.#wait !== null) this.#host.countWait(this.#wait.waitedMs);
+    if (this.#wait?.hasTimedOut === true) this.#creditMs = this.#wait.waitedMs;
+    this.#wait = null;
     const name = nameOf(host, port);
     const kept = this.#links.get(name);
     if (kept !== undefined) {
@@ -45,7 +87,9 @@ export class KeptMigrationLinks implements MigrationLinks {
       return kept;
     }
     if (this.#links.size >= MAX_LINKS) this.#dropOne();
-    const connection = this.#host.connect(host, Number.parseInt(port, 10) || 0, timeoutMs);
+    const connection = this.#host.connect(host, Number.parseInt(port, 10) || 0, timeoutMs, (durationMs) =>
+      this.#spend(durationMs),
+    );
     if (typeof connection === 'string') return connection;
     const link: KeptLink = { connection, selectedDb: null, lastUseSeconds: this.#nowSeconds };
     this.#links.set(name, link);
@@ -64,6 +108,12 @@ export class KeptMigrationLinks implements MigrationLinks {
 
   closeAll(): void {
     for (const name of [...this.#links.keys()]) this.#close(name);
+  }
+
+  #spend(durationMs: number): void {
+    const leftMs = durationMs - this.#creditMs;
+    this.#creditMs = Math.max(0, -leftMs);
+    if (leftMs > 0) this.#host.freeze(leftMs);
   }
 
   #dropOne(): void {

@@ -26,6 +26,7 @@ import type { ClientSession } from '../clients/client-session.js';
 import type { OwnOutput } from '../clients/own-output.js';
 import type { PauseState } from '../clients/pause.js';
 import type { Memory } from '../dataset/memory.js';
+import type { KeptMigrationLinks } from '../dataset/migration-links.js';
 import type { Monitors } from '../notifications/monitors.js';
 import type { Tracking } from '../notifications/tracking.js';
 import type { Scripts } from '../scripts/scripts.js';
@@ -46,6 +47,8 @@ export interface DispatchHost {
   readonly pause: PauseState;
   readonly memory: Memory;
   readonly limits: ClientLimits;
+  readonly migrationLinks: KeptMigrationLinks;
+  halted: boolean;
   /** The dataset is being loaded. */
   readonly loading: boolean;
   onUnknownCommand(name: ByteString): void;
@@ -161,7 +164,23 @@ export class Dispatcher {
       this.#host.postpone(session, argv);
       return;
     }
-    this.#run(session, command, argv, traits);
+    if (command.fullName === 'migrate' && session.transaction === null && session.kind === 'normal')
+      this.#runMigrate(session, command, argv);
+    else this.#run(session, command, argv, traits);
+  }
+
+  /** In a transaction or a script, MIGRATE cannot be held back, and so does not notice that a silent target returns. */
+  #runMigrate(session: ClientSession, command: KnownCommand, argv: readonly ByteString[]): void {
+    const host = this.#host;
+    host.migrationLinks.whenAnswering(
+      declarationOf(command).targetOf?.(host.context, session.dbIndex, argv) ?? null,
+      () => this.#run(session, command, argv, command),
+      () => {
+        host.postpone(session, argv);
+        host.halted = true;
+        return () => session.resume();
+      },
+    );
   }
 
   #commandOf(session: ClientSession, argv: readonly ByteString[]): KnownCommand | undefined {

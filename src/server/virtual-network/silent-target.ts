@@ -1,0 +1,60 @@
+/**
+ * MIGRATE decides its outcome at once, but a target that is cut off or frozen may answer again before the timeout. So the node first
+ * waits for such a target, and runs the command when the target is back or the timeout has passed.
+ */
+import type { MigrationTarget } from '../commands/generic/migration-link.js';
+import { shakeHands } from './client-handshake.js';
+import type { HostId } from './frames.js';
+import type { Network } from './network.js';
+
+export interface Silence {
+  /** How long MIGRATE waits for the target. */
+  readonly limitMs: number;
+  /** Calls `onOver` from a timer once the target answers. @returns what stops watching. */
+  watch(onOver: () => void): () => void;
+}
+
+/** @param ip where the target's host leads. @returns null if the target answers now, never will, or is not in this network. */
+export function silenceOf(
+  network: Network,
+  from: HostId,
+  ip: string,
+  target: MigrationTarget,
+): Silence | null {
+  const route = network.resolver?.route(ip, target.port) ?? { ip, port: target.port };
+  if (route === 'swallowed' || !network.isOwn(ip, target.port)) return null;
+  const to = network.hostAt(route.ip, route.port);
+  const isCut = (): boolean =>
+    network.dropsPackets(from, to, 'migration') || network.dropsPackets(to, from, 'migration');
+  const isSilent = (): boolean =>
+    isCut() || network.listenerAt(route.ip, route.port)?.isSuspended?.() === true;
+  if (to === from || !isSilent()) return null;
+  const losesSyn = target.connectTimeoutMs !== null && isCut();
+  return {
+    limitMs: losesSyn ? target.connectTimeoutMs : target.timeoutMs,
+    watch(onOver) {
+      let isConnected = !(losesSyn && network.hasOwnHosts);
+      const check = (): void => {
+        // A fault that is just ending still has its rule in the network.
+        network.clock.schedule(network.clock.nowMs(), () => {
+          if (isConnected && network.lossWatchers.has(check) && !isSilent()) onOver();
+        });
+      };
+      const onHandshake = (): void => {
+        isConnected = true;
+        check();
+      };
+      const giveUp = isConnected
+        ? null
+        : shakeHands(network, to, onHandshake, undefined, network.retransmissions, {
+            from,
+            traffic: 'migration',
+          });
+      network.lossWatchers.add(check);
+      return () => {
+        giveUp?.();
+        network.lossWatchers.delete(check);
+      };
+    },
+  };
+}
