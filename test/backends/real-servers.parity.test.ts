@@ -142,6 +142,8 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     const cluster = await start({ replicas: 0, config: { 'cluster-allow-replica-migration': 'no' } });
     const master = await cluster.addNode();
     expect((await cluster.addNode({ replicaOf: master })).master).toBe(master);
+    await cluster.waitFor('ok');
+    expect(cluster.problem('ok')).toBeNull();
   });
 
   it('supports TLS, pushes and mapped addresses', async () => {

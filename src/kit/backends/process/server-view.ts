@@ -91,7 +91,8 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
       .map(([id]) => id),
   );
   for (const node of state.nodes.list) {
-    if (listed.has(node.id)) node.replicationOffset = 1;
+    // CLUSTER SLOTS never lists the replica of a master without slots, so waits must not depend on that.
+    if (listed.has(node.id) || node.replicaOf?.slots.count === 0) node.replicationOffset = 1;
     if (!node.isMyself && connected.has(node.id)) node.link = linkTo(node);
   }
   return state;
