@@ -442,3 +442,14 @@ describe('a primary behind a partition', () => {
     expect(await replica.command('GET', 'cart')).toBe(value);
   });
 });
+
+describe('a forced Sentinel failover', () => {
+  it('to a replica whose replication is held returns while the old primary still loses writes', async () => {
+    await using group = await startSentinel(OPTIONS);
+    for (const replica of group.replicas) replica.pauseReplication();
+    const { demoted, promoted, ms } = await group.failover();
+    expect([ms < 3000, await demoted.command('SET', 'order', 'paid')]).toEqual([true, 'OK']);
+    await group.advance('20s');
+    expect([demoted.role, await promoted.command('GET', 'order')]).toEqual(['replica', null]);
+  });
+});

@@ -1098,6 +1098,18 @@ describe('a socket that connects by name', () => {
     }),
   );
 
+  it('keeps the default attempt timeout that applied at connect()', () =>
+    withName({ replicas: 1 }, async (server) => {
+      const [startMs, usualMs] = [Date.now(), net.getDefaultAutoSelectFamilyAttemptTimeout()];
+      server.primary.blackhole();
+      net.setDefaultAutoSelectFamilyAttemptTimeout(1500);
+      const socket = net.connect(NAMED);
+      net.setDefaultAutoSelectFamilyAttemptTimeout(usualMs);
+      await once(socket, 'connect');
+      expect(Date.now() - startMs).toBe(1500);
+      socket.destroy();
+    }));
+
   it('closes with hadError if its lookup fails', () =>
     withName({}, async () => {
       const socket = net.connect({ ...NAMED, family: 6 }).on('error', () => undefined);
@@ -1153,6 +1165,16 @@ describe('a MIGRATE to a silent target', () => {
       });
     },
   );
+
+  it('waits for the end of CLIENT PAUSE', async () => {
+    const { server, target, migrate } = await migrating({}, false);
+    await using _ = server;
+    await server.inVirtualTime(async () => {
+      const startMs = Date.now();
+      await target.command('CLIENT', 'PAUSE', 1500, 'WRITE');
+      expect([await migrate('late'), Date.now() - startMs]).toEqual(['OK', 1500]);
+    });
+  });
 
   it('has sent its key if the source is killed while it waits', async () => {
     const { server, source, target, migrate } = await migrating({}, false);

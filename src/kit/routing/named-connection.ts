@@ -75,6 +75,10 @@ export function connectInSteps(
 ): void {
   const resume = keepWaiting(socket);
   const asked = lookupOptionsOf(options);
+  // Node.js reads the default in connect(), and a caller may restore it right afterwards.
+  const attemptMs = Number(
+    options['autoSelectFamilyAttemptTimeout'] ?? getDefaultAutoSelectFamilyAttemptTimeout(),
+  );
   lookUp(options, asked, named, (reply) => {
     const ips = addressesIn(reply, asked);
     if (reply[0]) emitFailedLookup(socket, String(options['host']), reply[0]);
@@ -87,7 +91,7 @@ export function connectInSteps(
       else if (ips.length === 0) steps.reject((_name, _asked, done) => Reflect.apply(done, undefined, reply));
       else if (unassigned !== undefined) socket.destroy(bindError(unassigned));
       else if (usable.length === 0) socket.destroy(connectError('EINVAL', ips[0] ?? '', named.port));
-      else tryInTurn(socket, options, usable, steps, []);
+      else tryInTurn(socket, { port: Number(options['port']), attemptMs }, usable, steps, []);
     });
   });
 }
@@ -157,13 +161,13 @@ function lookUp(
 /** Like `autoSelectFamily`, it gives each address but the last a short time, and finally reports the errors of all. */
 function tryInTurn(
   socket: Socket,
-  options: ConnectOptions,
+  options: { readonly port: number; readonly attemptMs: number },
   [ip = '', ...rest]: readonly string[],
   steps: Steps,
   errors: readonly Error[],
 ): void {
   const outcome = steps.route(ip);
-  const port = Number(options['port']);
+  const { port, attemptMs } = options;
   const isOfNode = (other: string): boolean => steps.route(other) !== undefined || steps.isCarried(other);
   // The name is meant for the node that follows, so whatever may listen at another address is left alone.
   const isForeign = outcome === undefined && !steps.isCarried(ip) && rest.some(isOfNode);
@@ -194,8 +198,7 @@ function tryInTurn(
     nextTurn(next);
     return;
   }
-  const attemptMs = options['autoSelectFamilyAttemptTimeout'] ?? getDefaultAutoSelectFamilyAttemptTimeout();
-  const timer = setTimeout(next, rest.length > 0 ? Number(attemptMs) : CONNECT_TIMEOUT_MS);
+  const timer = setTimeout(next, rest.length > 0 ? attemptMs : CONNECT_TIMEOUT_MS);
   socket.once('close', () => clearTimeout(timer));
 }
 

@@ -171,6 +171,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.pause = new PauseState(host.clock, () => {
       this.waiting.resumePostponed();
       this.#loop.resumeStreamSoon();
+      host.onUnpaused?.();
     });
     this.propagation = new Propagation((dbIndex, argv, target) => {
       if (target !== 'replicas') this.persistence.feed(dbIndex, argv);

@@ -101,6 +101,8 @@ export interface NodeHost {
     timeoutMs: number,
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure;
+  /** A pause of its clients has ended, for which another node's MIGRATE may be waiting. */
+  onUnpaused?(): void;
   /** Freezes the node while the target of a MIGRATE is silent, and then calls `onEnd` as an input. @returns false if there is nothing to wait for. */
   awaitTarget?(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
   log(level: LogLevel, text: string): void;

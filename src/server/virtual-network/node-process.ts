@@ -214,6 +214,10 @@ export class NodeProcess implements NodeHost {
     this.network.surroundings?.onErrorReply(command, error);
   }
 
+  onUnpaused(): void {
+    this.network.onLossChanged();
+  }
+
   onUnknownCommand(name: string): void {
     this.options.onUnknownCommand?.(name);
   }
@@ -292,7 +296,7 @@ export class NodeProcess implements NodeHost {
       this.network.listen(ip, port, {
         host: this.name,
         traffic: 'replication',
-        isSuspended: () => this.isSuspended,
+        isSuspended: () => this.isSuspended || node.pause.active !== null,
         accept: (end) =>
           this.refusesOtherHosts && end.peerHost !== this.name ? null : acceptStream(this, end),
       }),

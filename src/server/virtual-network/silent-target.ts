@@ -1,5 +1,5 @@
 /**
- * MIGRATE decides its outcome at once, but a target that is cut off or frozen may answer again before the timeout. So the node first
+ * MIGRATE decides its outcome at once, but a target that is cut off, frozen or under CLIENT PAUSE may answer again before the timeout. So the node first
  * waits for such a target, and runs the command when the target is back or the timeout has passed.
  */
 import type { MigrationTarget } from '../commands/generic/migration-link.js';

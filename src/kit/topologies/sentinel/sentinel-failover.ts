@@ -91,7 +91,11 @@ export async function failOver(
   // The leader waits for a silent replica until it is down. By then the old primary no longer accepts the writes that it would lose.
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || isHeldBack(links, node) || links.silences('replication', node, promoted);
-  if (mode !== 'force' || oldMaster !== undefined || isSilent(demoted))
+  const isConvertible =
+    demoted.state === 'running' &&
+    (!isSilent(demoted) ||
+      plan.watching.some((sentinel) => !links.silences('replication', sentinel, demoted)));
+  if (mode !== 'force' || oldMaster !== undefined || !isConvertible)
     await untilFollowed(kit, plan, promoted, 'end', FOLLOW_MS);
   else {
     const hasSilent = topology.dataNodes.some((node) => node !== promoted && isSilent(node));
@@ -240,7 +244,8 @@ function untilFollowed(
     (topology.namedBy(sentinel) === promoted &&
       topology.reaches(sentinel, promoted) &&
       (stage !== 'end' || topology.viewOf(sentinel)?.isFailingOver === false));
-  const canSync = (node: TestNode): boolean => node.master === promoted && !isHeldBack(links, node);
+  const canSync = (node: TestNode): boolean =>
+    node.master === promoted && !isHeldBack(links, node) && !links.silences('replication', node, promoted);
   const isInSync = (): boolean => stage === 'name' || syncProblem(candidates.filter(canSync)) === null;
   return time.runUntil(() => watching.every(knows) && isInSync(), { timeout });
 }
