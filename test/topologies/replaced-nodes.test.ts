@@ -453,3 +453,24 @@ describe('a forced Sentinel failover', () => {
     expect([demoted.role, await promoted.command('GET', 'order')]).toEqual(['replica', null]);
   });
 });
+
+// Redis 7.0 to 8.8 and Valkey 8.1 to 9.1 write the same file.
+describe('a Sentinel that has started while no name resolved', () => {
+  it('cannot load the file that it has saved', async () => {
+    const config = { 'replica-announce-port': 6379 };
+    await using group = await startSentinel({ ...OPTIONS, domain: 'r.test', config });
+    const sentinel = group.sentinels[0]!;
+    await sentinel.command('SENTINEL', 'REMOVE', group.name);
+    await sentinel.command('SENTINEL', 'MONITOR', group.name, 'redis-0.r.test', 6379, 2);
+    await group.advance('2s');
+    await sentinel.kill();
+    for (const index of group.nodes.keys()) group.failHostname(`redis-${index}.r.test`);
+    await sentinel.restart();
+    await sentinel.command('SENTINEL', 'FLUSHCONFIG');
+    await sentinel.kill();
+    group.heal();
+    await expect(sentinel.restart()).rejects.toThrow('Duplicate hostname and port for replica');
+    await group.reset();
+    expect(await sentinel.command('PING')).toBe('PONG');
+  });
+});
