@@ -474,3 +474,22 @@ describe('a Sentinel that has started while no name resolved', () => {
     expect(await sentinel.command('PING')).toBe('PONG');
   });
 });
+
+// As on Redis 7.2.4 and 8.8.0, and on Valkey 9.0.3.
+describe('Sentinels without resolve-hostnames', () => {
+  it.for([
+    [{}, 'announce-ip', 'sentinel.test'],
+    [{ domain: 'r.test' }, 'resolve-hostnames', 'no'],
+  ] as const)('forget each other once they announce hostnames: %j', async ([options, name, value]) => {
+    await using group = await startSentinel({ ...OPTIONS, ...options });
+    const { primary, sentinels } = group;
+    for (const sentinel of sentinels) await sentinel.command('SENTINEL', 'CONFIG', 'SET', name, value);
+    await group.advance('10s');
+    await expect(sentinels[0]!.command('SENTINEL', 'CKQUORUM', group.name)).rejects.toThrow(
+      'NOQUORUM 1 usable',
+    );
+    await primary.kill();
+    await group.advance('1m');
+    expect(group.primary).toBe(primary);
+  });
+});

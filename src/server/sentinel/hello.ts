@@ -34,7 +34,8 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   if (fields.length !== 8 || primary === undefined) return;
   const known = primary.sentinels.get(id);
   const sender = state.addressOf(host, leadingInteger(port));
-  const peer = known?.address.equals(sender) ? known : discover(state, primary, id, sender);
+  const isKnown = sender.problem === null && known?.address.equals(sender) === true;
+  const peer = isKnown ? known : discover(state, primary, id, sender);
   state.observeEpoch(leadingInteger(epoch));
   if (peer === null) return;
   peer.helloAtMs = state.nowMs;
@@ -46,8 +47,8 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   switchPrimary(state, primary, address);
 }
 
+/** A known Sentinel is forgotten even if its new address is unusable, such as a hostname without resolve-hostnames. */
 function discover(state: SentinelState, primary: Primary, id: string, address: Address): Peer | null {
-  if (address.problem !== null) return null;
   const hasMoved = primary.removeSentinel(id);
   if (hasMoved)
     state.report(
@@ -56,7 +57,8 @@ function discover(state: SentinelState, primary: Primary, id: string, address: A
       primary,
       `ip ${address.hostname} port ${address.port} for ${id}`,
     );
-  else forgetSentinelAt(state, primary, address);
+  if (address.problem !== null) return null;
+  if (!hasMoved) forgetSentinelAt(state, primary, address);
   const peer = state.addSentinel(primary, id, address);
   if (hasMoved) {
     const others = state.peersWithId(id).filter((other) => other !== peer);
