@@ -1,6 +1,6 @@
 /** Long simulations that reach rare states. Each asserts its state, because any change of timing can move a seed elsewhere. */
 import { describe, expect, it } from 'vitest';
-import { type Simulation, simulate } from '../../src/index.js';
+import { type Simulation, simulate, type TestNode } from '../../src/index.js';
 import { FAULT_KINDS } from '../../src/kit/simulation/simulation-options.js';
 
 const EVERYTHING = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;
@@ -40,9 +40,28 @@ describe('simulate()', () => {
   });
 
   it('holds when a write follows ASK to a target that has become a replica', async () => {
-    await simulate({ ...EVERYTHING, seeds: [82_000_143], cluster: VALKEY }, async (sim) => {
-      const hasRefused = () => runningNodesOf(sim).some(({ stats }) => stats.errors.has('READONLY'));
-      expect(await reaches(sim, hasRefused)).toBe(true);
+    // Random faults seldom reach this state, so the test keeps the failover from the source itself.
+    await simulate({ seeds: [1], cluster: VALKEY }, async (sim) => {
+      const { cluster } = sim;
+      // Only a connection that has sent READONLY for an earlier read gets that far.
+      const act = async (): Promise<void> => {
+        for (let round = 0; round < 400; round++) {
+          sim.actSome();
+          await sim.advance(1);
+        }
+      };
+      await act();
+      const [source, target] = cluster.masters as [TestNode, TestNode];
+      const [key] = (await source.command('KEYS', '*')) as [string];
+      const migration = await cluster.migrateSlot({ key, to: target, pauseAt: 'migrating' });
+      const held = cluster.holdMessages({ to: source });
+      await target.replicas[0]!.command('CLUSTER', 'FAILOVER');
+      await sim.advance(100);
+      await act();
+      expect([target.role, target.process.node.stats.errors.has('READONLY')]).toEqual(['replica', true]);
+      held.release();
+      await sim.advance('2s');
+      await migration.abort();
     });
   });
 
