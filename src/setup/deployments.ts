@@ -22,6 +22,7 @@ import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
 import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
 import type { Relocations } from '../kit/testkit/names/relocations.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
 import { Logins } from './logins.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
@@ -121,6 +122,8 @@ export class Deployments implements Nodes {
     handle.parts.network.surroundings = {
       redirect: (host, port) =>
         this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
+      redirectBus: (ip, busPort) => this.#busAt(ip, busPort),
+      redirectsName: (name) => this.#book.hasName(name),
       onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
       onErrorReply: warnOfWrongTopology,
     };
@@ -147,6 +150,16 @@ export class Deployments implements Nodes {
     const [route] = this.handles.flatMap(({ parts }) => parts.hostnames.route(ip, port) ?? []);
     if (typeof route !== 'object') return route && SILENT_ADDRESS;
     return route.port === CLOSED_PORT ? NOWHERE_ADDRESS : { host: route.ip, port: route.port };
+  }
+
+  /** Where a node connects after CLUSTER MEET with the IP address of a redirected name. */
+  #busAt(ip: string, busPort: number): { readonly ip: string; readonly busPort: number } | undefined {
+    const address = { host: this.#book.nameOf(ip), port: busPort - BUS_PORT_OFFSET };
+    const route = address.host === ip ? undefined : this.#find(address)?.route;
+    if (typeof route !== 'object') return undefined;
+    if (this.#isOutdated(address, route, this.#book.relocationOf(ip)))
+      return { ip: SILENT_ADDRESS.host, busPort };
+    return route.instance.addressForNodes;
   }
 
   /** Whether a redirected name still stands for the address that its node had before reschedule(). */

@@ -226,3 +226,23 @@ describe('a replica of another deployment', () => {
     expect(await linkOf(server.primary)).toBe('up');
   });
 });
+
+it('leaves a redirected name with its node until its delayed move', async () => {
+  const [green, blue] = await twoServers();
+  green.pointHostname('listed.test', green.primary, { delay: '1h' });
+  expect(await portAt('listed.test')).toBe(blue.port);
+  await green.advance('1h');
+  expect(await portAt('listed.test')).toBe(green.port);
+});
+
+it('lets CLUSTER MEET reach the IP address of a redirected name', async () => {
+  await install({
+    cluster: { ownAddresses: true, replicas: 0, addresses: ['r0.test:6379', 'r1.test:6379'] },
+  });
+  const cluster = currentDeployment('cluster');
+  const [first, second] = cluster.nodes as [TestNode, TestNode];
+  for (const node of [first, second]) await node.command('CLUSTER', 'RESET', 'HARD');
+  await first.command('CLUSTER', 'MEET', (await lookup('r1.test')).address, 6379);
+  await cluster.advance('6s');
+  expect(await first.command('CLUSTER', 'NODES')).toMatch(new RegExp(`${second.id} .* connected`));
+});

@@ -493,3 +493,14 @@ describe('Sentinels without resolve-hostnames', () => {
     expect(group.primary).toBe(primary);
   });
 });
+
+it.for(['to', 'from'])(
+  'forces a failover to the other replica if the bus messages %s one are dropped',
+  async (side) => {
+    await using cluster = await startCluster({ ...OPTIONS, replicas: 2 });
+    const master = cluster.masters[0]!;
+    const [deaf, other] = master.replicas as Pair;
+    cluster.dropMessages({ [side]: deaf });
+    expect((await cluster.failover(master, { mode: 'force' })).promoted).toBe(other);
+  },
+);

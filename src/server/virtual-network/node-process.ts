@@ -455,7 +455,11 @@ export class NodeProcess implements NodeHost {
     return this.outside?.carriesInnerBus !== true && this.network.refusesAtOnce(this.#ipOf(ip), busPort);
   }
 
-  connectBus(host: string, busPort: number): BusLink | null {
+  connectBus(givenHost: string, givenPort: number): BusLink | null {
+    const { ip: host, busPort } = this.network.surroundings?.redirectBus(givenHost, givenPort) ?? {
+      ip: givenHost,
+      busPort: givenPort,
+    };
     // cluster-announce-ip can hold a name.
     const listed = this.lookUp(host);
     if (listed === null) return null;

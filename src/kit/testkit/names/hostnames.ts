@@ -258,13 +258,17 @@ export class Hostnames implements Resolver {
     );
   }
 
-  #answer({ name, ips: [address, ...others] }: Entry, counts: boolean): Answer {
+  /** @returns undefined while a redirected name waits for its first move, and so still leads where it did. */
+  #answer({ name, nodes, ips: [address, ...others] }: Entry, counts: boolean): Answer | undefined {
     const [fault, failure] =
       this.#entriesOf(name)
         .flatMap(({ failures }) => [...failures])
         .at(-1) ?? [];
     if (counts) fault?.count({ atMs: this.#kit.pump.clock.nowMs(), hostname: name });
-    return failure ?? (address === undefined ? { error: 'ENOTFOUND' } : { address, others });
+    if (failure !== undefined) return failure;
+    if (address !== undefined) return { address, others };
+    const isRedirected = nodes.length > 0 && this.#kit.network.surroundings?.redirectsName(name) === true;
+    return isRedirected ? undefined : { error: 'ENOTFOUND' };
   }
 
   #entryOf(given: string): Entry {

@@ -78,7 +78,7 @@ function candidateOf(
   const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
   const voters = nodes.masters.filter((one) => one.slots.length > 0);
   const getsVotes = (replica: TestNode): boolean =>
-    2 * voters.filter((voter) => !links.separates('bus', voter, replica)).length > voters.length;
+    2 * voters.filter((voter) => !links.silences('bus', voter, replica)).length > voters.length;
   // An isolated replica gets no votes. A takeover needs none, and tests use it to cause a split brain.
   const reachable = running.filter((replica) =>
     mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica) && getsVotes(replica),
