@@ -2,10 +2,10 @@
  * Carries a node's stream in memory to a node of another deployment of the same file or run, which takes it for a client's. Each step is a timer on
  * the clock of its receiver, so a jump of virtual time cannot overtake it as it would overtake a socket.
  */
-import type { ByteString } from '../resp/byte-string.js';
 import { shakeHands } from '../virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../virtual-network/client-link.js';
 import { MIN_CONNECT_MS } from '../virtual-network/connection.js';
+import { toBytes } from '../virtual-network/memory-stream.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
 import type { NodePorts } from './node-ports.js';
 import type { OpenWire } from './outside-stream.js';
@@ -79,8 +79,4 @@ export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
 /** A node may be in the middle of a command, so the step waits in the queue of its clock. */
 function deliver({ pump }: WireEnd, step: () => void): void {
   pump.input(() => pump.clock.schedule(pump.clock.nowMs(), step));
-}
-
-function toBytes(bytes: ByteString | Uint8Array): Uint8Array {
-  return typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes;
 }

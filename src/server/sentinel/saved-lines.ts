@@ -48,7 +48,7 @@ function primaryLines({ periods, node }: SavedState, primary: Primary): Words[] 
   lines.push(['config-epoch', name, primary.configEpoch], ['leader-epoch', name, primary.leaderEpoch]);
   for (const replica of primary.replicas.values()) {
     // During a failover the old primary takes the place of the promoted replica.
-    // Every release also takes two names that have never resolved for one address, and so can write a file that it cannot load.
+    // A real Sentinel also treats two unresolved hostnames with one port as equal, and so can save a file that it cannot load.
     const { address } = replica;
     const isUnresolvedTwin = address.ip === '' && current.ip === '' && address.port === current.port;
     const { host, port } = isUnresolvedTwin || address.equals(current) ? primary.address : address;

@@ -39,7 +39,7 @@ export interface Listener {
   readonly host: HostId;
   readonly traffic: Traffic;
   /** Its process is frozen or has paused its clients, and so answers no write. */
-  isSuspended?(): boolean;
+  isSilent?(): boolean;
   /** @returns the handlers of the accepted end, or null to refuse. */
   accept(end: ConnectionEnd): ConnectionHandlers | null;
 }

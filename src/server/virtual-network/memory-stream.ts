@@ -83,6 +83,6 @@ export function acceptStream(process: StreamProcess, end: ConnectionEnd): Connec
   };
 }
 
-function toBytes(payload: ByteString | Uint8Array): Uint8Array {
+export function toBytes(payload: ByteString | Uint8Array): Uint8Array {
   return typeof payload === 'string' ? Buffer.from(payload, 'latin1') : payload;
 }

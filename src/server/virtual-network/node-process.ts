@@ -296,7 +296,7 @@ export class NodeProcess implements NodeHost {
       this.network.listen(ip, port, {
         host: this.name,
         traffic: 'replication',
-        isSuspended: () => this.isSuspended || node.pause.active !== null,
+        isSilent: () => this.isSuspended || node.pause.active !== null,
         accept: (end) =>
           this.refusesOtherHosts && end.peerHost !== this.name ? null : acceptStream(this, end),
       }),

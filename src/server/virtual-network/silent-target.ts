@@ -27,7 +27,7 @@ export function silenceOf(
   const isCut = (): boolean =>
     network.dropsPackets(from, to, 'migration') || network.dropsPackets(to, from, 'migration');
   const isSilent = (): boolean =>
-    isCut() || network.listenerAt(route.ip, route.port)?.isSuspended?.() === true;
+    isCut() || network.listenerAt(route.ip, route.port)?.isSilent?.() === true;
   if (to === from || !isSilent()) return null;
   const losesSyn = target.connectTimeoutMs !== null && isCut();
   return {
