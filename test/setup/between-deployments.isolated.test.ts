@@ -146,7 +146,7 @@ it('cancels the waiting moves of a name in another deployment', async () => {
   expect([await portAt('late.test'), await portAt('follow.test')]).toEqual([blue.port, blue.port]);
 });
 
-// The expected values are those of Redis 7.2.4, with a network namespace for each server.
+// The results after reschedule() and the Sentinels' list are those of Redis 7.2.4, with a network namespace for each server.
 describe('a replica of another deployment', () => {
   async function replicating(name = 'own.test'): Promise<[master: Server, standby: Server]> {
     const [standby, master] = await twoServers();

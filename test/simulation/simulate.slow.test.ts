@@ -40,7 +40,7 @@ describe('simulate()', () => {
   });
 
   it('holds when a write follows ASK to a target that has become a replica', async () => {
-    // Random faults seldom reach this state, so the test keeps the failover from the source itself.
+    // Random faults seldom reach this state, so the test holds back the bus messages that would tell the source of the failover.
     await simulate({ seeds: [1], cluster: VALKEY }, async (sim) => {
       const { cluster } = sim;
       // Only a connection that has sent READONLY for an earlier read gets that far.

@@ -495,7 +495,7 @@ describe('Sentinels without resolve-hostnames', () => {
 });
 
 it.for(['to', 'from'])(
-  'forces a failover to the other replica if the bus messages %s one are dropped',
+  'a forced failover avoids a replica if the bus messages %s it are dropped',
   async (side) => {
     await using cluster = await startCluster({ ...OPTIONS, replicas: 2 });
     const master = cluster.masters[0]!;

@@ -1124,7 +1124,7 @@ describe('a socket that connects by name', () => {
     }));
 });
 
-// The outcomes are those of Redis 7.2.4, with a network namespace for each server.
+// Redis 7.2.4 also replies OK after the outages of 1.5 s, up to 0.5 s later. The longer outages follow from the timeouts of MIGRATE.
 describe('a MIGRATE to a silent target', () => {
   async function migrating(options: object, isOpen: boolean) {
     const server = await start({ replicas: 1, ...options });

@@ -26,8 +26,7 @@ export function silenceOf(
   const to = network.hostAt(route.ip, route.port);
   const isCut = (): boolean =>
     network.dropsPackets(from, to, 'migration') || network.dropsPackets(to, from, 'migration');
-  const isSilent = (): boolean =>
-    isCut() || network.listenerAt(route.ip, route.port)?.isSilent?.() === true;
+  const isSilent = (): boolean => isCut() || network.listenerAt(route.ip, route.port)?.isSilent?.() === true;
   if (to === from || !isSilent()) return null;
   const losesSyn = target.connectTimeoutMs !== null && isCut();
   return {
