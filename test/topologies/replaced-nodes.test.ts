@@ -494,13 +494,18 @@ describe('Sentinels without resolve-hostnames', () => {
   });
 });
 
-it.for(['to', 'from'])(
-  'a forced failover avoids a replica if the bus messages %s it are dropped',
-  async (side) => {
+it.for([
+  ['force', 'to'],
+  ['force', 'from'],
+  ['takeover', 'to'],
+  ['takeover', 'from'],
+] as const)(
+  'a failover by %s avoids a replica if the bus messages %s it are dropped',
+  async ([mode, side]) => {
     await using cluster = await startCluster({ ...OPTIONS, replicas: 2 });
     const master = cluster.masters[0]!;
     const [deaf, other] = master.replicas as Pair;
     cluster.dropMessages({ [side]: deaf });
-    expect((await cluster.failover(master, { mode: 'force' })).promoted).toBe(other);
+    expect((await cluster.failover(master, { mode })).promoted).toBe(other);
   },
 );

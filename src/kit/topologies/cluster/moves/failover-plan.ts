@@ -83,7 +83,10 @@ function candidateOf(
   const reachable = running.filter((replica) =>
     mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica) && getsVotes(replica),
   );
-  return preferUndisturbed(links, reachable.length > 0 ? reachable : running, mode).reduce((best, replica) =>
+  // Without a partition, failover() waits until the masters have heard of the takeover.
+  const heard = reachable.filter((replica) => links.isolates('bus', replica) || getsVotes(replica));
+  const eligible = [heard, reachable].find(({ length }) => length > 0) ?? running;
+  return preferUndisturbed(links, eligible, mode).reduce((best, replica) =>
     offset(replica) > offset(best) ? replica : best,
   );
 }
