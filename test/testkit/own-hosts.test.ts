@@ -113,6 +113,47 @@ describe('a wrong announcement with ownAddresses', () => {
   });
 });
 
+describe('announced ports in the config of a cluster with ownAddresses', () => {
+  const portsOf = async (node: TestNode): Promise<string[]> => [
+    ...new Set(String(await node.command('CLUSTER', 'NODES')).match(/:\d+@\d+/g)),
+  ];
+
+  it.each([
+    [6379, false, true],
+    [6379, true, true],
+    [WRONG_PORT, false, false],
+    [WRONG_PORT, true, false],
+  ])('are known from the start and after reset(): %i, TLS %s', async (port, tls, linked) => {
+    const config = {
+      [`cluster-announce-${tls ? 'tls-' : ''}port`]: port,
+      'cluster-announce-bus-port': 16_379,
+    };
+    await using cluster = await startCluster({ ...OPTIONS, tls, config });
+    const check = async (): Promise<void> => {
+      for (const node of cluster.nodes) {
+        if (!tls) expect(await portsOf(node)).toEqual([`:${port}@16379`]);
+        expect(await node.command('CLUSTER', 'INFO')).toContain('cluster_state:ok');
+      }
+      for (const replica of cluster.replicas) expect(await isLinked(replica)).toBe(linked);
+    };
+    await check();
+    await cluster.advance('1m');
+    await check();
+    await cluster.reset();
+    await check();
+  });
+
+  it.each([
+    ['cluster-announce-bus-port', WRONG_PORT],
+    ['cluster-announce-ip', '127.0.0.1'],
+  ])('are refused if the nodes could not meet: %s', async (name, value) => {
+    await expect(startCluster({ ...OPTIONS, config: { [name]: value } })).rejects.toMatchObject({
+      code: 'INVALID_ARGUMENT',
+      message: expect.stringContaining(name),
+    });
+  });
+});
+
 describe('lost SYNs of a node', () => {
   it.each([true, false])(
     'delay its link after the heal only with ownAddresses (%s)',

@@ -17,7 +17,7 @@ type Parts = Core & { readonly nameTable: NameTable };
 /** The addresses count down from 127.76. Those above it are the setup entry's. */
 const BLOCKS = 76;
 /** A node's port numbers are arbitrary, so the ones that it would have in production lead to it too. */
-const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
+export const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
 
 export class NodeAddresses {
   /** The option `ownAddresses`. */

@@ -1,7 +1,9 @@
 /** Creates the first nodes of a cluster and waits until they form one. */
 
+import type { BackendOptions } from '../../backends/backend.js';
 import { initialZone, zoneDirective } from '../../testkit/nodes/zones.js';
 import type { ClusterKit } from './cluster-topology.js';
+import { announcedBy } from './first-announcements.js';
 import { nodesConfOf, planCluster, viewOf } from './formation.js';
 
 export interface ClusterShape {
@@ -11,6 +13,7 @@ export interface ClusterShape {
   readonly formed: boolean;
   readonly tls: boolean;
   readonly bus: 'memory' | 'tcp';
+  readonly config: BackendOptions['config'];
 }
 
 /** @param readyAtMs the virtual time at which built-in nodes are to be ready. */
@@ -20,10 +23,11 @@ export async function formCluster(kit: ClusterKit, shape: ClusterShape, readyAtM
   const isBuiltIn = backend.kind === 'built-in';
   // Links over sockets have to be opened one by one.
   const isPreconfigured = isBuiltIn && formed && shape.bus === 'memory';
+  const announced = formed && kit.hostnames.addresses.areOwn ? announcedBy(shape.config, tls) : null;
   const instances = await backend.createNodes(masters * (1 + replicas), (addresses) => {
     const bare = addresses.map((_, index) => ({ config: zoneDirective(initialZone(shape, index)) }));
     if (!formed) return bare;
-    const plan = planCluster(addresses, masters, backend.random);
+    const plan = planCluster(announced ? addresses.map(announced) : addresses, masters, backend.random);
     const contentOf = nodesConfOf(plan, {
       version: backend.version,
       tls,
