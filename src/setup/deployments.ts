@@ -14,7 +14,7 @@ import {
 import type { Boundary } from '../kit/guard/boundary.js';
 import { addressesIn, type Variables } from '../kit/guard/environment.js';
 import { NOWHERE_ADDRESS } from '../kit/guard/inheritance.js';
-import type { Nodes, NodesData } from '../kit/guard/nodes.js';
+import type { NamesData, Nodes, NodesData } from '../kit/guard/nodes.js';
 import { warnOnce } from '../kit/guard/warnings.js';
 import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
 import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
@@ -25,6 +25,7 @@ import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
 import { Logins } from './logins.js';
+import { namesOf } from './names-data.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
 import { StandIns } from './stand-ins.js';
 
@@ -57,6 +58,7 @@ export class Deployments implements Nodes {
   /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
   onFirstUse: (() => void) | null = null;
   readonly #book: AddressBook;
+  readonly #onNamesChanged: () => void;
   readonly #planned: readonly Planned[];
   /** Those that the addresses without a deployment of their own lead to. */
   readonly #usual: readonly Planned[];
@@ -75,6 +77,7 @@ export class Deployments implements Nodes {
     const planned = [...servers, ...others];
     const unaddressed = servers.filter((one) => one.options.addresses === undefined);
     this.#book = book;
+    this.#onNamesChanged = () => boundary.announceNames();
     this.#planned = planned;
     this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
     book.data.hasSentinels = options.sentinel !== undefined;
@@ -112,13 +115,20 @@ export class Deployments implements Nodes {
   /** Its hostnames apply to the whole file, until it stops. */
   addGuest(handle: Deployment): void {
     this.#guests.add(handle);
-    handle.parts.life.onStop(async () => void this.#guests.delete(handle));
+    handle.parts.hostnames.onChange = this.#onNamesChanged;
+    this.#onNamesChanged();
+    handle.parts.life.onStop(() => {
+      this.#guests.delete(handle);
+      this.#onNamesChanged();
+      return Promise.resolve();
+    });
   }
 
   #add(one: Planned, [handle, listed, forUsual = listed]: Started): void {
     this.handles.push(handle);
     const tables = this.handles.map(({ parts }) => parts.hostnames);
     for (const table of tables) table.shared = tables;
+    handle.parts.hostnames.onChange = this.#onNamesChanged;
     handle.parts.network.surroundings = {
       redirect: (host, port) =>
         this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
@@ -287,6 +297,10 @@ export class Deployments implements Nodes {
         announced.map(([address], index) => [keyOf(address), [ANNOUNCED, index, 'option']]),
       ),
     };
+  }
+
+  describeNames(): NamesData {
+    return namesOf([...this.handles, ...this.#guests]);
   }
 
   get #logins(): Logins {

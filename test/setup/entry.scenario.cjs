@@ -7,12 +7,13 @@ const { once } = require('node:events');
 const { promisify } = require('node:util');
 const { Worker } = require('node:worker_threads');
 const { Redis } = require('ioredis');
-const { currentDeployment } = require('redis-test-cluster');
+const { currentDeployment, startServer } = require('redis-test-cluster');
 
 const runner = 'it' in globalThis ? globalThis : require('node:test');
 const { describe, it, beforeAll = runner.before, afterAll = runner.after } = runner;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const CHILD = `${__dirname}/child.cjs`;
+const DIALER = `${__dirname}/dialer.cjs`;
 
 const redis = new Redis('redis://cache.shop.test').on('error', () => undefined);
 
@@ -27,6 +28,37 @@ describe('the setup entry', () => {
     await sleep(2000);
     assert.equal(await redis.get('session'), null);
     assert.match((await dns.lookup('cache.shop.test')).address, /^127\./);
+  });
+
+  it('tells a running child and a worker thread what becomes of hostnames', async () => {
+    const server = currentDeployment('server');
+    const [child, worker] = [fork(DIALER), new Worker(DIALER)];
+    const expectAt = async (host, outcome) => {
+      const request = { host, patienceMs: outcome === 'silent' ? 30 : 0 };
+      const replies = [child, worker].map((one) => once(one, 'message'));
+      child.send(request);
+      worker.postMessage(request);
+      for (const [reply] of await Promise.all(replies)) assert.equal(reply, outcome);
+    };
+    const other = await startServer({ replicas: 1 });
+    try {
+      const outage = server.failHostname('cache.shop.test', { how: 'EAI_AGAIN' });
+      await expectAt('cache.shop.test', 'EAI_AGAIN');
+      outage.dispose();
+      await expectAt('cache.shop.test', 'master');
+      other.pointHostname('reader.shop.test', other.replicas[0]);
+      await expectAt('reader.shop.test', 'slave');
+      await server.reschedule(server.primary, { data: 'kept', delay: '1h' });
+      await expectAt('cache.shop.test', 'silent');
+      // Otherwise the hour would pass at real speed.
+      for (const one of [child, child.channel, worker]) one.unref();
+      await server.advance('1h');
+      for (const one of [child, child.channel, worker]) one.ref();
+      await expectAt('cache.shop.test', 'master');
+    } finally {
+      child.disconnect();
+      await Promise.all([once(child, 'exit'), worker.terminate(), other.stop()]);
+    }
   });
 
   it('leaves a fault and a dead server behind', async () => {

@@ -118,9 +118,9 @@ export function bookings(databaseUrl: string): Project {
 
 export const defaults: Project = {
   name: 'the defaults of the setup entry',
-  files: filesOf('entry.scenario.cjs', 'child.cjs'),
+  files: filesOf('entry.scenario.cjs', 'child.cjs', 'dialer.cjs'),
   tests: ['entry.scenario.cjs'],
-  passes: 8,
+  passes: 9,
   // A worker thread refuses it in an explicit environment.
   env: { NODE_OPTIONS: '--use-openssl-ca' },
 };

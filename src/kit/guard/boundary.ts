@@ -11,6 +11,7 @@ import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
 import { addressesIn, sharesLogin, type Variables } from './environment.js';
 import { FamilyHead, FamilyMember } from './family.js';
 import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
+import { withNames } from './inherited-names.js';
 import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
 import { RedirectedSockets } from './redirected-sockets.js';
 import { warnOnce } from './warnings.js';
@@ -83,7 +84,14 @@ export class Boundary implements Rule {
     if (this.#isClosed) return;
     this.#nodes = nodes;
     this.#head?.announce(nodes.describe());
+    this.announceNames();
     this.#wake();
+  }
+
+  /** Tells the descendants, if there are any, where the hostnames of the nodes lead now. */
+  announceNames(): void {
+    const names = this.#head === null ? undefined : this.#nodes?.describeNames?.();
+    if (names !== undefined) this.#head?.announceNames(names);
   }
 
   /** It keeps every address that it has known, and nothing of the nodes. */
@@ -148,6 +156,7 @@ export class Boundary implements Rule {
       family: (this.#head ?? this.#member)?.path,
       isBlocked,
     };
+    this.announceNames();
     if (!this.#isStarting || isBlocked) return inheritance;
     return { ...inheritance, starting: { secureLists: this.#secureLists } };
   }
@@ -230,7 +239,10 @@ export class Boundary implements Rule {
   #inherit(nodes: NodesData): void {
     for (const { ports } of nodes.deployments)
       for (const port of ports) this.#own[`localhost:${port}`] ??= 'open';
-    this.serve(inheritedNodes(this.book, nodes, this.#inherited?.isBlocked === true));
+    const isBlocked = this.#inherited?.isBlocked === true;
+    const inherited = inheritedNodes(this.book, nodes, isBlocked);
+    const member = isBlocked ? null : this.#member;
+    this.serve(member === null ? inherited : withNames(inherited, this.book, () => member.names));
   }
 
   #wake(): void {

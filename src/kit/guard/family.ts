@@ -1,6 +1,6 @@
 /**
  * Keeps a test file and its Node.js descendants informed of each other, through a journal in a temporary file. They share the address
- * book. The descendants learn where the nodes are, and the test file learns their logins and their warnings.
+ * book. The descendants learn where the nodes are and which hostnames they have, and the test file learns their logins and their warnings.
  */
 import { constants, existsSync, fstatSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { holdProcessFor, realMonotonicMs, startRealTimer } from '../../server/io
 import type { Address } from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
 import { JournalFile } from './journal.js';
-import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
+import { type NamesData, NO_NODES, type Nodes, type NodesData } from './nodes.js';
 import { type BookEntry, shareBook } from './shared-book.js';
 import { acceptLogins, type LoginsEntry, shareLogins } from './shared-logins.js';
 import { warningListeners, warnOnce } from './warnings.js';
@@ -19,6 +19,7 @@ type Entry =
   | BookEntry
   | LoginsEntry
   | { readonly kind: 'nodes'; readonly nodes: NodesData }
+  | { readonly kind: 'names'; readonly names: NamesData }
   | { readonly kind: 'warning'; readonly message: string; readonly topic: string; readonly stderr: string };
 
 const POLL_MS = 10;
@@ -30,6 +31,7 @@ export class FamilyHead {
   readonly path = join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal');
   readonly #journal = new JournalFile<Entry>(openSync(this.path, 'a+', 0o600));
   readonly #endings: readonly (() => void)[];
+  #lastNames = '';
 
   constructor(book: AddressBook, nodesOf: () => Nodes | null) {
     this.#endings = [shareBook(book, this.#journal), acceptLogins(this.#journal, nodesOf)];
@@ -61,11 +63,19 @@ export class FamilyHead {
   announce(nodes: NodesData): void {
     this.#journal.append({ kind: 'nodes', nodes });
   }
+
+  announceNames(names: NamesData): void {
+    const text = JSON.stringify(names);
+    if (text !== this.#lastNames) this.#journal.append({ kind: 'names', names });
+    this.#lastNames = text;
+  }
 }
 
 /** The side of a descendant. */
 export class FamilyMember {
   readonly path: string;
+  /** As of the last catchUp(). */
+  names: NamesData | null = null;
   readonly #journal: JournalFile<Entry>;
   #nodes: NodesData | null = null;
 
@@ -77,6 +87,7 @@ export class FamilyMember {
     shareBook(book, journal);
     journal.onEntry((entry) => {
       if (entry.kind === 'nodes') this.#nodes = entry.nodes;
+      else if (entry.kind === 'names') this.names = entry.names;
     });
     warningListeners.add((message, topic) =>
       journal.append({ kind: 'warning', message, topic, stderr: identityOfStderr() }),

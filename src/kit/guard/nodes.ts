@@ -1,6 +1,6 @@
 /** What the guard needs from the nodes that it leads to, which run in this thread or in an ancestor. */
 import type { Address } from '../routing/hosts.js';
-import type { Route, Rule, TlsShortcut } from '../routing/rule.js';
+import type { Answer, Route, Rule, TlsShortcut } from '../routing/rule.js';
 import type { Place } from './address-book.js';
 import type { Variables } from './environment.js';
 
@@ -11,6 +11,20 @@ export interface NodesData {
   readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
   /** The addresses of `mapAddresses`, which override those of the book. */
   readonly announced: Record<string, Place>;
+}
+
+/** The hostnames of one deployment, and the real address behind each of its made-up IP addresses. */
+export interface NameTableData {
+  readonly answers: readonly (readonly [name: string, Answer])[];
+  readonly routes: readonly (readonly [ip: string, Address | 'swallowed'])[];
+}
+
+/** What tests have done to hostnames, as plain data for a child. */
+export interface NamesData {
+  /** In the order in which clients ask them. */
+  readonly tables: readonly NameTableData[];
+  /** By the real port of a rescheduled node: the number of its last reschedule(), and of the last one that lookups show. */
+  readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }
 
 export const NO_NODES: NodesData = { lists: {}, deployments: [], announced: {} };
@@ -38,4 +52,5 @@ export interface Nodes {
   tlsAt(host: string, port: number): TlsShortcut | undefined;
   /** @param environment that of the child, whose logins they accept from now on. */
   describe(environment?: Variables): NodesData;
+  describeNames?(): NamesData;
 }

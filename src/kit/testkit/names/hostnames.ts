@@ -50,6 +50,8 @@ export class Hostnames implements Resolver {
   readonly certificates: Certificates;
   /** The tables of a test file's deployments, this one among them. They stand for one DNS. */
   shared: readonly Hostnames[] = [this];
+  /** Called when a name or an IP address may lead somewhere else. */
+  onChange: (() => void) | null = null;
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
   /** The delayed ones. */
@@ -115,6 +117,7 @@ export class Hostnames implements Resolver {
       this.relocations.add(node, delayMs);
       this.#followNode(node, delayMs, formerIp);
     });
+    this.onChange?.();
     if (this.addresses.areOwn) this.certificates.issue();
     // They belong to the machine that the node leaves.
     const blackholes = this.addresses.areOwn ? this.#kit.links.blackholesOf(node) : [];
@@ -140,6 +143,7 @@ export class Hostnames implements Resolver {
       this.#followNode(node, 0);
     }
     if (addresses.areOwn || certificates.isChosen(node)) certificates.issue();
+    this.onChange?.();
   }
 
   /** Records the addresses that reset() returns to. */
@@ -153,6 +157,7 @@ export class Hostnames implements Resolver {
     this.addresses.clear();
     this.relocations.clear();
     this.certificates.clear();
+    this.onChange?.();
   }
 
   /** @returns what makes the moves that are delayed from now on happen at once. */
@@ -161,6 +166,7 @@ export class Hostnames implements Resolver {
     const publishRelocations = this.relocations.watch();
     return () => {
       publishRelocations();
+      this.onChange?.();
       for (const [timer, { apply }] of this.#moves) {
         if (earlier.has(timer)) continue;
         this.#moves.delete(timer);
@@ -174,6 +180,14 @@ export class Hostnames implements Resolver {
   get remainingDelayMs(): number {
     const nowMs = this.#kit.pump.clock.nowMs();
     return Math.max(0, ...[...this.#moves.values()].map(({ dueMs }) => dueMs - nowMs));
+  }
+
+  /** What a client's lookup of each name would give now. */
+  get answers(): (readonly [name: string, Answer])[] {
+    return [...this.#entries.values()].flatMap((entry) => {
+      const answer = this.#answerForClients(entry, false);
+      return answer === undefined ? [] : [[entry.name, answer] as const];
+    });
   }
 
   /** The node that has, or had, this made-up IP address. */
@@ -271,6 +285,12 @@ export class Hostnames implements Resolver {
     return isRedirected ? undefined : { error: 'ENOTFOUND' };
   }
 
+  /** @returns undefined if another table has the name. */
+  #answerForClients(entry: Entry, counts: boolean): Answer | undefined {
+    const isElsewhere = !hasAddress(entry) && this.#entriesOf(entry.name).some(hasAddress);
+    return isElsewhere ? undefined : this.#answer(entry, counts);
+  }
+
   #entryOf(given: string): Entry {
     const name = canonicalHost(given);
     const known = this.#entries.get(name);
@@ -287,8 +307,7 @@ export class Hostnames implements Resolver {
     this.#entries.set(name, entry);
     this.#kit.nameTable.setRecord(
       name,
-      () =>
-        !hasAddress(entry) && this.#entriesOf(name).some(hasAddress) ? undefined : this.#answer(entry, true),
+      () => this.#answerForClients(entry, true),
       () => entry.nodes,
     );
     return entry;
@@ -335,6 +354,7 @@ export class Hostnames implements Resolver {
       entry.ips = nodes.map((node) => this.#publishedIp(entry, node));
       for (const node of nodes) this.#onMoved(entry, node);
     });
+    this.onChange?.();
   }
 
   /** The names of a node follow it to its new address. Their other addresses stay. */
@@ -360,6 +380,7 @@ export class Hostnames implements Resolver {
   /** The nodes of all deployments use these names, so none of them is idle any longer. */
   #onChanged(): void {
     for (const table of this.shared) table.#kit.network.onChanged();
+    this.onChange?.();
   }
 
   #onMoved(entry: Entry, node: TestNode): void {

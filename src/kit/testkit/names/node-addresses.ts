@@ -42,6 +42,11 @@ export class NodeAddresses {
     return this.areOwn ? this.#current : new Map();
   }
 
+  /** Where each address leads, former ones too. */
+  get routes(): (readonly [ip: string, TestNode | 'swallowed'])[] {
+    return [...this.#owners.keys()].map((ip) => [ip, this.routeOf(ip) ?? 'swallowed']);
+  }
+
   /** They are numbered in the order of first use, so that a run repeats. */
   of(node: TestNode): string {
     return this.#current.get(node) ?? this.#give(node, this.#next());
