@@ -107,6 +107,7 @@ describe('a wrong announcement with ownAddresses', () => {
       false,
       'ECONNREFUSED',
     ]);
+    expect(cluster.problem('ok')).toContain(`announces port ${WRONG_PORT} (cluster-announce-port)`);
     await master.command('CONFIG', 'SET', 'cluster-announce-port', 6379);
     await cluster.advance('30s');
     expect([await isLinked(replica), await dial(cluster, master, 6379)]).toEqual([true, 'connected']);

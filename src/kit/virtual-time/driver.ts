@@ -93,6 +93,8 @@ export interface DriverHost {
   readonly wantsRealSpeed: boolean;
   /** While it wants that: what completes "because of". */
   readonly whyRealSpeed: string;
+  /** A limit in real time has passed, so the test's waits no longer give busy code many rounds. */
+  readonly isOverdue: boolean;
   /** Called when all is quiet, before the clock moves. @returns true if it has ended an action. */
   check(): boolean;
   /** Fires a timeout of the runner that virtual time has reached. @returns false if there is none. */
@@ -498,6 +500,7 @@ export class Driver {
     const isReconnecting =
       attempts > this.#seenAttempts && isPolling && ++this.#connectingRounds > FREE_ATTEMPTS;
     this.#seenAttempts = attempts;
+    if (this.#host.isOverdue && this.#nodes.endDueWaits()) return;
     if (!isReconnecting && rounds % (isPolling ? ROUNDS_PER_MS : RESTLESS_ROUNDS) !== 0) return;
     if (this.#nodes.endDueWaits() || this.#host.check() || isHeld) return;
     if (this.#flow !== null) this.#advance(this.#allowedMs());

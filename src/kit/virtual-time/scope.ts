@@ -110,6 +110,7 @@ export class Scope implements DriverHost {
   options: DriverOptions;
   /** While this returns true, only advance() and the other waits of the handle move the clock. */
   isBusy: () => boolean = () => false;
+  isOverdue = false;
   /** After close(): resolves when the nodes serve a refused client again. */
   closed: Promise<void> | undefined;
   /** Empty from openAhead() until join(). */

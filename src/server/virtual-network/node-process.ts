@@ -39,7 +39,7 @@ import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
 import { configFileFor, type NodeProcessOptions, readConfig } from './process-options.js';
 import { LOOKUP_TIMEOUT_MS } from './resolver.js';
-import { silenceOf } from './silent-target.js';
+import { silenceOf, waitOut } from './silent-target.js';
 
 /** How a node reaches addresses that are not in this process. */
 export interface OutsideConnector {
@@ -535,23 +535,11 @@ export class NodeProcess implements NodeHost {
     const silence =
       listed === null ? null : silenceOf(network, this.name, listed ?? this.#ipOf(target.host), target);
     if (silence === null || this.#inputs === null) return false;
-    const startMs = network.clock.steadyMs();
-    let hasTimedOut = true;
-    const end = (): void => {
-      stopWatching();
+    const stopWaiting = waitOut(silence, network.clock, this.#inputs, (wait) => {
       this.#sendWaitingMigration = null;
-      onEnd({ waitedMs: network.clock.steadyMs() - startMs, hasTimedOut });
-    };
-    const thaw = this.#inputs.freeze(silence.limitMs, end);
-    const stopWatching = silence.watch(() => {
-      hasTimedOut = false;
-      stopWatching();
-      thaw();
+      onEnd(wait);
     });
-    this.#sendWaitingMigration = () => {
-      hasTimedOut = false;
-      node.handle(end);
-    };
+    this.#sendWaitingMigration = () => node.handle(stopWaiting);
     return true;
   }
 

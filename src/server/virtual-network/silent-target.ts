@@ -2,12 +2,13 @@
  * MIGRATE decides its outcome at once, but a target that is cut off, frozen or under CLIENT PAUSE may answer again before the timeout. So the node first
  * waits for such a target, and runs the command when the target is back or the timeout has passed.
  */
-import type { MigrationTarget } from '../commands/generic/migration-link.js';
+import type { MigrationTarget, TargetWait } from '../commands/generic/migration-link.js';
+import type { Clock } from '../time/clock.js';
 import { shakeHands } from './client-handshake.js';
 import type { HostId } from './frames.js';
 import type { Network } from './network.js';
 
-export interface Silence {
+interface Silence {
   /** How long MIGRATE waits for the target. */
   readonly limitMs: number;
   /** Calls `onOver` from a timer once the target answers. @returns what stops watching. */
@@ -55,5 +56,33 @@ export function silenceOf(
         network.lossWatchers.delete(check);
       };
     },
+  };
+}
+
+/**
+ * Freezes a node until its target answers or the limit has passed.
+ * @returns what ends the wait as if the target had answered. The node stays frozen.
+ */
+export function waitOut(
+  silence: Silence,
+  clock: Clock,
+  inputs: { freeze(durationMs: number, onThaw: () => void): () => void },
+  onEnd: (wait: TargetWait) => void,
+): () => void {
+  const startMs = clock.steadyMs();
+  let hasTimedOut = true;
+  const end = (): void => {
+    stopWatching();
+    onEnd({ waitedMs: clock.steadyMs() - startMs, hasTimedOut });
+  };
+  const thaw = inputs.freeze(silence.limitMs, end);
+  const stopWatching = silence.watch(() => {
+    hasTimedOut = false;
+    stopWatching();
+    thaw();
+  });
+  return () => {
+    hasTimedOut = false;
+    end();
   };
 }

@@ -252,7 +252,7 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
       announced.length > 0 &&
         `The nodes announce addresses that clients can reach, in place of their ${[...new Set(announced)].join(', ')}.`,
       differences.length > 0 &&
-        `The members of the group of ${first.service.name} share the settings of its first node and its first Sentinel, so their own are not applied: ${differences.join(', ')}.`,
+        `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
       monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
       Number(monitors[0]?.args[4]) > Number(quorum) &&
         `The quorum is lowered to ${quorum}, the number of Sentinels.`,

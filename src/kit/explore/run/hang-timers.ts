@@ -52,9 +52,10 @@ export function startHangTimers(
   if (scope === null) return [startRealTimer(delayMs, () => hang(`${timeoutMs} ms (runTimeout).`))];
   const realMs = Math.min(realTimeoutMs, LONGEST_TIMER_MS);
   return [
-    startRealTimer(realMs, () =>
-      hang(`${realMs} ms of real time.\n${scope.describePending()}`, { hasHeldClock: true }),
-    ),
+    startRealTimer(realMs, () => {
+      scope.isOverdue = true;
+      hang(`${realMs} ms of real time.\n${scope.describePending()}`, { hasHeldClock: true });
+    }),
     // In a microtask, so that this timer is not listed as pending.
     clock.after(delayMs, () =>
       queueMicrotask(() =>

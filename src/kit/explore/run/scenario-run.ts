@@ -162,6 +162,8 @@ class ScenarioRun {
       this.#fail({ source: 'scenario', error });
       await scope.run(() => running, Number.MAX_SAFE_INTEGER).catch(() => undefined);
       throw error;
+    } finally {
+      scope.isOverdue = false;
     }
   }
 

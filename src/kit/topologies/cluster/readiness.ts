@@ -32,7 +32,7 @@ const FEW_NODES = 32;
 const NO_NODES: ReadonlySet<TestNode> = new Set();
 const lastUnready = new WeakMap<readonly TestNode[], number>();
 
-type Parts = Pick<Kit, 'members' | 'links'>;
+type Parts = Pick<Kit, 'members' | 'links' | 'hostnames'>;
 
 /**
  * Why the cluster is not ok; null when every running node says ok, every slot has a running master, all nodes agree on roles and
@@ -51,7 +51,7 @@ export function readinessProblem(kit: Parts, mayLag?: (replica: TestNode) => boo
   const down = members.find(
     (node) => (node.state !== 'running' || cutOff.has(node)) && known !== undefined && hasSlots(known, node),
   );
-  if (down === undefined) return symptom;
+  if (down === undefined) return [symptom, wronglyAnnouncedPort(kit) ?? []].flat().join('; ');
   const how = cutOff.has(down) ? 'cut off by a partition' : down.state;
   return `master ${down.name} is ${how} and has not been replaced`;
 }
@@ -72,6 +72,23 @@ function stuckImport(nodes: readonly TestNode[]): string | null {
       if (owner !== undefined && owner !== viewer)
         return `${viewer.name} is importing slot ${slot}, and so does not learn that ${owner.name} has taken it over; abort() the migration, or send it CLUSTER SETSLOT ${slot} STABLE`;
     }
+  }
+  return null;
+}
+
+/** A replica dials the port that its master announces. That can be an earlier one, which CONFIG REWRITE has saved. */
+function wronglyAnnouncedPort({ members, hostnames }: Parts): string | null {
+  for (const replica of members) {
+    const replication = replica.isRunning ? replica.instance.builtIn?.node.replication : undefined;
+    const dialed = replication?.isMasterLinkUp() === false ? replication.masterAddress() : null;
+    const master = dialed === null ? null : replica.master;
+    if (dialed === null || master?.isRunning !== true || dialed.port === master.port) continue;
+    const { values } = master.instance.node.config;
+    const name = (['cluster-announce-port', 'cluster-announce-tls-port'] as const).find(
+      (one) => values[one] === dialed.port,
+    );
+    if (name !== undefined && !hostnames.leadsTo(master, dialed.host, dialed.port))
+      return `${master.name} announces port ${dialed.port} (${name}), which does not lead to it`;
   }
   return null;
 }

@@ -106,10 +106,11 @@ export async function untilSettledForLoss(
 
 /** Why the cluster is not ok, apart from replicas that a fault keeps behind; null if it is. */
 export function problemApartFromLag(kit: Kit): string | null {
-  const { members, links } = kit;
+  const { members, links, hostnames } = kit;
   const inTouch = members.filter((node) => !isOutOfTouch(links, node));
-  return readinessProblem(inTouch.length === members.length ? kit : { members: inTouch, links }, (replica) =>
-    hasStreamFault(links, replica),
+  return readinessProblem(
+    inTouch.length === members.length ? kit : { members: inTouch, links, hostnames },
+    (replica) => hasStreamFault(links, replica),
   );
 }
 
