@@ -28,6 +28,7 @@ describe('addresses in the environment', () => {
     [{ REDIS: ':6380' }, 'localhost:6380'],
     [{ REDIS_URL: 'unix://app:secret@/run/redis.sock?db=2' }, '/run/redis.sock'],
     [{ REDIS_SOCKET: '/run/Redis.sock' }, '/run/Redis.sock'],
+    [{ REDIS_CACHE: '/run/cache.sock' }, '/run/cache.sock'],
     [{ VALKEY_NODES: 'a:7000, b:7001;[::1]:7002' }, 'a:7000', 'b:7001', 'localhost:7002'],
     [{ REDIS_NODES: '[{"host":"a","port":7000},{"port":"7001"}]' }, 'a:7000', 'localhost:7001'],
     [{ REDIS_HOST: 'cache:6380' }, 'cache:6380'],
@@ -198,6 +199,7 @@ describe('the environment of a child that is not Node.js', () => {
       { REDIS_URL: 'unix://:secret@/run/r?db=2', REDIS_SOCKET: '/run/redis.sock' },
       { REDIS_URL: 'redis://:secret@[::1]:10000/2', REDIS_SOCKET: '/redis-test-cluster-has-no-unix-socket' },
     ],
+    [{ REDIS_CACHE: '/run/cache.sock' }, { REDIS_CACHE: '/redis-test-cluster-has-no-unix-socket' }],
     [{ REDIS_SOCKET_PATH: '/run/cache' }, { REDIS_SOCKET_PATH: '/redis-test-cluster-has-no-unix-socket' }],
     [
       { CONFIG: '["redis:\\/\\/a\\/1","redis:\\/\\/b:20000"]' },

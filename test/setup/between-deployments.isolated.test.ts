@@ -1,4 +1,6 @@
 import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { currentDeployment, type Server, startServer, type TestNode } from '../../src/index.js';
@@ -52,6 +54,22 @@ it.for(['own.test', 'listed.test'])('keeps a node from %s until the name has mov
   expect(await migrate(source, name)).toBe('IOERR');
   await source.advance('1m');
   expect(await migrate(source, name)).toBe('OK');
+});
+
+it("follows a socket's stale lookup to the deployment that a name has left", async () => {
+  const [blue, green] = await twoServers();
+  blue.pointHostname('app.test', blue.primary);
+  const cached = await lookup('app.test', { all: true });
+  green.pointHostname('app.test', green.primary);
+  const socket = connect({
+    host: 'app.test',
+    port: 6379,
+    lookup: (_name, _options, done) => done(null, cached),
+  });
+  socket.write('CONFIG GET port\r\n');
+  const [reply] = await once(socket, 'data');
+  socket.destroy();
+  expect(String(reply)).toContain(String(blue.primary.port));
 });
 
 it('fails a name for clients and nodes, whichever deployment has the fault', async () => {

@@ -48,6 +48,12 @@ describe('the setup entry', () => {
       await expectAt('cache.shop.test', 'master');
       other.pointHostname('reader.shop.test', other.replicas[0]);
       await expectAt('reader.shop.test', 'slave');
+      const [replica] = other.replicas;
+      other.pointHostname('all.shop.test', [replica, other.primary]);
+      await replica.kill();
+      await expectAt('all.shop.test', 'master');
+      await replica.restart();
+      await expectAt('all.shop.test', 'slave');
       await server.reschedule(server.primary, { data: 'kept', delay: '1h' });
       await expectAt('cache.shop.test', 'silent');
       // Otherwise the hour would pass at real speed.

@@ -125,6 +125,14 @@ export const defaults: Project = {
   env: { NODE_OPTIONS: '--use-openssl-ca' },
 };
 
+const chosenCertificate: Project = {
+  name: 'a certificate with chosen names, seen from a worker thread',
+  files: filesOf('certificate.scenario.cjs', 'dialer.cjs'),
+  tests: ['certificate.scenario.cjs'],
+  passes: 1,
+  env: { REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ server: { tls: true } }) },
+};
+
 function explored(topology?: 'cluster' | 'sentinel'): Project {
   const options = JSON.stringify(topology === 'sentinel' ? { sentinel: { name: 'shop' } } : { cluster: {} });
   return {
@@ -328,6 +336,7 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 /** For the runners of this repository. The matrix has the other releases and modes. */
 export const setupEntry: readonly Runner[] = [
   ...[vitest, jest, nodeTest].map((run) => run(defaults)),
+  nodeTest(chosenCertificate),
   vitest(explored()),
   nodeTest(explored('cluster')),
   nodeTest(explored('sentinel')),

@@ -39,6 +39,7 @@ interface Variable extends Meaning {
 
 /** The password beside such a pair is required. */
 const PLAIN_PAIR = /^(?!.*SENTINEL)([A-Z\d_]*(?:REDIS|VALKEY)[A-Z\d_]*?)(?:HOST|HOSTNAME|PORT)$/;
+const ABSOLUTE_SOCKET = /^\/[^:]+\.sock(et)?$/;
 const HTTP_URL = /\b(?:http|ws)s?:\/\/(?:[^\s/]*@)?(\[[\da-f:.]+\]|[\w.-]+):(\d+)/gi;
 /** Hosts and ports that have no partner are combined with all others, up to this many addresses. */
 const MAX_COMBINATIONS = 10_000;
@@ -185,7 +186,8 @@ function variablesOfRedis(variables: Variables, texts = textsOf(variables)): Var
 function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCertain?: boolean })[] {
   const { role, value } = variable;
   if (role === 'username' || role === 'password') return [];
-  const isWhole = role === 'location' || (role === 'host' && value.startsWith('/'));
+  const isWhole =
+    role === 'location' || (role === 'host' && value.startsWith('/')) || ABSOLUTE_SOCKET.test(value);
   const whole =
     isWhole && !/^\s*(rediss?|valkeys?)\b.{0,12}:\/\//i.test(value)
       ? addressOfClient(unquoted(value))

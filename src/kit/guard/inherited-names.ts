@@ -26,6 +26,12 @@ export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesD
         known.length === 0 ? Object.values(relocations) : ports.map(({ port }) => relocations[port ?? 0]);
       return Math.max(0, ...moves.map((move) => move?.published ?? 0));
     },
+    tlsAt(host, port) {
+      const tls = nodes.tlsAt(host, port);
+      return typeof tls === 'object' && present()?.checkedPorts.includes(port)
+        ? { ...tls, checksName: true }
+        : tls;
+    },
     routeOf(address, relocation) {
       const found = nodes.routeOf(address);
       if (typeof found?.route !== 'object' || !isName(address.host)) return found;
@@ -39,8 +45,16 @@ export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesD
 
 function tableOf({ answers, routes }: NameTableData): NameTable {
   const table = new NameTable();
-  for (const [name, answer] of answers) table.setRecord(name, () => answer);
-  for (const [ip, route] of routes)
-    table.setRoute(ip, () => (route === 'swallowed' ? route : { address: route }));
+  const byIp = new Map(routes.map(([ip, node]) => [ip, node]));
+  for (const [ip, node, isCurrent] of routes) table.setRoute(ip, () => (isCurrent ? node : 'swallowed'));
+  for (const [name, answer] of answers) {
+    const ips = answer !== 'hangs' && 'address' in answer ? [answer.address, ...(answer.others ?? [])] : [];
+    const nodes = ips.flatMap((ip) => byIp.get(ip) ?? []);
+    table.setRecord(
+      name,
+      () => answer,
+      () => nodes,
+    );
+  }
   return table;
 }

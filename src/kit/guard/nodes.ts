@@ -1,6 +1,6 @@
 /** What the guard needs from the nodes that it leads to, which run in this thread or in an ancestor. */
 import type { Address } from '../routing/hosts.js';
-import type { Answer, Route, Rule, TlsShortcut } from '../routing/rule.js';
+import type { Answer, Route, RoutedNode, Rule, TlsShortcut } from '../routing/rule.js';
 import type { Place } from './address-book.js';
 import type { Variables } from './environment.js';
 
@@ -13,16 +13,18 @@ export interface NodesData {
   readonly announced: Record<string, Place>;
 }
 
-/** The hostnames of one deployment, and the real address behind each of its made-up IP addresses. */
+/** The hostnames of one deployment, and the node that has, or had, each of its made-up IP addresses. */
 export interface NameTableData {
   readonly answers: readonly (readonly [name: string, Answer])[];
-  readonly routes: readonly (readonly [ip: string, Address | 'swallowed'])[];
+  readonly routes: readonly (readonly [ip: string, node: RoutedNode, isCurrent: boolean])[];
 }
 
 /** What tests have done to hostnames, as plain data for a child. */
 export interface NamesData {
   /** In the order in which clients ask them. */
   readonly tables: readonly NameTableData[];
+  /** The real ports of the nodes whose certificates have names that the test has chosen. */
+  readonly checkedPorts: readonly number[];
   /** By the real port of a rescheduled node: the number of its last reschedule(), and of the last one that lookups show. */
   readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }

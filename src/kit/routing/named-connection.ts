@@ -147,9 +147,11 @@ function lookUp(
     return;
   }
   const check = (reply: Reply): void => {
-    const rule = rules.find((one) => one.nodesNamed?.(host) !== undefined);
+    // A cache may have the address from a time when the name was in another deployment's table.
+    const tables = rules.filter((one) => one.nodesNamed !== undefined);
     const ips = addressesIn(reply, asked);
-    const isOfNodes = (ip: string): boolean => rule?.route(canonicalHost(ip), port, false) !== undefined;
+    const isOfNodes = (ip: string): boolean =>
+      tables.some((table) => table.route(canonicalHost(ip), port, false) !== undefined);
     // A redirected address never reaches the real network, whatever the socket's lookup says.
     if ((ips.length > 0 && ips.every(isOfNodes)) || !isRedirected(rules, named)) done(reply);
     else askRules(0);

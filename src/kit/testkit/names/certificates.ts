@@ -9,10 +9,12 @@ const MAX_CERTIFIED_BYTES = 60_000;
 export class Certificates {
   readonly #kit: Core;
   readonly #usual: () => readonly string[];
+  readonly #onChosen: () => void;
   readonly #chosen = new Map<TestNode, readonly string[]>();
 
   /** @param usual gives the hostnames and made-up addresses for the nodes whose names the test has not chosen. */
-  constructor(kit: Core, usual: () => readonly string[]) {
+  constructor(kit: Core, usual: () => readonly string[], onChosen: () => void) {
+    this.#onChosen = onChosen;
     this.#kit = kit;
     this.#usual = usual;
   }
@@ -29,6 +31,7 @@ export class Certificates {
     checkLength(call, names);
     this.#chosen.set(node, [...names]);
     this.issue();
+    this.#onChosen();
   }
 
   /** Lists a name that is about to become one of the usual ones. */

@@ -50,7 +50,7 @@ export class Hostnames implements Resolver {
   readonly certificates: Certificates;
   /** The tables of a test file's deployments, this one among them. They stand for one DNS. */
   shared: readonly Hostnames[] = [this];
-  /** Called when a name or an IP address may lead somewhere else. */
+  /** Called when a name or an IP address may lead somewhere else, or to a node in another state. */
   onChange: (() => void) | null = null;
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
@@ -62,12 +62,17 @@ export class Hostnames implements Resolver {
     this.#kit = kit;
     this.addresses = new NodeAddresses(kit);
     this.relocations = new Relocations(kit, () => this.#onChanged());
-    this.certificates = new Certificates(kit, () => [
+    const usualHosts = (): string[] => [
       ...this.addresses.own.values(),
       ...[...this.#entries.values()].flatMap(({ name, nodes }) => (nodes.length === 0 ? [] : name)),
-    ]);
+    ];
+    this.certificates = new Certificates(kit, usualHosts, () => this.onChange?.());
     kit.network.resolver = this;
-    kit.log.onEvent(() => this.#followPrimary());
+    kit.log.onEvent(({ event }) => {
+      this.#followPrimary();
+      if (event.kind === 'started') this.onChange?.();
+    });
+    kit.network.lossWatchers.add(() => this.onChange?.());
   }
 
   point(name: string, nodes: readonly TestNode[], { delay = 0 }: HostnameOptions): void {

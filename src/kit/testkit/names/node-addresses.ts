@@ -24,7 +24,6 @@ export class NodeAddresses {
   readonly areOwn: boolean;
   readonly #kit: Parts;
   readonly #current = new Map<TestNode, string>();
-  /** Former addresses too. */
   readonly #owners = new Map<string, TestNode>();
   #count = 0;
   /** The own addresses after the start, which reset() brings back. */
@@ -42,9 +41,9 @@ export class NodeAddresses {
     return this.areOwn ? this.#current : new Map();
   }
 
-  /** Where each address leads, former ones too. */
-  get routes(): (readonly [ip: string, TestNode | 'swallowed'])[] {
-    return [...this.#owners.keys()].map((ip) => [ip, this.routeOf(ip) ?? 'swallowed']);
+  /** Former addresses too. */
+  get owners(): ReadonlyMap<string, TestNode> {
+    return this.#owners;
   }
 
   /** They are numbered in the order of first use, so that a run repeats. */
