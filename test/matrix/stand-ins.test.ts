@@ -65,7 +65,11 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
         expect.stringContaining('does not have --bigkeys'),
         expect.stringContaining('Log stream ended'),
       ],
-      waits: ['no error', 'Health check failed: unhealthy', expect.stringContaining('Log stream ended')],
+      waits: [
+        'no error',
+        'Health check failed: unhealthy',
+        ...Array(2).fill(expect.stringContaining('Log stream ended')),
+      ],
       pause: ['no reply', 'PONG', expect.stringContaining('is paused, unpause the container'), 'PONG\n'],
       memoryServer: ['7.0', true, false],
       docker: 'Docker',

@@ -411,7 +411,10 @@ describe('a file', () => {
     const { options } = await read(
       `services: { ${nodes.join(', ')}, init: { image: redis, command: ${create} } }`,
     );
-    expect(options).toMatchObject({ cluster: { masters: 3, replicas: 1 }, unreachable: ['g:6379'] });
+    expect(options).toMatchObject({
+      cluster: { masters: 3, replicas: 1 },
+      unreachable: ['g:6379', 'g:26379'],
+    });
   });
 
   it.each([

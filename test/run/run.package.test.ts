@@ -30,6 +30,11 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual(['earlier work', 'lookup']);
   });
 
+  it('follow the faults and the moves of a hostname', async () => {
+    const { result } = await project.run('nodes.cjs', 'hostnames');
+    expect(result).toEqual(['ENOTFOUND', 'no error', 'ETIMEDOUT', 'no error']);
+  });
+
   it('are reached beside a stub of dns.lookup(), which sees no call', async () => {
     expect((await project.run('nodes.cjs', 'stubbedLookup')).result).toEqual(['PONG', []]);
   });

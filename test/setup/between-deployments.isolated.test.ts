@@ -72,6 +72,19 @@ it("follows a socket's stale lookup to the deployment that a name has left", asy
   expect(String(reply)).toContain(String(blue.primary.port));
 });
 
+it('keeps the former address of a redirected name silent after its node has been removed', async () => {
+  await install({ cluster: { ownAddresses: true, replicas: 0, addresses: ['seed.test:6379'] } });
+  const cluster = currentDeployment('cluster');
+  const node = cluster.nodes[0]!;
+  const before = await lookup('seed.test');
+  await cluster.reschedule(node, { data: 'kept' });
+  await cluster.waitFor('ok');
+  const after = await lookup('seed.test');
+  await cluster.removeNode(node);
+  expect(after).not.toEqual(before);
+  expect(await lookup('seed.test')).toEqual(after);
+});
+
 it('fails a name for clients and nodes, whichever deployment has the fault', async () => {
   const [first, second] = await twoServers();
   for (const [owner, other] of [

@@ -1,7 +1,7 @@
 import dns from 'node:dns';
 import net, { type LookupFunction, type Socket } from 'node:net';
 import tls from 'node:tls';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ServerOptions, startServer, type TestNode } from '../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 
@@ -86,6 +86,37 @@ describe("a socket's own options", () => {
       expect(await attempt({ lookup: cached(replica.host), port: replica.port })).toBe('slave');
     });
   });
+
+  it.each(['before', 'inside'])(
+    'include a cache that has replaced dns.lookup() %s virtual time',
+    async (when) => {
+      await using server = await start();
+      server.pointHostname(host, server.primary);
+      const install = (): void => {
+        const real = dns.lookup as LookupFunction;
+        let hit: Parameters<Parameters<LookupFunction>[2]> | undefined;
+        const caching: LookupFunction = (...args) => {
+          const [name, options, done] = args;
+          if (name !== host) return real(...args);
+          if (hit !== undefined) return done(...hit);
+          real(name, options, (...found) => {
+            hit = found;
+            done(...found);
+          });
+        };
+        Object.assign(dns, { lookup: caching });
+      };
+      const { lookup } = dns;
+      onTestFinished(() => void Object.assign(dns, { lookup }));
+      if (when === 'before') install();
+      await server.inVirtualTime(async () => {
+        if (when === 'inside') install();
+        expect(await attempt()).toBe('master');
+        await server.reschedule(server.primary);
+        expect(await attempt()).toBe('ETIMEDOUT');
+      });
+    },
+  );
 
   it('are refused as by Node.js', async () => {
     await using server = await start();

@@ -36,7 +36,7 @@ const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
 
 const DOUBTS = {
   unknown:
-    'has timers that are not recognised, so no time is skipped while it runs. Use Node.js 20, 22 or 24.',
+    'has timers that are not recognised, so no time is skipped while it runs. Use Node.js 20, 22, 24 or 26.',
   earlier:
     'has started timers before the launcher could join it, so no time is skipped while it runs. Move the --require flags from NODE_OPTIONS into the command.',
 };

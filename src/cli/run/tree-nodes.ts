@@ -34,6 +34,7 @@ export class TreeNodes {
     this.#journal = journal;
     this.#options = options;
     shareBook(this.boundary.book, journal);
+    this.boundary.onNames = (names) => journal.append({ kind: 'names', names });
     this.#deployments = new Deployments(this.boundary, options);
   }
 

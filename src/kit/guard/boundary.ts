@@ -12,7 +12,7 @@ import { addressesIn, sharesLogin, type Variables } from './environment.js';
 import { FamilyHead, FamilyMember } from './family.js';
 import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
 import { withNames } from './inherited-names.js';
-import { NO_NODES, type Nodes, type NodesData } from './nodes.js';
+import { type NamesData, NO_NODES, type Nodes, type NodesData } from './nodes.js';
 import { RedirectedSockets } from './redirected-sockets.js';
 import { warnOnce } from './warnings.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';
@@ -24,6 +24,9 @@ export class Boundary implements Rule {
   readonly book: AddressBook;
   /** This listener gets the address of each server that this thread has spawned, as `host:port`. */
   onServer: ((address: string) => void) | undefined;
+  /** The launcher of `run` has a journal of its own for announceNames(). */
+  onNames: ((names: NamesData) => void) | undefined;
+  #lastNames = '';
   #secureLists: readonly string[];
   /** Null while they are starting, and after close(). */
   #nodes: Nodes | null = null;
@@ -90,8 +93,13 @@ export class Boundary implements Rule {
 
   /** Tells the descendants, if there are any, where the hostnames of the nodes lead now. */
   announceNames(): void {
-    const names = this.#head === null ? undefined : this.#nodes?.describeNames?.();
-    if (names !== undefined) this.#head?.announceNames(names);
+    if (this.#head === null && this.onNames === undefined) return;
+    const names = this.#nodes?.describeNames?.();
+    const text = JSON.stringify(names);
+    if (names === undefined || text === this.#lastNames) return;
+    this.#lastNames = text;
+    this.#head?.announceNames(names);
+    this.onNames?.(names);
   }
 
   /** It keeps every address that it has known, and nothing of the nodes. */
@@ -111,6 +119,7 @@ export class Boundary implements Rule {
   releaseChildren(): void {
     this.#head?.end();
     this.#head = null;
+    this.#lastNames = '';
   }
 
   async started(): Promise<void> {

@@ -31,7 +31,6 @@ export class FamilyHead {
   readonly path = join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal');
   readonly #journal = new JournalFile<Entry>(openSync(this.path, 'a+', 0o600));
   readonly #endings: readonly (() => void)[];
-  #lastNames = '';
 
   constructor(book: AddressBook, nodesOf: () => Nodes | null) {
     this.#endings = [shareBook(book, this.#journal), acceptLogins(this.#journal, nodesOf)];
@@ -65,9 +64,7 @@ export class FamilyHead {
   }
 
   announceNames(names: NamesData): void {
-    const text = JSON.stringify(names);
-    if (text !== this.#lastNames) this.#journal.append({ kind: 'names', names });
-    this.#lastNames = text;
+    this.#journal.append({ kind: 'names', names });
   }
 }
 

@@ -3,11 +3,12 @@ import type { LookupAddress, LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
 import { captureCallSites } from '../../runtime/call-sites.js';
-import { builtin } from '../../runtime/catalogue.js';
+import { builtin, isOfNode } from '../../runtime/catalogue.js';
 import { debug } from '../../runtime/debug.js';
 import type { LookupRequest } from '../../runtime/internals/sockets.js';
 import { lookupError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
+import { originalOf } from '../../runtime/thread.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import { canonicalHost, isMalformed } from './hosts.js';
@@ -44,7 +45,11 @@ export function patchLookups(patches: Patches, participants: readonly Participan
 
   patches.intercept('dns.lookup', (real, self, args) => {
     const callback = args.at(-1);
-    const answer = typeof callback === 'function' ? answerFor(args[0], self, args) : undefined;
+    // A DNS cache that was installed before this wrapper comes first. On a miss, it asks getaddrinfo() below.
+    const isInTable = (): boolean =>
+      rulesOf(participants, args).some((rule) => rule.nodesNamed?.(canonicalHost(String(args[0]))));
+    const isOurs = typeof callback === 'function' && (isOfNode(real) || !isInTable());
+    const answer = isOurs ? answerFor(args[0], self, args) : undefined;
     if (answer === undefined) return real.apply(self, args);
     if (args.length > 2) real.call(self, NO_NAME, args[1], () => undefined);
     const reply = callback as (error: Error | null, ...found: unknown[]) => void;
@@ -76,6 +81,12 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     if (args.length > 1) real.call(self, NO_NAME, args[1]);
     return promisify(deliver)(answer, args);
   });
+}
+
+/** What a socket calls by default if the application has replaced dns.lookup(), as a DNS cache for the whole process does. */
+export function replacedLookup(): LookupFunction | undefined {
+  const present = originalOf(builtin('node:dns').lookup);
+  return typeof present !== 'function' || isOfNode(present) ? undefined : (present as LookupFunction);
 }
 
 /** Gives an answer in the form and with the delay of dns.lookup(). */

@@ -1,6 +1,6 @@
 /**
- * Connects to a hostname of the test in the steps of Node.js, where one answer of the rules is not enough: the socket has its own
- * `lookup`, it asks for IPv6, or the name has several addresses.
+ * Connects to a hostname of the test in the steps of Node.js, where one answer of the rules is not enough: the application has its own
+ * `lookup`, the socket asks for IPv6, or the name has several addresses.
  */
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamilyAttemptTimeout, isIP, type LookupFunction, type Socket } from 'node:net';
@@ -10,7 +10,7 @@ import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
 import { type Address, canonicalHost } from './hosts.js';
-import { deliver } from './lookups.js';
+import { deliver, replacedLookup } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
 import {
   acceptsClients,
@@ -61,7 +61,7 @@ export function namedConnection(
   if (nodes === undefined) return undefined;
   const needsSteps =
     nodes.length > 1 ||
-    typeof options['lookup'] === 'function' ||
+    lookupOf(options) !== undefined ||
     familyOf(options) === 6 ||
     unassignedAddressIn(options) !== undefined;
   return needsSteps ? { ...address, rules, nodes } : undefined;
@@ -94,6 +94,10 @@ export function connectInSteps(
       else tryInTurn(socket, { port: Number(options['port']), attemptMs }, usable, steps, []);
     });
   });
+}
+
+function lookupOf({ lookup }: ConnectOptions): LookupFunction | undefined {
+  return typeof lookup === 'function' ? (lookup as LookupFunction) : replacedLookup();
 }
 
 function isRedirected(rules: readonly Rule[], { host, port }: Address): boolean {
@@ -142,7 +146,8 @@ function lookUp(
       ),
     );
   };
-  if (typeof options['lookup'] !== 'function') {
+  const lookup = lookupOf(options);
+  if (lookup === undefined) {
     askRules(isRedirected(rules, named) ? 0 : familyOf(options));
     return;
   }
@@ -157,7 +162,7 @@ function lookUp(
     else askRules(0);
   };
   // A cache answers at once, before the caller of connect() has added its listeners.
-  (options['lookup'] as LookupFunction)(name, asked, (...reply) => nextTurn(() => check(reply)));
+  lookup(name, asked, (...reply) => nextTurn(() => check(reply)));
 }
 
 /** Like `autoSelectFamily`, it gives each address but the last a short time, and finally reports the errors of all. */

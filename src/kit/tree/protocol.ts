@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { OutsidePeers } from '../../api/types/time.js';
 import type { Variables } from '../guard/environment.js';
-import type { NodesData } from '../guard/nodes.js';
+import type { NamesData, NodesData } from '../guard/nodes.js';
 import type { BookEntry } from '../guard/shared-book.js';
 import type { LoginsEntry } from '../guard/shared-logins.js';
 
@@ -138,6 +138,7 @@ export function missingVariables({ variables }: Services, environment: Variables
 /** A line of the journal. */
 export type Entry =
   | { readonly kind: 'services'; readonly services: Services }
+  | { readonly kind: 'names'; readonly names: NamesData }
   | BookEntry
   | LoginsEntry
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }

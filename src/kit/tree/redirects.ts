@@ -4,7 +4,8 @@ import { keyOf } from '../guard/address-book.js';
 import { Boundary } from '../guard/boundary.js';
 import type { Variables } from '../guard/environment.js';
 import { inheritedNodes } from '../guard/inheritance.js';
-import { NO_NODES, type Nodes } from '../guard/nodes.js';
+import { withNames } from '../guard/inherited-names.js';
+import { type NamesData, NO_NODES, type Nodes } from '../guard/nodes.js';
 import { shareBook } from '../guard/shared-book.js';
 import { shareLogins } from '../guard/shared-logins.js';
 import { howToList, OTHER_TOPOLOGIES } from '../guard/unlisted.js';
@@ -22,6 +23,7 @@ export class Redirects {
   readonly #name: string;
   readonly #boundary: Boundary;
   #services: Services | undefined;
+  #names: NamesData | null = null;
   /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
   #sandboxes: WeakRef<object>[] = [];
 
@@ -33,6 +35,7 @@ export class Redirects {
     this.#boundary = new Boundary(this, { book, nodes: NO_NODES, isBlocked: false });
     shareBook(this.#boundary.book, journal);
     journal.onEntry((entry) => {
+      if (entry.kind === 'names') this.#names = entry.names;
       if (entry.kind !== 'services') return;
       this.#services = entry.services;
       book.hasSentinels = entry.services.hasSentinels;
@@ -87,7 +90,7 @@ export class Redirects {
   #nodesOf({ nodes: data }: Services): Nodes {
     const { book } = this.#boundary;
     const nodes = inheritedNodes(book, data, false);
-    return {
+    const noting: Nodes = {
       ...nodes,
       routeOf: (address) => {
         const { own } = book.data;
@@ -111,5 +114,6 @@ export class Redirects {
         return found;
       },
     };
+    return withNames(noting, book, () => this.#names);
   }
 }

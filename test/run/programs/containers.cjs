@@ -118,6 +118,7 @@ const steps = {
           .withCommand(['--requirepass', 'x'])
           .withWaitStrategy(Wait.forHealthCheck()),
         generic().withCommand(['--nope', '1']).withWaitStrategy(Wait.forLogMessage('Ready')),
+        generic().withCommand(['--loadmodule', '/rejson.so']).withWaitStrategy(Wait.forLogMessage('Ready')),
       ].map((one) => messageOf(one.start())),
     );
   },

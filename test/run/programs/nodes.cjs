@@ -130,6 +130,22 @@ const scenarios = {
     return [...order, 'lookup'];
   },
 
+  async hostnames() {
+    const server = await require('redis-test-cluster').connectServer();
+    const attempt = async () => {
+      const socket = net.connect(6379, 'cache.invalid');
+      return await codeOf(once(socket, 'connect').finally(() => socket.destroy()));
+    };
+    const outage = await server.failHostname('cache.invalid');
+    const outcomes = [await attempt()];
+    await outage.dispose();
+    outcomes.push(await attempt());
+    await server.reschedule(server.primary, { delay: '1h' });
+    outcomes.push(await attempt());
+    await sleep(HOUR_MS);
+    return [...outcomes, await attempt()];
+  },
+
   async stubbedLookup() {
     const asked = [];
     require('node:dns').lookup = (name) => asked.push(name);

@@ -1,8 +1,10 @@
 /** `run --compose FILE`: the launcher's nodes and their addresses, from the Redis services of a Compose file. */
+
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { escaped, invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { SENTINEL_PORT } from '../../../kit/guard/urls.js';
 import type { SetupOptions } from '../../../setup/options.js';
 import { imageOf, titleOf } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
@@ -165,7 +167,8 @@ class Reading {
       const isRedis = imageOf(service.text('image') ?? '') !== null;
       const ports = service.ports.filter(({ container }) => isRedis || container % 10_000 === USUAL_PORT);
       this.unreachable.push(...ports.map(({ host }) => `localhost:${host}`));
-      this.unreachable.push(...service.hosts.map((host) => `${host}:${USUAL_PORT}`));
+      for (const port of [USUAL_PORT, SENTINEL_PORT])
+        this.unreachable.push(...service.hosts.map((host) => `${host}:${port}`));
     } catch (error) {
       if (!(error instanceof Lacking)) throw error;
     }

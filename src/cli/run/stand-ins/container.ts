@@ -5,6 +5,7 @@ import { show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { Calls, CreateOptions } from '../../../kit/tree/stand-ins/calls.js';
 import type { ConfigLine } from '../../../server/config/config.js';
+import { ConfigError } from '../../../server/config/config-error.js';
 import { onListening } from '../../../server/io/listening.js';
 import { startRealTimer } from '../../../server/io/natives.js';
 import { systemWords } from '../../../server/io/system-words.js';
@@ -277,12 +278,15 @@ export class Container {
 
   /** Keeps the server's files within the container. */
   #adapt(lines: readonly ConfigLine[], folder: string): ConfigLine[] {
-    const { disk } = this.parts;
+    const { disk, image } = this.parts;
     let present = folder || DATA_FOLDER;
     return lines
       .filter(({ name }) => name !== 'syslog-enabled')
       .map((line) => {
         const given = fromByteString(line.args[0] ?? '');
+        const needsFile = line.name === 'loadmodule' && image.modules.length === 0;
+        if (needsFile && disk.read(posix.resolve(present, given)) === null)
+          throw new ConfigError(`Can't load module from ${line.args[0]}: the container has no such file`);
         if (line.args.length !== 1 || given === '' || !(line.name === 'dir' || FILE.test(line.name)))
           return line;
         if (line.name === 'logfile' && /^\/dev\/std(out|err)$/.test(given)) return { ...line, args: [''] };

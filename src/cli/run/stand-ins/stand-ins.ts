@@ -76,9 +76,9 @@ export class StandIns implements Guests {
   /** Only the command gets the programs. The launcher's own children would count as part of it with that PATH. */
   async withPrograms<Result>(start: () => Promise<Result>): Promise<Result> {
     const list = process.env['PATH'];
-    if (this.#programs === null || list === undefined) return await start();
+    if (list === undefined) return await start();
     // The stand-ins come last, so that a real program which a script puts on the PATH is preferred too.
-    process.env['PATH'] = [this.#portTools ?? [], list, this.#programs].flat().join(delimiter);
+    process.env['PATH'] = [this.#portTools ?? [], list, this.#programs ?? []].flat().join(delimiter);
     try {
       return await start();
     } finally {

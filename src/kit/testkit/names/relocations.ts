@@ -6,7 +6,7 @@ import type { TestNode } from '../nodes/test-node.js';
 /** The numbers grow across all deployments, because one name can lead to the nodes of several. */
 let count = 0;
 
-/** What a name leads to: the primary, the replica with this index, or a fixed node. */
+/** What a name leads to: the primary, the replica or the cluster's node with this index, or a fixed node. */
 type Role = 'primary' | number | TestNode;
 
 export class Relocations {
@@ -25,23 +25,20 @@ export class Relocations {
 
   add(node: TestNode, delayMs: number): void {
     const relocation = { number: ++count, publishedAtMs: this.#clock.steadyMs() + delayMs };
-    this.#byRole.set(this.#roleOf(node), [...(this.#byRole.get(this.#roleOf(node)) ?? []), relocation]);
+    for (const role of this.#rolesOf(node))
+      this.#byRole.set(role, [...(this.#byRole.get(role) ?? []), relocation]);
     if (delayMs > 0 && this.#kit.network.surroundings !== null)
       this.#delays.push(this.#clock.scheduleAfter(delayMs, this.#onPublished));
   }
 
   /** The number of the last relocation in the node's role; 0 if there was none. */
   latestOf(node: TestNode): number {
-    return this.#byRole.get(this.#roleOf(node))?.at(-1)?.number ?? 0;
+    return this.#lastOf(node, Number.POSITIVE_INFINITY);
   }
 
   /** The same for the last one that lookups show. */
   publishedOf(node: TestNode): number {
-    const nowMs = this.#clock.steadyMs();
-    return (
-      this.#byRole.get(this.#roleOf(node))?.findLast(({ publishedAtMs }) => publishedAtMs <= nowMs)?.number ??
-      0
-    );
+    return this.#lastOf(node, this.#clock.steadyMs());
   }
 
   /** @returns a function that ends the delays of the relocations that are added from now on. */
@@ -58,10 +55,18 @@ export class Relocations {
     for (const timer of this.#delays.splice(0)) timer.cancel();
   }
 
-  /** A name follows a failover, and the addresses that it has lost must stay silent then. */
-  #roleOf(node: TestNode): Role {
+  #lastOf(node: TestNode, untilMs: number): number {
+    if (this.#byRole.size === 0) return 0;
+    const lastIn = (role: Role): number =>
+      this.#byRole.get(role)?.findLast(({ publishedAtMs }) => publishedAtMs <= untilMs)?.number ?? 0;
+    return Math.max(...this.#rolesOf(node).map(lastIn));
+  }
+
+  /** A name follows a failover or the removal of its node, and the addresses that it has lost must stay silent then. */
+  #rolesOf(node: TestNode): Role[] {
     const { primary, dataNodes } = this.#kit.topology;
-    if (primary === undefined || !dataNodes.includes(node)) return node;
-    return node === primary ? 'primary' : dataNodes.filter((other) => other !== primary).indexOf(node);
+    if (!dataNodes.includes(node)) return [node];
+    if (primary === undefined) return [node, dataNodes.indexOf(node)];
+    return [node === primary ? 'primary' : dataNodes.filter((other) => other !== primary).indexOf(node)];
   }
 }
