@@ -35,6 +35,13 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual(['ENOTFOUND', 'no error', 'ETIMEDOUT', 'no error']);
   });
 
+  it('let time be skipped after a TLS client has left a frozen node', async () => {
+    const { result } = await project.run('nodes.cjs', 'leftFrozenNode', {
+      options: { server: { tls: true } },
+    });
+    expect(result).toEqual(['skipped']);
+  });
+
   it('are reached beside a stub of dns.lookup(), which sees no call', async () => {
     expect((await project.run('nodes.cjs', 'stubbedLookup')).result).toEqual(['PONG', []]);
   });

@@ -83,6 +83,8 @@ it('keeps the former address of a redirected name silent after its node has been
   await cluster.removeNode(node);
   expect(after).not.toEqual(before);
   expect(await lookup('seed.test')).toEqual(after);
+  await cluster.changeAddress(cluster.nodes[0]!);
+  expect([before, after]).not.toContainEqual(await lookup('seed.test'));
 });
 
 it('fails a name for clients and nodes, whichever deployment has the fault', async () => {

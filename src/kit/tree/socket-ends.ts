@@ -2,7 +2,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { isTimingRequest } from '../../runtime/internals/http.js';
-import { isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
+import { isMocked, readerOf, wireStateOf } from '../../runtime/internals/sockets.js';
 import type { Databases } from '../virtual-time/databases/databases.js';
 import type { SocketEnd } from './protocol.js';
 
@@ -123,6 +123,7 @@ export class SocketEnds {
     const isReading = state.isReading && !isBlocked;
     if (why !== undefined)
       this.activeDatabase ??= why ?? (socket.writableEnded ? `a closing connection to ${end.name}` : null);
+    const reader = readerOf(socket);
     // Every answer looks at every socket, and a spread takes several times as long.
     return {
       key: end.key,
@@ -133,7 +134,7 @@ export class SocketEnds {
       read,
       isReading,
       hasRef,
-      awaitsEnd: isReading && !socket.readableEnded && socket.readableLength === 0,
+      awaitsEnd: isReading && !reader.readableEnded && reader.readableLength === 0,
       hasEnded: socket.writableFinished,
       isOwed: isClient && read === end.read && (written > end.written || end.isOwed),
     };

@@ -335,7 +335,7 @@ export function handOverToTls(socket: Socket, create: () => Socket): Socket {
     else return event === 'finish';
     return true;
   });
-  readers.set(socket, secure);
+  noteSecured(socket, secure);
   // Without a handle it would wait for a 'connect' that has passed.
   if (!socket.connecting && !socket.destroyed) {
     const start = Reflect.get(secure, '_start') as () => void;
@@ -346,7 +346,12 @@ export function handOverToTls(socket: Socket, create: () => Socket): Socket {
 
 const readers = perThread('socket-readers', (realm) => new realm.WeakMap<Socket, Socket>());
 
-/** The socket that fails if reading from this one does. */
+/** Notes that TLS reads this socket, which then emits neither its data nor its end. */
+export function noteSecured(socket: Socket, secure: Socket): void {
+  readers.set(socket, secure);
+}
+
+/** The socket that gets the end of this one, and that fails if reading from this one does. */
 export function readerOf(socket: Socket): Socket {
   const secure = readers.get(socket);
   return secure?.destroyed === false ? secure : socket;

@@ -3,7 +3,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { noteSecured, wireStateOf } from '../../runtime/internals/sockets.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import {
@@ -193,6 +193,8 @@ export class ClientListener {
     const server = createTlsServer(tls).on('secureConnection', (socket: TLSSocket) => {
       this.#handshakes.get(peerOf(socket))?.();
       this.#handshakes.delete(peerOf(socket));
+      const wire = this.#wires.get(peerOf(socket));
+      if (wire !== undefined) noteSecured(wire, socket);
       if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
       else socket.destroy();
     });

@@ -146,6 +146,15 @@ const scenarios = {
     return [...outcomes, await attempt()];
   },
 
+  async leftFrozenNode() {
+    const server = await require('redis-test-cluster').connectServer();
+    const redis = connect('rediss://cache.invalid:6379');
+    await redis.ping();
+    await server.primary.pause();
+    redis.stream.destroy();
+    return [await sleep(HOUR_MS, 'skipped')];
+  },
+
   async stubbedLookup() {
     const asked = [];
     require('node:dns').lookup = (name) => asked.push(name);

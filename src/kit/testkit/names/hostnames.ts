@@ -144,6 +144,7 @@ export class Hostnames implements Resolver {
   onInstance(node: TestNode): void {
     const { addresses, certificates } = this;
     if (addresses.areOwn) {
+      if (addresses.own.has(node)) this.relocations.add(node, 0);
       addresses.adopt(node);
       this.#followNode(node, 0);
     }

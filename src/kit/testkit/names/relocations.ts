@@ -6,8 +6,8 @@ import type { TestNode } from '../nodes/test-node.js';
 /** The numbers grow across all deployments, because one name can lead to the nodes of several. */
 let count = 0;
 
-/** What a name leads to: the primary, the replica or the cluster's node with this index, or a fixed node. */
-type Role = 'primary' | number | TestNode;
+/** What a name leads to: the primary, the replica, the cluster's node or the Sentinel with this index, or a fixed node. */
+type Role = 'primary' | number | `sentinel ${number}` | TestNode;
 
 export class Relocations {
   readonly #kit: Core;
@@ -65,7 +65,8 @@ export class Relocations {
   /** A name follows a failover or the removal of its node, and the addresses that it has lost must stay silent then. */
   #rolesOf(node: TestNode): Role[] {
     const { primary, dataNodes } = this.#kit.topology;
-    if (!dataNodes.includes(node)) return [node];
+    const sentinels = this.#kit.members.filter((member) => !dataNodes.includes(member));
+    if (!dataNodes.includes(node)) return [node, `sentinel ${sentinels.indexOf(node)}`];
     if (primary === undefined) return [node, dataNodes.indexOf(node)];
     return [node === primary ? 'primary' : dataNodes.filter((other) => other !== primary).indexOf(node)];
   }

@@ -148,7 +148,7 @@ function planOf(
       running.length < needed
         ? 'Restart or resume the others first.'
         : running.some((node) => topology.viewOf(node) !== undefined && topology.namedBy(node) === undefined)
-          ? `The others have an address at which ${demoted.name} is not, as after reschedule(). Advance the clock past down-after-milliseconds, so that they fail over by themselves, or find it again by its hostname.`
+          ? `The others still have an old address of ${demoted.name}, as after reschedule(). Advance the clock past down-after-milliseconds, so that they fail over by themselves, or find it again by its hostname.`
           : `The others name another primary, or do not monitor ${shape.name}. Call waitFor('ok') first.`;
     invalid(
       CALL,
