@@ -17,6 +17,7 @@ export const LAZY_PARTS = {
   kit: ['kit/testkit/kit', 'kit/backends/tls', 'kit/start/cluster-options'],
   'cluster-node': ['server/cluster/index'],
   'cluster-topology': ['kit/topologies/cluster/cluster-topology'],
+  'announced-ports': ['kit/topologies/cluster/announced-ports'],
   standalone: ['kit/topologies/standalone/standalone-topology'],
   'server-failover': ['kit/topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.

@@ -59,6 +59,7 @@ export class Deployments implements Nodes {
   onFirstUse: (() => void) | null = null;
   readonly #book: AddressBook;
   readonly #onNamesChanged: () => void;
+  readonly #onEvent: () => void;
   readonly #planned: readonly Planned[];
   /** Those that the addresses without a deployment of their own lead to. */
   readonly #usual: readonly Planned[];
@@ -78,6 +79,7 @@ export class Deployments implements Nodes {
     const unaddressed = servers.filter((one) => one.options.addresses === undefined);
     this.#book = book;
     this.#onNamesChanged = () => boundary.announceNames();
+    this.#onEvent = oncePerTick(() => boundary.announceNodes());
     this.#planned = planned;
     this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
     book.data.hasSentinels = options.sentinel !== undefined;
@@ -129,6 +131,7 @@ export class Deployments implements Nodes {
     const tables = this.handles.map(({ parts }) => parts.hostnames);
     for (const table of tables) table.shared = tables;
     handle.parts.hostnames.onChange = this.#onNamesChanged;
+    handle.parts.log.onEvent(this.#onEvent);
     handle.parts.network.surroundings = {
       redirect: (host, port) =>
         this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
@@ -299,6 +302,10 @@ export class Deployments implements Nodes {
     };
   }
 
+  get isLent(): boolean {
+    return this.standIns.handle !== null;
+  }
+
   describeNames(): NamesData {
     return namesOf([...this.handles, ...this.#guests]);
   }
@@ -417,6 +424,19 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
     }),
   );
   return [planned, others];
+}
+
+/** Roles are settled only when the step that has caused an event is over. */
+function oncePerTick(run: () => void): () => void {
+  let isDue = false;
+  return () => {
+    if (isDue) return;
+    isDue = true;
+    void Promise.resolve().then(() => {
+      isDue = false;
+      run();
+    });
+  };
 }
 
 function startedServer(handle: Server): Started {

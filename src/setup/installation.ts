@@ -23,6 +23,9 @@ import { Surprises } from './surprises.js';
 /** In real time. A client that is still busy after this is not closing, and a longer wait could use up the timeout of the last hook. */
 const MAX_CLOSING_MS = 500;
 
+const MOVED =
+  ' Nor does the repair give a rescheduled node its old address, which other nodes may still be trying.';
+
 export class Installation {
   readonly options: SetupOptions;
   readonly boundary: Boundary;
@@ -115,8 +118,9 @@ export class Installation {
 
   readonly #onUnhealthy = (problem: string): void => {
     if (this.options.betweenTests === 'reset') return;
+    const hasMoved = this.#deployments.handles.some(({ parts }) => parts.hostnames.addresses.hasMoved);
     warn(
-      `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.`,
+      `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.${hasMoved ? MOVED : ''}`,
     );
   };
 

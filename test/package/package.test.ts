@@ -294,7 +294,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       });`;
     const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
     expect(imported).toBeLessThan(290_000);
-    expect(started).toBeLessThan(1_610_000);
+    expect(started).toBeLessThan(1_620_000);
     expect(costly).toEqual([]);
   });
 

@@ -1,3 +1,4 @@
+import { V4MAPPED } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -85,6 +86,16 @@ it('keeps the former address of a redirected name silent after its node has been
   expect(await lookup('seed.test')).toEqual(after);
   await cluster.changeAddress(cluster.nodes[0]!);
   expect([before, after]).not.toContainEqual(await lookup('seed.test'));
+});
+
+it('keeps the IPv4-mapped form of a former address silent', async () => {
+  const [, server] = await twoServers();
+  const { address } = await lookup('listed.test', { family: 6, hints: V4MAPPED });
+  await server.reschedule(server.primary);
+  await server.inVirtualTime(async () => {
+    const socket = connect({ host: address, port: 6379 });
+    await expect(once(socket, 'connect')).rejects.toMatchObject({ code: 'ETIMEDOUT' });
+  });
 });
 
 it('fails a name for clients and nodes, whichever deployment has the fault', async () => {

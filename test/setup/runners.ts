@@ -125,12 +125,16 @@ export const defaults: Project = {
   env: { NODE_OPTIONS: '--use-openssl-ca' },
 };
 
-const chosenCertificate: Project = {
-  name: 'a certificate with chosen names, seen from a worker thread',
-  files: filesOf('certificate.scenario.cjs', 'dialer.cjs'),
-  tests: ['certificate.scenario.cjs'],
-  passes: 1,
-  env: { REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ server: { tls: true } }) },
+const runningWorker: Project = {
+  name: 'a running worker thread under the setup entry',
+  files: filesOf('worker.scenario.cjs', 'dialer.cjs'),
+  tests: ['worker.scenario.cjs'],
+  passes: 2,
+  env: {
+    REDIS_TEST_CLUSTER_SETUP: JSON.stringify({
+      server: { tls: true, replicas: 1, replicaAddresses: ['reader.test:6379'] },
+    }),
+  },
 };
 
 function explored(topology?: 'cluster' | 'sentinel'): Project {
@@ -336,7 +340,7 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 /** For the runners of this repository. The matrix has the other releases and modes. */
 export const setupEntry: readonly Runner[] = [
   ...[vitest, jest, nodeTest].map((run) => run(defaults)),
-  nodeTest(chosenCertificate),
+  nodeTest(runningWorker),
   vitest(explored()),
   nodeTest(explored('cluster')),
   nodeTest(explored('sentinel')),

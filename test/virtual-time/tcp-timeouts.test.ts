@@ -285,6 +285,21 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
+  it.each([
+    [800_000, 'silent', 1],
+    [810_000, 'read ETIMEDOUT after 115 s', 0],
+  ])('is saved by a heal only up to its last retransmission: %i ms', async (healMs, end, written) => {
+    await using server = await start({ config: { 'tcp-keepalive': 0 } });
+    await server.inVirtualTime(async () => {
+      using socket = await open(server);
+      const dark = server.primary.blackhole();
+      socket.write('SET late 1\r\n');
+      await sleep(healMs);
+      dark.dispose();
+      expect([await endOf(socket), await server.primary.command('EXISTS', 'late')]).toEqual([end, written]);
+    });
+  });
+
   it('sends no probes with unacknowledged data, and discards those at the limit on retransmissions', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

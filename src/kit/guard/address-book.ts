@@ -1,5 +1,12 @@
 /** Decides which addresses are those of Redis, and which node each stands for. It is plain data, so that a child can get a copy. */
-import { type Address, canonicalHost, isSame, madeUpAddress, socketAt } from '../routing/hosts.js';
+import {
+  type Address,
+  canonicalHost,
+  isSame,
+  madeUpAddress,
+  mappedAddressIn,
+  socketAt,
+} from '../routing/hosts.js';
 import { addressesIn, type NamedAddress, type Variables } from './environment.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
@@ -131,8 +138,9 @@ export class AddressBook {
     return key && Number(key[1] ?? 0);
   }
 
-  #aliasKeyOf(host: string): string[] | undefined {
+  #aliasKeyOf(given: string): string[] | undefined {
     const { aliases } = this.data;
+    const host = mappedAddressIn(given) ?? given;
     if (!host.startsWith('127.')) return undefined;
     return Object.keys(aliases)
       .find((key) => aliases[key] === host)

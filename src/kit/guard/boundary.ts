@@ -27,6 +27,8 @@ export class Boundary implements Rule {
   /** The launcher of `run` has a journal of its own for announceNames(). */
   onNames: ((names: NamesData) => void) | undefined;
   #lastNames = '';
+  /** In a child: the announcements of nodes that it has taken in. */
+  #announcements: number;
   #secureLists: readonly string[];
   /** Null while they are starting, and after close(). */
   #nodes: Nodes | null = null;
@@ -50,6 +52,7 @@ export class Boundary implements Rule {
     this.book = new AddressBook(environments, inherited?.book);
     this.#own = this.book.data.own;
     this.#inherited = inherited;
+    this.#announcements = inherited?.announcements ?? 0;
     const family = inherited?.family;
     this.#member = family === undefined ? null : orNull(() => new FamilyMember(family, this.book));
     this.#secureLists = inherited?.starting?.secureLists ?? [];
@@ -89,6 +92,12 @@ export class Boundary implements Rule {
     this.#head?.announce(nodes.describe());
     this.announceNames();
     this.#wake();
+  }
+
+  /** Tells the descendants, if there are any, of the present roles and members. */
+  announceNodes(): void {
+    if (this.#nodes?.isLent === false) this.#head?.announce(this.#nodes.describe());
+    this.announceNames();
   }
 
   /** Tells the descendants, if there are any, where the hostnames of the nodes lead now. */
@@ -163,6 +172,7 @@ export class Boundary implements Rule {
       book: trimmed(book.data),
       nodes: this.#nodes?.describe(environment) ?? NO_NODES,
       family: (this.#head ?? this.#member)?.path,
+      announcements: this.#head?.announcements ?? this.#announcements,
       isBlocked,
     };
     this.announceNames();
@@ -241,7 +251,12 @@ export class Boundary implements Rule {
 
   #catchUp(): void {
     (this.#head ?? this.#member)?.catchUp();
-    const nodes = this.#isStarting ? this.#member?.lateNodes : undefined;
+    const member = this.#member;
+    if (member === null || this.#isClosed) return;
+    const nodes = this.#isStarting
+      ? member.lateNodes
+      : member.announcements > this.#announcements && member.nodes;
+    this.#announcements = Math.max(this.#announcements, member.announcements);
     if (nodes) this.#inherit(nodes);
   }
 

@@ -29,6 +29,8 @@ const PATIENCE_MS = 120_000;
 /** The side of the test file. */
 export class FamilyHead {
   readonly path = join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal');
+  announcements = 0;
+  #lastNodes = '';
   readonly #journal = new JournalFile<Entry>(openSync(this.path, 'a+', 0o600));
   readonly #endings: readonly (() => void)[];
 
@@ -59,7 +61,12 @@ export class FamilyHead {
     }
   };
 
+  /** Tells the descendants where the nodes are, unless that is no news. */
   announce(nodes: NodesData): void {
+    const text = JSON.stringify(nodes);
+    if (text === this.#lastNodes) return;
+    this.#lastNodes = text;
+    this.announcements++;
     this.#journal.append({ kind: 'nodes', nodes });
   }
 
@@ -71,10 +78,11 @@ export class FamilyHead {
 /** The side of a descendant. */
 export class FamilyMember {
   readonly path: string;
-  /** As of the last catchUp(). */
+  /** These three are as of the last catchUp(). */
   names: NamesData | null = null;
+  nodes: NodesData | null = null;
+  announcements = 0;
   readonly #journal: JournalFile<Entry>;
-  #nodes: NodesData | null = null;
 
   /** @throws if the tests of the file have ended. */
   constructor(path: string, book: AddressBook) {
@@ -83,8 +91,10 @@ export class FamilyMember {
     this.#journal = journal;
     shareBook(book, journal);
     journal.onEntry((entry) => {
-      if (entry.kind === 'nodes') this.#nodes = entry.nodes;
-      else if (entry.kind === 'names') this.names = entry.names;
+      if (entry.kind === 'names') this.names = entry.names;
+      if (entry.kind !== 'nodes') return;
+      this.nodes = entry.nodes;
+      this.announcements++;
     });
     warningListeners.add((message, topic) =>
       journal.append({ kind: 'warning', message, topic, stderr: identityOfStderr() }),
@@ -94,7 +104,7 @@ export class FamilyMember {
   /** For a descendant that began while the nodes were starting. Null until they have started. */
   get lateNodes(): NodesData | null {
     this.catchUp();
-    return this.#nodes ?? (existsSync(this.path) ? null : NO_NODES);
+    return this.nodes ?? (existsSync(this.path) ? null : NO_NODES);
   }
 
   catchUp(): void {

@@ -22,6 +22,8 @@ export interface Inheritance {
   readonly nodes: NodesData;
   /** The journal through which the child and the test file stay informed of each other. */
   readonly family?: string | undefined;
+  /** How many announcements of nodes in that journal are no newer than `nodes`. */
+  readonly announcements?: number;
   /** Set if the nodes were still starting: the lists whose nodes will have TLS. */
   readonly starting?: { readonly secureLists: readonly string[] };
   /** An ancestor waits in spawnSync() or the like, so its nodes do not run. */

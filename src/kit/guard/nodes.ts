@@ -55,4 +55,6 @@ export interface Nodes {
   /** @param environment that of the child, whose logins they accept from now on. */
   describe(environment?: Variables): NodesData;
   describeNames?(): NamesData;
+  /** Other nodes stand in for them for now, which only the children that start meanwhile are to use. */
+  readonly isLent?: boolean;
 }

@@ -41,10 +41,14 @@ export class ClientTcp {
   /** @param fail ends the client's socket. */
   constructor(path: ClientPath, fail: (error: TcpError) => void) {
     this.#path = path;
-    this.client = new TcpTimeouts(path, (error) => {
-      this.#abandon();
-      if (!this.#isClientClosed) fail(error);
-    });
+    this.client = new TcpTimeouts(
+      path,
+      (error) => {
+        this.#abandon();
+        if (!this.#isClientClosed) fail(error);
+      },
+      () => this.#abandon(),
+    );
   }
 
   get isClientClosed(): boolean {

@@ -3,6 +3,8 @@ import type { Clock, Timer } from '../time/clock.js';
 
 /** How long Linux retransmits unacknowledged data, with the default tcp_retries2 of 15. */
 export const RETRANSMISSION_LIMIT_MS = 924_600;
+/** After its last retransmission, Linux only waits for the longest timeout. */
+const LAST_RETRANSMISSION_MS = RETRANSMISSION_LIMIT_MS - 120_000;
 /** The last of the eight retries that the default tcp_orphan_retries gives a closed socket. Linux waits as long again, but sends nothing more. */
 export const ORPHAN_LIMIT_MS = 51_000;
 const ORPHAN_LIFETIME_MS = 102_200;
@@ -68,8 +70,13 @@ export class TcpTimeouts {
   #isForgotten = false;
   #peerLingersUntilMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | null = null;
+  readonly #onLastLost: (() => void) | undefined;
+  /** Set once the last retransmission has been lost. */
+  #givesUpAtMs: number | null = null;
 
-  constructor(path: Path, onEnd: (error: TcpError) => void) {
+  /** @param onLastLost is called when the last retransmission has been lost, after which no heal saves the connection. */
+  constructor(path: Path, onEnd: (error: TcpError) => void, onLastLost?: () => void) {
+    this.#onLastLost = onLastLost;
     this.#path = path;
     this.#onEnd = onEnd;
     this.#heardAtMs = path.clock.steadyMs();
@@ -165,15 +172,30 @@ export class TcpTimeouts {
     this.#timer?.cancel();
     this.#timer = null;
     if (dueMs === Number.POSITIVE_INFINITY) return;
-    this.#timer = clock.schedule(clock.nowMs() + Math.max(0, dueMs - clock.steadyMs()), () => {
-      this.stop();
-      this.#onEnd(this.#isLost || this.#isOutOfProbes ? 'ETIMEDOUT' : 'ECONNRESET');
+    const lastMs = this.#lastRetransmissionMs();
+    this.#timer = clock.schedule(clock.nowMs() + Math.max(0, (lastMs ?? dueMs) - clock.steadyMs()), () => {
+      if (lastMs === null) {
+        this.stop();
+        this.#onEnd(this.#isLost || this.#isOutOfProbes ? 'ETIMEDOUT' : 'ECONNRESET');
+        return;
+      }
+      this.#givesUpAtMs = dueMs;
+      this.#restart();
+      this.#onLastLost?.();
     });
+  }
+
+  /** @returns null unless data are being retransmitted, and their last retransmission is yet to be reported. */
+  #lastRetransmissionMs(): number | null {
+    if (this.#onLastLost === undefined || this.#givesUpAtMs !== null || this.#isOrphan) return null;
+    if (!this.#isLost || this.#unacknowledgedSinceMs === null || this.#windowFullSinceMs !== null)
+      return null;
+    return this.#unacknowledgedSinceMs + LAST_RETRANSMISSION_MS;
   }
 
   #onPathChanged(): void {
     const isLost = this.#path.losesPackets();
-    if (isLost === this.#isLost) return;
+    if (isLost === this.#isLost || this.#givesUpAtMs !== null) return;
     this.#countAnsweredProbes();
     this.#isLost = isLost;
     if (isLost) this.#lostAtMs = this.#path.clock.steadyMs();
@@ -192,6 +214,7 @@ export class TcpTimeouts {
   /** Linux sends no keep-alive probes while data are unacknowledged, or wait for room in the peer's window. */
   #deadlineMs(): number {
     if (this.#unwatch === null) return Number.POSITIVE_INFINITY;
+    if (this.#givesUpAtMs !== null) return this.#givesUpAtMs;
     if (this.#isOutOfProbes) return this.#endOfProbesMs();
     if (this.#isAnswered) return Number.POSITIVE_INFINITY;
     if (!this.#isLost)

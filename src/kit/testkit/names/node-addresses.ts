@@ -41,6 +41,11 @@ export class NodeAddresses {
     return this.areOwn ? this.#current : new Map();
   }
 
+  /** Whether a node has left an address that the other nodes knew. */
+  get hasMoved(): boolean {
+    return this.areOwn && this.#owners.size > this.#current.size;
+  }
+
   /** Former addresses too. */
   get owners(): ReadonlyMap<string, TestNode> {
     return this.#owners;

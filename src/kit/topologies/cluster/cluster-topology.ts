@@ -14,8 +14,8 @@ import {
   type Topology,
 } from '../../testkit/topology.js';
 import { syncProblem } from '../replication.js';
+import { hasMisledReplica } from './announced-ports.js';
 import { stateOf } from './cluster-state-of.js';
-import { hasMisledReplica } from './first-announcements.js';
 import { announceReplicas } from './formation-wait.js';
 import { pendingFailures } from './pending-failures.js';
 import { restUntil, startTogether } from './preconfigured.js';
@@ -105,7 +105,7 @@ export class ClusterTopology implements Topology {
       if (this.shape.formed) await this.untilReady();
       return;
     }
-    if (hasMisledReplica(this.#kit)) return await time.settle();
+    if (this.#kit.hostnames.addresses.areOwn && hasMisledReplica(this.#kit)) return await time.settle();
     if (!everyReplicaIsListed(members)) await announceReplicas(pump, members);
     await this.untilReady();
     const limitMs = readyAtMs === null ? FORMATION_LIMIT_MS : Math.max(0, readyAtMs - pump.clock.nowMs());

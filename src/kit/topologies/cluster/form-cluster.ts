@@ -2,8 +2,8 @@
 
 import type { BackendOptions } from '../../backends/backend.js';
 import { initialZone, zoneDirective } from '../../testkit/nodes/zones.js';
+import { announcedBy } from './announced-ports.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { announcedBy } from './first-announcements.js';
 import { nodesConfOf, planCluster, viewOf } from './formation.js';
 
 export interface ClusterShape {

@@ -8,6 +8,7 @@ import { followsOpenSlots } from '../../../server/cluster/slots/slot-ownership.j
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { isOnline } from '../replication.js';
+import { wronglyAnnouncedPort } from './announced-ports.js';
 import { stateOf } from './cluster-state-of.js';
 
 /** What keeps the running nodes from having one view, in words; null when nothing does. */
@@ -51,7 +52,10 @@ export function readinessProblem(kit: Parts, mayLag?: (replica: TestNode) => boo
   const down = members.find(
     (node) => (node.state !== 'running' || cutOff.has(node)) && known !== undefined && hasSlots(known, node),
   );
-  if (down === undefined) return [symptom, wronglyAnnouncedPort(kit) ?? []].flat().join('; ');
+  if (down === undefined) {
+    const wrongPort = members.some(announcesPort) ? wronglyAnnouncedPort(kit) : null;
+    return wrongPort === null ? symptom : `${symptom}; ${wrongPort}`;
+  }
   const how = cutOff.has(down) ? 'cut off by a partition' : down.state;
   return `master ${down.name} is ${how} and has not been replaced`;
 }
@@ -76,21 +80,9 @@ function stuckImport(nodes: readonly TestNode[]): string | null {
   return null;
 }
 
-/** A replica dials the port that its master announces. That can be an earlier one, which CONFIG REWRITE has saved. */
-function wronglyAnnouncedPort({ members, hostnames }: Parts): string | null {
-  for (const replica of members) {
-    const replication = replica.isRunning ? replica.instance.builtIn?.node.replication : undefined;
-    const dialed = replication?.isMasterLinkUp() === false ? replication.masterAddress() : null;
-    const master = dialed === null ? null : replica.master;
-    if (dialed === null || master?.isRunning !== true || dialed.port === master.port) continue;
-    const { values } = master.instance.node.config;
-    const name = (['cluster-announce-port', 'cluster-announce-tls-port'] as const).find(
-      (one) => values[one] === dialed.port,
-    );
-    if (name !== undefined && !hostnames.leadsTo(master, dialed.host, dialed.port))
-      return `${master.name} announces port ${dialed.port} (${name}), which does not lead to it`;
-  }
-  return null;
+function announcesPort({ isRunning, instance }: TestNode): boolean {
+  const values = isRunning ? instance.builtIn?.node.config.values : undefined;
+  return values !== undefined && values['cluster-announce-port'] + values['cluster-announce-tls-port'] > 0;
 }
 
 function hasSlots(view: ClusterState, { id }: TestNode): boolean {

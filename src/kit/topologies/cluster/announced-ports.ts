@@ -1,4 +1,4 @@
-/** What the option `config` makes the first nodes of a cluster announce, if each has an IP address of its own. */
+/** The ports that the nodes of a cluster announce in place of their own, and whether those lead to them. */
 
 import { invalid } from '../../../base/arguments.js';
 import { type BackendOptions, directive, type NodeAddress } from '../../backends/backend.js';
@@ -6,7 +6,7 @@ import type { Kit } from '../../testkit/kit.js';
 import { STANDARD_PORTS } from '../../testkit/names/node-addresses.js';
 
 /**
- * Real nodes learn the announced ports of each other when they meet, so a formed cluster has them from its start.
+ * For nodes with addresses of their own. Real nodes learn the announced ports of each other when they meet, so a formed cluster has them from its start.
  * @returns what turns the address of a node into the one that the others know.
  * @throws RedisTestClusterError INVALID_ARGUMENT if the nodes could not have met.
  */
@@ -32,9 +32,28 @@ function refuse(name: string, reason: string): never {
 
 /** Whether a replica dials a port at which its master does not listen. Such a cluster forms, and never gets in sync. */
 export function hasMisledReplica({ hostnames, members }: Kit): boolean {
-  if (!hostnames.addresses.areOwn) return false;
   return members.some(({ instance, master }) => {
     const dialed = instance.node.replication.masterAddress();
     return dialed !== null && master !== null && !hostnames.addresses.isClientPort(master, dialed.port);
   });
+}
+
+/** A replica dials the port that its master announces. That can be an earlier one, which CONFIG REWRITE has saved. */
+export function wronglyAnnouncedPort({
+  members,
+  hostnames,
+}: Pick<Kit, 'members' | 'hostnames'>): string | null {
+  for (const replica of members) {
+    const replication = replica.isRunning ? replica.instance.builtIn?.node.replication : undefined;
+    const dialed = replication?.isMasterLinkUp() === false ? replication.masterAddress() : null;
+    const master = dialed === null ? null : replica.master;
+    if (dialed === null || master?.isRunning !== true || dialed.port === master.port) continue;
+    const { values } = master.instance.node.config;
+    const name = (['cluster-announce-port', 'cluster-announce-tls-port'] as const).find(
+      (one) => values[one] === dialed.port,
+    );
+    if (name !== undefined && !hostnames.leadsTo(master, dialed.host, dialed.port))
+      return `${master.name} announces port ${dialed.port} (${name}), which does not lead to it`;
+  }
+  return null;
 }
