@@ -15,7 +15,7 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
   ],
   connections: [
     'After the first virtual time',
-    'These parts are replaced when your code first enters [virtual time](time.md) with a deployment. They stay replaced until that deployment stops, so that its clients can reconnect.',
+    'These parts are replaced when your code first enters [virtual time](time.md) with a deployment. They stay replaced until that deployment stops, so that clients which were created in virtual time can still reconnect after virtual time has ended.',
   ],
   'virtual time': [
     'During virtual time',
@@ -23,11 +23,11 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
   ],
   runner: [
     'In a test runner',
-    "These methods of a runner's own classes are replaced from the first hook of this package until the process ends.",
+    "These methods of a runner's own classes are replaced when a hook of this package, such as `useCluster()`, is first used, and stay replaced until the process ends.",
   ],
   cancellation: [
     'After a cancelled call',
-    'This function is replaced from the first [cancelled call](runners.md#when-a-test-ends) until the process ends.',
+    'This function is replaced when the package first [cancels a pending call](runners.md#when-a-test-ends), such as a `waitFor()` whose test has ended. It stays replaced until the process ends.',
   ],
 };
 
@@ -71,7 +71,8 @@ ${objects.join('\n')}
 
 \`setTimeout()\` and the other timer functions stay as they are. Virtual time takes over each timer that they create, through an async hook.
 
-The fault \`slow-task\` of \`explore()\` changes the promises of a scenario.
+The fault \`slow-task\` of \`explore()\` replaces no global function. To delay the code that awaits a reply, it changes the \`then()\` of single promises in your scenario.
+
 The hooks and fixtures wrap the function with which your test runner calls a test, to know which test a call belongs to.
 `;
 }
