@@ -31,8 +31,8 @@ export function namesOf(handles: readonly Deployment[]): NamesData {
 }
 
 /** A socket with several addresses has to know beforehand which of them will fail. */
-function dataOf({ address, isRunning, isDark }: TestNode): RoutedNode {
-  return { address, isRunning, isDark, ports: { admitsClients: true } };
+function dataOf({ address, isRunning, isDark, ports }: TestNode): RoutedNode {
+  return { address, isRunning, isDark, ports: { admitsClients: !ports.refusesClients } };
 }
 
 /** A child reaches a primary through its server's endpoint. */

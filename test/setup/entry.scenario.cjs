@@ -50,6 +50,9 @@ describe('the setup entry', () => {
       await expectAt('reader.shop.test', 'slave');
       const [replica] = other.replicas;
       other.pointHostname('all.shop.test', [replica, other.primary]);
+      const refusal = replica.refuseConnections();
+      await expectAt('all.shop.test', 'master');
+      refusal.dispose();
       await replica.kill();
       await expectAt('all.shop.test', 'master');
       await replica.restart();

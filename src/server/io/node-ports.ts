@@ -152,6 +152,10 @@ export class NodePorts {
     return this.#isOpen && this.#refusals === 0;
   }
 
+  get refusesClients(): boolean {
+    return this.#refusals > 0;
+  }
+
   /** Ends one refuseClients(). */
   admitClients(): Promise<void> {
     this.#refusals--;

@@ -116,10 +116,12 @@ export class ClientFaults {
         "a closed port refuses every client. For times, after or probability, use { how: 'reset' }",
       );
     node.ports.refuseClients();
+    this.#kit.network.onLossChanged();
     const fault = new Fault<RefusedConnection>(this.#kit.faults, `refuses connections: ${node.name}`, () => {
       this.#closedPorts.delete(fault);
       // If another program has taken the port meanwhile, the node stays without clients until it is restarted.
       node.ports.admitClients().catch(() => undefined);
+      this.#kit.network.onLossChanged();
     });
     this.#closedPorts.set(fault, node);
     return fault;
