@@ -155,8 +155,28 @@ describe("a socket's own options", () => {
       expect(await answering(6, address, 6)).toBe('EINVAL');
       expect(await answering(0, [{ address, family: 6 }])).toBe('EINVAL');
       expect(await answering(4, `::ffff:${address}`, 4)).toBe('EINVAL');
-      expect(await answering(0, [])).not.toBe('master');
     });
+  });
+
+  it('end as a real socket does if its lookup gives an empty list', async () => {
+    const outcome = async (): Promise<unknown> => {
+      const socket = net.connect({
+        host,
+        port: 1,
+        lookup: (_name, _asked, done) => setImmediate(done, null, []),
+      });
+      return await new Promise((resolve) => {
+        process.setUncaughtExceptionCaptureCallback(({ name }) => resolve(`uncaught ${name}`));
+        socket.on('error', ({ name }) => resolve(name));
+      }).finally(() => {
+        process.setUncaughtExceptionCaptureCallback(null);
+        socket.destroy();
+      });
+    };
+    const real = await outcome();
+    await using server = await start();
+    server.pointHostname(host, server.primary);
+    expect(await server.inVirtualTime(outcome)).toBe(real);
   });
 
   it('find no IPv6 address', async () => {

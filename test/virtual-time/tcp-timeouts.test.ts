@@ -953,6 +953,40 @@ describe.each(['in virtual time', 'on a real socket'])('a large reply %s', (wher
 
 // The expected values are those of Node.js 20 on Linux.
 describe('a socket in memory', () => {
+  it('loses an early keep-alive delay to a second address, or to TLS around it', async () => {
+    await using server = await start({ tls: true, replicas: 1 });
+    const [replica] = server.replicas as [TestNode];
+    server.pointHostname('both.test', [replica, server.primary]);
+    await replica.kill();
+    await server.inVirtualTime(async () => {
+      const ca = server.tls?.ca;
+      const second = net.connect(6379, 'both.test').setKeepAlive(true);
+      const sockets = [
+        tls.connect({ socket: second, ca }),
+        tls.connect({ socket: net.connect(server.primary.address), ca }).setKeepAlive(true, 3000),
+      ];
+      await Promise.all(sockets.map((socket) => once(socket, 'secureConnect')));
+      await sleep(1);
+      server.primary.blackhole();
+      const ends = await Promise.all(sockets.map((socket) => endOf(socket.resume(), 80_000)));
+      expect(ends).toEqual(['silent', 'read ETIMEDOUT after 70 s']);
+      for (const socket of sockets) socket.destroy();
+    });
+  });
+
+  it('is reset if its frozen node dies with the TLS handshake unread', async () => {
+    await using server = await start({ tls: true });
+    await server.inVirtualTime(async () => {
+      const socket = net.connect(server.primary.address);
+      await sleep(10);
+      server.primary.pause();
+      const end = endOf(tls.connect({ socket }));
+      await sleep(10);
+      await server.primary.kill();
+      expect(await end).toBe('read ECONNRESET after 0 s');
+    });
+  });
+
   it('probes after 60 s if keep-alive was set before it opened, and sends nothing for an empty write', async () => {
     await using server = await start();
     server.pointHostname('redis.test', server.primary);

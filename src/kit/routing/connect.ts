@@ -3,6 +3,7 @@ import { errorMonitor } from 'node:events';
 import { isIP, isIPv6, Socket } from 'node:net';
 import { builtin } from '../../runtime/catalogue.js';
 import { debug } from '../../runtime/debug.js';
+import { noteWrapper, watchEarlyKeepAlive } from '../../runtime/internals/early-keep-alive.js';
 import { serveOnread } from '../../runtime/internals/onread.js';
 import {
   connectArguments,
@@ -13,7 +14,6 @@ import {
   keepAliveOfTls,
   markConnected,
   restartIdleTimeout,
-  watchEarlyKeepAlive,
   wireStateOf,
 } from '../../runtime/internals/sockets.js';
 import { connectError, lookupError } from '../../runtime/net/system-errors.js';
@@ -108,6 +108,7 @@ export function patchConnections(patches: Patches, participants: readonly Partic
         : real.call(self, { ...named, ...(shortcut === undefined ? {} : trustIn(shortcut)) }, onSecure);
     const secure =
       socket instanceof Socket ? handOverToTls(socket, wrap as () => Socket) : (wrap() as Socket);
+    if (socket instanceof Socket) noteWrapper(socket, secure);
     for (const one of participants) one.onTlsAround?.(socket as Socket, secure);
     return secure;
   });

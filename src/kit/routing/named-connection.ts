@@ -4,6 +4,7 @@
  */
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamilyAttemptTimeout, isIP, type LookupFunction, type Socket } from 'node:net';
+import { forgetEarlyKeepAlive } from '../../runtime/internals/early-keep-alive.js';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { allFailedError, bindError, connectError } from '../../runtime/net/system-errors.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
@@ -88,7 +89,8 @@ export function connectInSteps(
       const unassigned = isRedirected(named.rules, named) ? undefined : unassignedAddressIn(options);
       const usable = ips.filter((ip) => hasRightFamily(ip, reply));
       if (reply[0]) socket.destroy(reply[0]);
-      else if (ips.length === 0) steps.reject((_name, _asked, done) => Reflect.apply(done, undefined, reply));
+      // In a later tick, so that what Node.js throws for an empty list is uncaught, as it is for a real socket.
+      else if (ips.length === 0) steps.reject((_name, _asked, done) => process.nextTick(done, ...reply));
       else if (unassigned !== undefined) socket.destroy(bindError(unassigned));
       else if (usable.length === 0) socket.destroy(connectError('EINVAL', ips[0] ?? '', named.port));
       else tryInTurn(socket, { port: Number(options['port']), attemptMs }, usable, steps, []);
@@ -192,6 +194,7 @@ function tryInTurn(
   const resume = keepWaiting(socket);
   const next = (): void => {
     if (socket.destroyed) return;
+    forgetEarlyKeepAlive(socket);
     if (failure === 'ETIMEDOUT' && rest.length > 0)
       socket.emit('connectionAttemptTimeout', ip, port, isIP(ip));
     else socket.emit('connectionAttemptFailed', ip, port, isIP(ip), error);

@@ -198,6 +198,11 @@ export function probesOf(socket: Socket): { count: number; intervalMs: number } 
   };
 }
 
+export function setKeepAliveDelay(socket: Socket, seconds: number): void {
+  const key = symbolOf(socket, 'kSetKeepAliveInitialDelay');
+  if (key) Reflect.set(socket, key, seconds);
+}
+
 function settingOf(socket: Socket, name: string): number {
   const key = symbolOf(socket, name);
   return Math.max(0, Number(key && Reflect.get(socket, key)) || 0);
@@ -209,19 +214,6 @@ export function keepAliveOfTls(
   { keepAlive, keepAliveInitialDelay }: Readonly<Record<string, unknown>>,
 ): object {
   return String(tlsSocket).includes('keepAlive') ? { keepAlive, keepAliveInitialDelay } : {};
-}
-
-/**
- * If keep-alive is switched on after connect(), but before the operating system has the socket, libuv opens it with a delay of
- * 60 s, and a delay of 0 does not replace that: `uv__stream_open()` in deps/uv/src/unix/stream.c.
- * @param atOpening runs its argument when a real socket would be opened.
- */
-export function watchEarlyKeepAlive(socket: Socket, atOpening: (run: () => void) => void): void {
-  if (keepAliveDelayOf(socket) !== null) return;
-  atOpening(() => {
-    const key = symbolOf(socket, 'kSetKeepAliveInitialDelay');
-    if (key && wireStateOf(socket) === null && keepAliveDelayOf(socket) === 0) Reflect.set(socket, key, 60);
-  });
 }
 
 /** Makes a destroyed socket usable again, as its connect() does. */

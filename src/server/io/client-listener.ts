@@ -289,6 +289,8 @@ export class ClientListener {
       stopWaiting();
       this.#pump.traffic++;
       if (process.isRunning && this.#sockets.has(socket)) nextTurn(begin);
+      // The kernel resets a connection whose process has not read the start of its TLS handshake.
+      else if (socket.readableLength > 0) socket.resetAndDestroy();
       else socket.destroy();
     };
     this.#waiting.set(socket, isCutOff);
