@@ -158,6 +158,26 @@ describe("a socket's own options", () => {
     });
   });
 
+  it('count a second answer of its lookup only while it is connecting', async () => {
+    await using server = await start();
+    server.pointHostname(host, server.primary);
+    await server.inVirtualTime(async () => {
+      const found = await dns.promises.lookup(host, { all: true });
+      const twice: LookupFunction = (_name, _asked, done) => {
+        done(null, found);
+        done(null, found);
+      };
+      expect(await attempt({ lookup: twice })).toBe('EALREADY');
+      const late: LookupFunction = (_name, _asked, done) => {
+        done(null, found);
+        setTimeout(() => done(new Error('too late'), []), 1000);
+      };
+      const socket = net.connect({ host, port: 6379, lookup: late });
+      await sleep(2000);
+      expect(await roleAt(socket)).toBe('master');
+    });
+  });
+
   it('end as a real socket does if its lookup gives an empty list', async () => {
     const outcome = async (): Promise<unknown> => {
       const socket = net.connect({

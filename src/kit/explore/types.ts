@@ -40,7 +40,7 @@ export interface ExploreSettings {
   readonly depth?: number;
   /** The search stops after this many runs. Experiments, shrinking and confirming failures take additional runs. Default 1000. */
   readonly maxRuns?: number;
-  /** The search starts no run after this much real time. Default `'60s'`. */
+  /** The search tries no further faults after this much real time. The runs that confirm and explain a finding can go on beyond it. Default `'60s'`. */
   readonly timeout?: Duration;
   /**
    * Real time after which a run counts as hung. Default: 10 seconds for the first run and for a replay. Later runs get five

@@ -80,8 +80,15 @@ export function connectInSteps(
   const attemptMs = Number(
     options['autoSelectFamilyAttemptTimeout'] ?? getDefaultAutoSelectFamilyAttemptTimeout(),
   );
+  let isAnswered = false;
   lookUp(options, asked, named, (reply) => {
     const ips = addressesIn(reply, asked);
+    // A lookup may call back again, as with a deadline that it has not cleared. Node.js then connects the same handle again.
+    if (isAnswered) {
+      if (socket.connecting) socket.destroy(reply[0] ?? connectError('EALREADY', ips[0] ?? '', named.port));
+      return;
+    }
+    isAnswered = true;
     if (reply[0]) emitFailedLookup(socket, String(options['host']), reply[0]);
     else emitLookup(socket, String(options['host']), ips);
     resume(() => {

@@ -6,6 +6,7 @@ type SocketCode =
   | 'ECANCELED'
   | 'ECONNREFUSED'
   | 'ECONNRESET'
+  | 'EALREADY'
   | 'EINVAL'
   | 'EPIPE'
   | 'ETIMEDOUT';

@@ -161,7 +161,8 @@ export class LinkFaults {
     const here = new Set(group.map(({ name }) => name));
     const there = new Set((others ?? nodes.filter((node) => !group.includes(node))).map(({ name }) => name));
     if (scopes.has('clients')) there.add(CLIENTS);
-    if (here.size === 0 || there.size === 0) invalid(call, 'needs at least one node on each side');
+    const advice = nodes.length === 1 ? '. To cut the only node off from its clients, use blackhole()' : '';
+    if (here.size === 0 || there.size === 0) invalid(call, `needs at least one node on each side${advice}`);
     for (const name of here) if (there.has(name)) invalid(call, `${name} is on both sides`);
     const oneWay = options.oneWay ?? false;
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
