@@ -1,4 +1,4 @@
-import { V4MAPPED } from 'node:dns';
+import dns, { V4MAPPED } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -95,6 +95,17 @@ it('keeps the IPv4-mapped form of a former address silent', async () => {
   await server.inVirtualTime(async () => {
     const socket = connect({ host: address, port: 6379 });
     await expect(once(socket, 'connect')).rejects.toMatchObject({ code: 'ETIMEDOUT' });
+  });
+});
+
+it("waits once for a hanging lookup that a redirected socket's own function makes", async () => {
+  const [, server] = await twoServers();
+  server.failHostname('listed.test', { how: 'hang' });
+  await server.inVirtualTime(async () => {
+    const startedAt = Date.now();
+    const socket = connect({ host: 'listed.test', port: 6379, lookup: dns.lookup });
+    await expect(once(socket, 'connect')).rejects.toMatchObject({ code: 'EAI_AGAIN' });
+    expect(Math.round((Date.now() - startedAt) / 1000)).toBe(10);
   });
 });
 

@@ -155,6 +155,14 @@ describe('announced ports in the config of a cluster with ownAddresses', () => {
   });
 });
 
+it('refuses SENTINEL MONITOR for an unknown name in the domain of the group', async () => {
+  await using group = await startSentinel({ ...OPTIONS, domain: 'redis.test' });
+  const monitor = (host: string) =>
+    group.sentinels[0]?.command('SENTINEL', 'MONITOR', 'other', host, 6379, 2);
+  await expect(monitor('redis-O.redis.test')).rejects.toThrow('Invalid IP address or hostname specified');
+  expect(await monitor('redis-1.redis.test')).toBe('OK');
+});
+
 describe('lost SYNs of a node', () => {
   it.each([true, false])(
     'delay its link after the heal only with ownAddresses (%s)',

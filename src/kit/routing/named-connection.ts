@@ -147,8 +147,13 @@ function lookUp(
 ): void {
   const { host, port, rules } = named;
   const name = String(options['host']);
-  const askRules = (family: number): void => {
+  const askRules = (family: number, earlier?: Reply): void => {
     const answer = firstAnswer(rules, (rule) => rule.lookUp?.(host, false)) ?? { error: 'ENOTFOUND' };
+    // The socket's own lookup has already waited for that.
+    if (answer === 'hangs' && earlier?.[0]) {
+      done(earlier);
+      return;
+    }
     deliver(answer, [name, { ...asked, family }], (error, found) =>
       done(
         found === undefined || Array.isArray(found) ? [error, found] : [error, found.address, found.family],
@@ -168,7 +173,7 @@ function lookUp(
       tables.some((table) => table.route(canonicalHost(ip), port, false) !== undefined);
     // A redirected address never reaches the real network, whatever the socket's lookup says.
     if ((ips.length > 0 && ips.every(isOfNodes)) || !isRedirected(rules, named)) done(reply);
-    else askRules(0);
+    else askRules(0, reply);
   };
   // A cache answers at once, before the caller of connect() has added its listeners.
   lookup(name, asked, (...reply) => nextTurn(() => check(reply)));

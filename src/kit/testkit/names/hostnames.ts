@@ -57,6 +57,8 @@ export class Hostnames implements Resolver {
   /** The delayed ones. */
   readonly #moves = new Map<Timer, { readonly entry: Entry; readonly dueMs: number; apply(): void }>();
   #failureCount = 0;
+  /** The ending of the members' own names, with its dot. */
+  #domain: string | null = null;
 
   constructor(kit: Parts) {
     this.#kit = kit;
@@ -90,6 +92,7 @@ export class Hostnames implements Resolver {
 
   /** Gives a member its own name, without an event. */
   assign(name: string, node: TestNode): void {
+    this.#domain = canonicalHost(name).replace(/^[^.]*/, '');
     Object.assign(this.#replace('domain', name), { nodes: [node], ips: [this.addresses.of(node)] });
   }
 
@@ -242,7 +245,7 @@ export class Hostnames implements Resolver {
 
   lookUp(name: string, counts: boolean): ReturnType<Resolver['lookUp']> {
     const entries = this.#entriesOf(name);
-    if (entries.length > 0 && isMalformed(name)) return 'fails';
+    if (entries.length > 0 ? isMalformed(name) : this.#isMissingInDomain(name)) return 'fails';
     const entry = entries.find(hasAddress) ?? entries[0];
     const answer = entry && this.#answer(entry, counts);
     if (answer === undefined || answer === 'hangs') return answer;
@@ -265,6 +268,12 @@ export class Hostnames implements Resolver {
       port: this.addresses.isClientPort(route, dialedPort) ? address.port : CLOSED_PORT,
       busPort: this.addresses.isBusPort(route, dialedPort) ? address.busPort : CLOSED_PORT,
     };
+  }
+
+  /** The table has all names of the option `domain`, unless the setup entry may redirect one. */
+  #isMissingInDomain(name: string): boolean {
+    if (this.#domain === null || this.#kit.network.surroundings !== null) return false;
+    return canonicalHost(name).endsWith(this.#domain);
   }
 
   #namedBy(host: string): TestNode | undefined {
