@@ -118,6 +118,18 @@ describe("a socket's own options", () => {
     },
   );
 
+  it('do not include a stub of dns.lookup() that leads away from the nodes', async () => {
+    await using server = await start();
+    await using other = await start();
+    server.pointHostname(host, server.replicas[0] as TestNode);
+    const { lookup } = dns;
+    onTestFinished(() => void Object.assign(dns, { lookup }));
+    await server.inVirtualTime(async () => {
+      Object.assign(dns, { lookup: cached(other.primary.host) });
+      expect(await attempt({ port: other.primary.port })).toBe('slave');
+    });
+  });
+
   it('are refused as by Node.js', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);

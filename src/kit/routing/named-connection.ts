@@ -172,7 +172,9 @@ function lookUp(
     const isOfNodes = (ip: string): boolean =>
       tables.some((table) => table.route(canonicalHost(ip), port, false) !== undefined);
     // A redirected address never reaches the real network, whatever the socket's lookup says.
-    if ((ips.length > 0 && ips.every(isOfNodes)) || !isRedirected(rules, named)) done(reply);
+    // Nor does a stub of dns.lookup() lead a hostname of the test there.
+    const isGuarded = isRedirected(rules, named) || (lookup !== options['lookup'] && ips.length > 0);
+    if ((ips.length > 0 && ips.every(isOfNodes)) || !isGuarded) done(reply);
     else askRules(0, reply);
   };
   // A cache answers at once, before the caller of connect() has added its listeners.
