@@ -6,13 +6,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { commandOf } from '../../src/kit/guard/commands.js';
 import { serversOfScripts } from '../../src/kit/tree/script-servers.js';
 
-function portsOf(script: string, line = 'sh -e bin/start.sh 35'): number[] {
+function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts?: 'possible'): number[] {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'bin'));
   const files = { 'start.sh': script, 'inner.sh': 'redis-server --port $1', 'redis.conf': 'port 34\n' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'bin', name), text);
-  return serversOfScripts(commandOf('sh', ['sh', '-c', line], folder), { PORT: '32' }).map(
+  return serversOfScripts(commandOf('sh', ['sh', '-c', line], folder), { PORT: '32' }, starts).map(
     ({ port }) => port,
   );
 }
@@ -44,6 +44,16 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     'sh bin/start.sh',
   ])('are not guessed from %j', (script) => {
     expect(portsOf(script)).toEqual([]);
+  });
+
+  it.each([
+    'redis-cli -p 31 ping || redis-server --port 31',
+    'if [ -n "$CI" ]; then\n  redis-server --port 31 &\nfi\nnpm test',
+    'if [ -n "$CI" ]; then redis-server --port 31 & fi; npm test',
+    'if [ -n "$CI" ]; then ./bin/inner.sh 31; else echo skipped; fi; npm test',
+    'case $1 in\n  35) redis-server --port 31 ;;\nesac\nnpm test',
+  ])('count as possible in %j', (script) => {
+    expect(portsOf(script, undefined, 'possible')).toEqual([31]);
   });
 
   it('are found behind cd, but not in a file that is only printed', () => {

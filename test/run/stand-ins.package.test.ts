@@ -1,5 +1,5 @@
 /** The stand-ins for programs and for Compose services, as a user starts them. Those for libraries are in test/matrix. */
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
@@ -124,6 +124,15 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     expect([result, stderr]).toEqual([['closed'], expect.stringContaining('A client had connected')]);
   });
 
+  it('gets the clients of its address if it is installed, and only if a script takes the branch that starts it', async () => {
+    const port = await closedPort();
+    const { result } = await project.run('spawned.cjs', 'conditional', {
+      env: { ...env, REDIRECTED: port },
+      options: { addresses: [`localhost:${port}`] },
+    });
+    expect(result).toEqual(['+PONG', '+OWN']);
+  });
+
   it('has the umask of its process, follows CONFIG SET port, and leaves its socket after SIGKILL', async () => {
     expect((await project.run('spawned.cjs', 'files', { env })).result).toEqual({
       output: expect.stringMatching(/^\d+:C .* \* Reading config from stdin\n$/),
@@ -156,6 +165,20 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
         expect(result).toEqual({ signals: ['SIGKILL', 0], pong: 'PONG' });
       },
     );
+
+  it.runIf(process.platform === 'linux')(
+    'wraps lsof also if the machine has all programs of Redis and Valkey',
+    async () => {
+      const folder = project.path('all-installed');
+      mkdirSync(folder);
+      const names = ['redis', 'valkey'].flatMap((one) => [`${one}-server`, `${one}-sentinel`, `${one}-cli`]);
+      for (const name of [...names, 'lsof'])
+        writeFileSync(join(folder, name), '#!/bin/sh\n', { mode: 0o755 });
+      const { stdout } = await project.start(['/bin/sh', '-c', 'command -v lsof'], { env: { PATH: folder } })
+        .outcome;
+      expect(stdout).toMatch(/programs\/first\/lsof\n$/);
+    },
+  );
 
   it('ends a jump of the clock when it exits without output', async () => {
     expect((await project.run('spawned.cjs', 'silentEnd', { env })).result).toEqual({ code: 0 });

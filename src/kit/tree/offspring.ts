@@ -37,7 +37,7 @@ export class Offspring {
       // Already now, so that the script's own environment keeps the addresses.
       noteServers(journal, program);
       if (!program.isNode) owner.onOtherProgram(variablesOf(options));
-      return { ...program, servers: [] };
+      return { ...program, servers: [], possibleServers: [] };
     };
 
     patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {

@@ -54,11 +54,14 @@ export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
   readonly mayDetach: boolean;
   /** The addresses of the servers that its script files start, as keys of the address book. */
   readonly servers: readonly string[];
+  /** The same for the servers that they start only under a condition. */
+  readonly possibleServers: readonly string[];
 }
 
-/** From now on these addresses are not redirected. */
-export function noteServers(journal: Journal, { servers }: Program): void {
+/** From now on these addresses are not redirected; that of a possible server only once something listens there. */
+export function noteServers(journal: Journal, { servers, possibleServers }: Program): void {
   for (const key of servers) journal.append({ kind: 'own', key, ownership: 'server' });
+  for (const address of possibleServers) journal.append({ kind: 'possible-server', address });
 }
 
 /** Tells the launcher what it has to know of a program that has been started. */
@@ -108,6 +111,7 @@ export function programOf(options: SpawnOptions): Program {
     command.steps.every(
       ([word = '']) => PLAIN_NAME.test(word) && pathOf(word, command.folder, variables) === null,
     );
+  const servers = serversOfScripts(command, variables).map(keyOf);
   return {
     name: nameOf(others[0] ?? command.steps[0] ?? [options.file]),
     waitsFor: isSequential && isNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
@@ -118,7 +122,10 @@ export function programOf(options: SpawnOptions): Program {
       .map(nameOf)
       .filter((name) => !HARMLESS.test(name) && !ARITHMETIC.test(name) && !isWrapped(name) && !isTool(name)),
     isNode,
-    servers: serversOfScripts(command, variables).map(keyOf),
+    servers,
+    possibleServers: serversOfScripts(command, variables, 'possible')
+      .map(keyOf)
+      .filter((key) => !servers.includes(key)),
     mayDetach:
       process.platform !== 'linux' &&
       [script ?? '', ...others.flatMap((words) => scriptsIn(words, command))].some((text) =>

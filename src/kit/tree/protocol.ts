@@ -146,6 +146,8 @@ export type Entry =
   | { readonly kind: 'joined' }
   /** A stand-in or a spawned server has this address from now on. */
   | { readonly kind: 'taken'; readonly address: string }
+  /** A script starts a server at this address if a condition holds. The address was free when the script began. */
+  | { readonly kind: 'possible-server'; readonly address: string }
   /** A connection to this port has failed. */
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }

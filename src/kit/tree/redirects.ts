@@ -6,6 +6,7 @@ import type { Variables } from '../guard/environment.js';
 import { inheritedNodes } from '../guard/inheritance.js';
 import { withNames } from '../guard/inherited-names.js';
 import { type NamesData, NO_NODES, type Nodes } from '../guard/nodes.js';
+import { isFree } from '../guard/own-servers.js';
 import { shareBook } from '../guard/shared-book.js';
 import { shareLogins } from '../guard/shared-logins.js';
 import { howToList, OTHER_TOPOLOGIES } from '../guard/unlisted.js';
@@ -22,6 +23,8 @@ export class Redirects {
   readonly #journal: Journal;
   readonly #name: string;
   readonly #boundary: Boundary;
+  /** The addresses at which a script may start a server, as keys of the address book. */
+  readonly #possibleServers = new Set<string>();
   #services: Services | undefined;
   #names: NamesData | null = null;
   /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
@@ -36,6 +39,7 @@ export class Redirects {
     shareBook(this.#boundary.book, journal);
     journal.onEntry((entry) => {
       if (entry.kind === 'names') this.#names = entry.names;
+      if (entry.kind === 'possible-server') this.#possibleServers.add(entry.address);
       if (entry.kind !== 'services') return;
       this.#services = entry.services;
       book.hasSentinels = entry.services.hasSentinels;
@@ -87,6 +91,15 @@ export class Redirects {
     return systemError('write', 'ECONNREFUSED', `: ${text}`);
   }
 
+  /** Only the port tells whether a script has taken the branch that starts its server. */
+  #noticeServerAt(address: Address): void {
+    const key = keyOf(address);
+    const { own } = this.#boundary.book.data;
+    if (!this.#possibleServers.has(key) || key in own || isFree(address)) return;
+    own[key] = 'server';
+    this.#journal.append({ kind: 'taken', address: key });
+  }
+
   #nodesOf({ nodes: data }: Services): Nodes {
     const { book } = this.#boundary;
     const nodes = inheritedNodes(book, data, false);
@@ -98,6 +111,7 @@ export class Redirects {
         // The made-up addresses of nodes and containers are in that range too.
         if (isServed && /^127(\.\d+){3}$/.test(address.host) && !nodes.announces(address.host))
           own[keyOf(address)] ??= 'server';
+        this.#noticeServerAt(address);
         // A new address gets its node only when the journal has it.
         const place = book.placeOf(address);
         const found = nodes.routeOf(address);

@@ -30,16 +30,29 @@ export function scriptAt(path: string): string {
   return isScript ? startOf(path, MAX_SCRIPT_BYTES) : '';
 }
 
+/** `likely` leaves out a server whose start the script may well skip. */
+type Starts = 'likely' | 'possible';
+
 /** The addresses of the servers in the script files that a command runs. One that the text does not show is left out. */
-export function serversOfScripts({ steps, folder }: Command, variables: Variables): Address[] {
+export function serversOfScripts(
+  { steps, folder }: Command,
+  variables: Variables,
+  starts: Starts = 'likely',
+): Address[] {
   let present = folder;
   return steps.flatMap((words) => {
     if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
-    return serversOfFile(words.map(String), present, variables, 0);
+    return serversOfFile(words.map(String), present, variables, starts, 0);
   });
 }
 
-function serversOfFile(words: readonly string[], folder: string, given: Variables, depth: number): Address[] {
+function serversOfFile(
+  words: readonly string[],
+  folder: string,
+  given: Variables,
+  starts: Starts,
+  depth: number,
+): Address[] {
   const hasShell = SHELL.test(nameOfProgram(words[0] ?? ''));
   const at = hasShell ? words.findIndex((word, index) => index > 0 && !word.startsWith('-')) : 0;
   const [file = '', ...args] = at < 0 ? [] : words.slice(at);
@@ -57,7 +70,7 @@ function serversOfFile(words: readonly string[], folder: string, given: Variable
       })
       .replace(/"?\$\{[^}]*\}"?/g, UNKNOWN);
   let present = folder;
-  return linesOf(text, dirname(path)).flatMap((line) => {
+  return linesOf(text, dirname(path), starts).flatMap((line) => {
     const [assignment = '', name, value = ''] = ASSIGNMENT.exec(line) ?? [];
     if (name !== undefined) variables[name] = expanded(value).replace(/^(["'])(.*)\1$/, '$2');
     const { steps } = commandOf('sh', ['sh', '-c', expanded(line.slice(assignment.length))], present);
@@ -66,21 +79,22 @@ function serversOfFile(words: readonly string[], folder: string, given: Variable
       if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
       return SERVER.test(nameOfProgram(words[0] ?? ''))
         ? addressesOf(words, present)
-        : serversOfFile(words, present, variables, depth + 1);
+        : serversOfFile(words, present, variables, starts, depth + 1);
     });
   });
 }
 
 /**
  * A script that also runs the tests, or that first looks for a running server, may well skip the start in a branch. Its clients then
- * need the launcher's nodes, so its branches are left out.
+ * need the launcher's nodes, so the starts in its branches do not count as likely.
  */
-function linesOf(script: string, folder: string): string[] {
+function linesOf(script: string, folder: string, starts: Starts): string[] {
   let text = script
     .replace(NO_COMMANDS, (_, end) => (end === undefined ? '' : UNKNOWN))
     .replace(OWN_FOLDER, () => folder);
   text = without(text, SUBSTITUTION, UNKNOWN).replace(REDIRECTION, '');
-  return (startsNode(text) || ASKS_FIRST.test(text) ? without(text, BRANCH, '') : text).split('\n');
+  const skipsBranches = starts === 'likely' && (startsNode(text) || ASKS_FIRST.test(text));
+  return (skipsBranches ? without(text, BRANCH, '') : text).split('\n');
 }
 
 /** Replaces from the inside out. */

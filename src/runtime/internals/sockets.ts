@@ -366,16 +366,21 @@ export interface LookupRequest {
 }
 
 /** A handle before it is given to a server: `createServerHandle()` in lib/net.js, 20 to 26. A number is an error. */
-type ServerHandle = number | { listen(backlog: number): number; close(): void };
+type ServerHandle =
+  | number
+  | { listen(backlog: number): number; getsockname(out: object): number; close(): void };
 
-/** Whether something listens at a port of an address of this machine. It tries to listen there itself, so it sends nothing. */
+/** Whether something listens at a port of an address of this machine. It tries to bind the port itself, so it sends nothing. */
 export function isPortInUse(address: string, port: number): boolean {
   const { _createServerHandle: create } = net as unknown as {
     _createServerHandle?(address: string, port: number, family: number): ServerHandle;
   };
   const handle = create?.(address, port, net.isIP(address)) ?? 0;
   if (typeof handle === 'number') return isAddressInUse(handle);
-  const errno = handle.listen(1);
+  // On Linux, a socket that is only bound stands in the way neither of a starting server nor of the same check in another process.
+  const { bun, deno } = process.versions;
+  const onlyBinds = process.platform === 'linux' && (bun ?? deno) === undefined;
+  const errno = onlyBinds ? handle.getsockname({}) : handle.listen(1);
   handle.close();
   return isAddressInUse(errno);
 }

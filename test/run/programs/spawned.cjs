@@ -4,6 +4,7 @@ const { execSync, spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
 const { existsSync, readFileSync, statSync, writeFileSync } = require('node:fs');
 const { createServer } = require('node:net');
+const { dirname } = require('node:path');
 const { connect, HOUR_MS, main, sleep } = require('./support.cjs');
 
 async function freePort() {
@@ -52,6 +53,32 @@ main({
     writeFileSync('redis-server', '#!/bin/sh\n', { mode: 0o755 });
     spawn(process.execPath, ['-e', `child_process.spawn('./redis-server', ['--port', '${port}'])`]);
     return [await Promise.race([once(early, 'close').then(() => 'closed'), sleep(HOUR_MS, 'open')])];
+  },
+
+  /** A script starts a server under a condition, and then a client. The server is one that tells the launcher nothing. */
+  conditional() {
+    const port = process.env.REDIRECTED;
+    const server = `net.createServer((socket) => socket.end('+OWN\\r\\n')).listen(${port}, '127.0.0.1', () => console.log())`;
+    const client = `const s = net.connect(${port}).once('data', (data) => { console.log(String(data)); s.destroy(); }); s.write('PING\\r\\n')`;
+    const program = '#!/bin/sh\necho $$ >pid\nexec /usr/bin/env -i "$NODE" -e "$SERVER" >ready\n';
+    writeFileSync('redis-server', program, { mode: 0o755 });
+    execSync('/usr/bin/mkfifo ready');
+    const script = `if [ -n "$1" ]; then\n ./redis-server --port ${port} &\n read line <ready\nfi\nnode -e "$CLIENT"\n`;
+    writeFileSync('test.sh', script);
+    const env = {
+      ...process.env,
+      NODE: process.execPath,
+      PATH: dirname(process.execPath),
+      SERVER: server,
+      CLIENT: client,
+    };
+    const answer = (...args) =>
+      String(
+        spawnSync('/bin/sh', ['test.sh', ...args], { env, stdio: ['ignore', 'pipe', 'ignore'] }).stdout,
+      ).trim();
+    const answers = [answer(), answer('start')];
+    process.kill(Number(readFileSync('pid', 'utf8')));
+    return answers;
   },
 
   async life() {
