@@ -121,3 +121,23 @@ describe('rollingReplace()', () =>
 describe('a change of a server', () => everyPair<Server>(() => startServer(OPTIONS), FAULTS, SERVER_CHANGES));
 describe('a change of a Sentinel group', () =>
   everyPair(() => startSentinel(OPTIONS), FAULTS, GROUP_CHANGES));
+
+const RESCHEDULED: Faults<Deployment> = {
+  'reschedule()': (handle, replica) => handle.reschedule(replica),
+  'reschedule() with a late hostname': (handle, replica) => handle.reschedule(replica, { delay: '1h' }),
+};
+const AS_PODS = { ...OPTIONS, ownAddresses: true } as const;
+const NAME_FAULTS: Faults<SentinelGroup> = {
+  ...RESCHEDULED,
+  'failHostname()': (group) => group.failHostname('redis-1.redis.test'),
+};
+
+describe('a change of a cluster with ownAddresses', () =>
+  everyPair<Cluster>(() => startCluster(AS_PODS), RESCHEDULED, CLUSTER_CHANGES));
+describe('a change of a server with ownAddresses', () =>
+  everyPair<Server>(() => startServer(AS_PODS), RESCHEDULED, SERVER_CHANGES));
+describe('a change of a Sentinel group with ownAddresses', () =>
+  everyPair<SentinelGroup>(() => startSentinel(AS_PODS), RESCHEDULED, GROUP_CHANGES));
+describe.each([OPTIONS, AS_PODS])('a change of a Sentinel group with hostnames and %j', (options) =>
+  everyPair(() => startSentinel({ ...options, domain: 'redis.test' }), NAME_FAULTS, GROUP_CHANGES),
+);

@@ -133,9 +133,9 @@ describe('a member whose hostname does not lead to it', () => {
     },
   );
 
-  it('is found by a new Sentinel after a long delay', async () => {
+  it('is found by a new Sentinel after a delay of up to a minute', async () => {
     await using group = await start(NAMED);
-    await group.reschedule(group.nodes[1]!, { delay: '70s' });
+    await group.reschedule(group.nodes[1]!, { delay: '60s' });
     const added = await group.addSentinel();
     expect(await added.command('INFO', 'sentinel')).toContain('slaves=2,sentinels=2');
   });

@@ -193,6 +193,8 @@ async function start(kit: GroupKit, call: string, node: TestNode): Promise<void>
 function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
   const { topology, links } = kit;
   const { primary, roster } = topology;
+  // A hostname that moves within the usual time of a discovery is worth the wait.
+  const isNameLate = kit.hostnames.remainingDelayMs > DISCOVERY_MS && roster.hasOutdatedName(other);
   const isCutOff = (node: TestNode): boolean =>
     node.state !== 'running' || isStarting(node) || links.separates('replication', node, primary);
   return (
@@ -202,7 +204,7 @@ function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
     links.silences('replication', sentinel, other) ||
     followsOldAddress(kit, other) ||
     (hasStreamFault(links, other) && !other.instance.node.replication.isMasterLinkUp()) ||
-    (other !== primary && roster.isUnresolvable(other)) ||
+    (other !== primary && (roster.isUnresolvable(other) || isNameLate)) ||
     // The primary lists only its replicas, and a replaced primary at a new address does not become one.
     (other !== primary && (other.role === 'master' || roster.announcementProblem(other) !== null))
   );

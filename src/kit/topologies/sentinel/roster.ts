@@ -145,6 +145,13 @@ export class Roster {
     return answer === 'fails' || answer === 'hangs';
   }
 
+  /** The hostname that a member announces still resolves to the address that reschedule() has taken away. */
+  hasOutdatedName(node: TestNode): boolean {
+    const { hostnames } = this.#kit;
+    const answer = hostnames.lookUp(this.#announcedBy(node).host, false);
+    return typeof answer === 'object' && hostnames.route(answer.address) === 'swallowed';
+  }
+
   get #resolvesHostnames(): boolean {
     const given = sentinelSetting(this.#shape, 'resolve-hostnames');
     return given === undefined ? this.#shape.domain !== null : given.toLowerCase() === 'yes';
