@@ -270,7 +270,7 @@ export const CATALOGUE = [
   },
   {
     purpose:
-      'When a whole test file runs in virtual time, a blocking call such as `execSync()` can [move the clock forward](setup.md#how-the-exact-clock-differs-from-real-time).',
+      'When a whole test file runs in virtual time, a blocking call such as `execSync()` can [move the clock forward](details/setup.md#exact-clock-loops-workers-and-blocking-calls).',
     periods: ['virtual time'],
     targets: ['Atomics.wait', 'spawn_sync.spawn'],
   },

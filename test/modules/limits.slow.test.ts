@@ -1,4 +1,4 @@
-/** Each limit that docs/modules.md states: what exceeds it gets an error and changes nothing. */
+/** Each limit that the manual states: what exceeds it gets an error and changes nothing. */
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 

@@ -3,7 +3,7 @@ import { startServer } from '../../src/index.js';
 import { differences } from './replay/play.js';
 import { recordedSequences, type Step } from './replay/recording.js';
 
-/** Steps, or whole sequences, with a known difference of docs/modules.md or docs/search.md. */
+/** Steps, or whole sequences, with a known difference that the manual lists. */
 const KNOWN_DIFFERENCES = [
   // A JSON.MERGE that fails at its second match.
   /^json-1-225\/6$/,

@@ -1,6 +1,6 @@
 /** The code blocks of README and the manual. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import type { Runner } from './runners.js';
 
 export const USED_BY_EXAMPLES = [
@@ -13,11 +13,13 @@ export const USED_BY_EXAMPLES = [
 ];
 
 export function examplesIn(root: string, language: 'ts' | 'js' | 'json' | 'python' | 'text') {
-  const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
-  return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
+  const pagesIn = (folder: string): string[] =>
+    readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? `${folder}/${name}` : []));
+  const nameOf = (page: string): string => page.replace(/^docs\/|\.md$/g, '').replace('/', '-');
+  return ['README.md', ...pagesIn('docs'), ...pagesIn('docs/details')].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
       .filter((block) => block[1] === language)
-      .map(([, , code = ''], index) => ({ name: `${basename(page, '.md')}-${index + 1}`, code })),
+      .map(([, , code = ''], index) => ({ name: `${nameOf(page)}-${index + 1}`, code })),
   );
 }
 

@@ -1,4 +1,4 @@
-/** What differs between the two results of a fault story, and which of that docs/faults.md explains. */
+/** What differs between the two results of a fault story, and which of that the manual explains. */
 import type { Job, JobResult } from './job.js';
 import { NO_REPLY, type WriteResult } from './play.js';
 
