@@ -35,6 +35,10 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual(['ENOTFOUND', 'no error', 'ETIMEDOUT', 'no error']);
   });
 
+  it('keep the process alive until a handle has closed, also if a reply arrives meanwhile', async () => {
+    expect((await project.run('nodes.cjs', 'closeDuringCall')).result).toEqual(['closed']);
+  });
+
   it('let time be skipped after a TLS client has left a frozen node', async () => {
     const { result } = await project.run('nodes.cjs', 'leftFrozenNode', {
       options: { server: { tls: true } },

@@ -116,7 +116,7 @@ export class ControlConnection {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#waiting.delete(id);
-    if (this.#waiting.size === 0) this.#lines.keepAlive(false);
+    if (this.#waiting.size === 0 && !this.#isEnded) this.#lines.keepAlive(false);
     if (error === undefined) waiting.resolve(result);
     else waiting.reject(new RedisTestClusterError(error.code as ErrorCode, error.message, error));
   }

@@ -39,6 +39,13 @@ const scenarios = {
     return [first, port, message.endsWith(':6379')];
   },
 
+  async closeDuringCall() {
+    const server = await require('redis-test-cluster').connectServer();
+    server.primary.command('PING').catch(() => undefined);
+    await server.close();
+    return ['closed'];
+  },
+
   async connectSteps() {
     const steps = [];
     const socket = net.connect(6379, 'cache.invalid').on('lookup', () => steps.push('lookup'));
