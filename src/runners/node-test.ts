@@ -4,7 +4,9 @@
  */
 import { executionAsyncResource } from 'node:async_hooks';
 import { readFileSync, writeSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import { importModule } from '../runtime/internals/import-module.js';
 import { Patches } from '../runtime/patches.js';
 import type { Handler } from '../runtime/registry.js';
 import type { RunnerAdapter } from './adapter.js';
@@ -28,6 +30,12 @@ interface NodeTest {
   readonly passed?: boolean;
   readonly hookType?: string;
   readonly error?: { readonly failureType?: string } | null;
+  /** Of a hook: the test or suite that has it. The root of a file has no `parent`. */
+  readonly parentTest?: {
+    readonly parent: object | null;
+    readonly activeSubtests?: number;
+    readonly pendingSubtests?: readonly object[];
+  };
   runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
 }
 
@@ -37,7 +45,11 @@ const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
 let heldHooks: Promise<unknown> | null = null;
 
+const unmockedImmediate = setImmediate;
+
 const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
+/** In a line that is not indented, or before a test. */
+const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 
 export const nodeTest: RunnerAdapter = {
   // Without its mocks.
@@ -78,10 +90,14 @@ export function endFileOfNodeTest(timeoutMs: number): void {
 
 /** For `node --import ... a.test.js`, which runs the tests without `--test`. */
 function importsNodeTest(file: string): boolean {
+  return /['"]node:test['"]/.test(textOf(file));
+}
+
+function textOf(file: string): string {
   try {
-    return /['"]node:test['"]/.test(readFileSync(file, 'utf8'));
+    return readFileSync(file, 'utf8');
   } catch {
-    return false;
+    return '';
   }
 }
 
@@ -158,6 +174,31 @@ export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> 
   const starting = start();
   if (prototype !== undefined && heldHooks === null) holdHooks(prototype, starting);
   return starting;
+}
+
+/**
+ * node:test runs the after hooks of a file as soon as no test is waiting, and so before the tests that follow a top-level `await`.
+ * This calls `end` only after those tests. Call it in an after hook, before the first `await`.
+ * @param defineAgain defines that hook once more. node:test runs new after hooks when it has run out of tests again.
+ */
+export async function endAfterNodeTests(end: () => Promise<void>, defineAgain: () => void): Promise<void> {
+  const root = (executionAsyncResource() as NodeTest).parentTest;
+  if (root?.parent !== null || !mayAwaitAtTopLevel()) return await end();
+  const hasTests = (): boolean => (root.activeSubtests ?? 0) + (root.pendingSubtests?.length ?? 0) > 0;
+  // The module is in the loader's cache, so this only waits until it has been evaluated.
+  await importModule(pathToFileURL(mainFile()).href).catch(() => undefined);
+  // A test is queued a few microtasks after its definition.
+  await new Promise((resolve) => unmockedImmediate(resolve));
+  if (!hasTests()) return await end();
+  // A hook that is defined within this one would run at once.
+  unmockedImmediate(() => (hasTests() ? defineAgain() : void end()));
+}
+
+/** False wherever an import of the main file could evaluate it a second time. */
+function mayAwaitAtTopLevel(): boolean {
+  const flags = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
+  const isModule = process.mainModule === undefined && !/--(preserve-symlinks|test |test$)/.test(flags);
+  return isModule && TOP_LEVEL_AWAIT.test(textOf(mainFile()));
 }
 
 function holdHooks(prototype: NodeTest, starting: Promise<unknown>): void {

@@ -3,7 +3,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { countedTests, defineLastInBun, isInBun } from './bun.js';
 import { followJest, followJest29, onConcurrentJestTest, runLastInJest } from './jest.js';
 import { isMochaContext, runLastInMocha, timeRunnablesOfMocha } from './mocha.js';
-import { holdingNodeTestHooks, isInNodeTestHook } from './node-test.js';
+import { endAfterNodeTests, holdingNodeTestHooks, isInNodeTestHook } from './node-test.js';
 import { testOf } from './runners.js';
 import type { RunningTest } from './running-test.js';
 import { callsCleanupsOf, ownFunctionsOfGlobalVitest, vitestSuiteAmong } from './vitest-adapter.js';
@@ -81,7 +81,8 @@ function registerAround(
     const hook = async function (this: unknown): Promise<void> {
       // biome-ignore lint/complexity/noArguments: see above.
       if (own !== latestHook || callsCleanupsOf(vitestSuiteAmong([...arguments]))) return;
-      if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
+      if (isInNodeTestHook()) await endAfterNodeTests(end, defineAfterHook);
+      else if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
     };
     runLastInJest(hook);
     suite.runInAsyncScope(() => after(hook));

@@ -193,6 +193,30 @@ const COUNTS = `${HEAD}
     await redis.quit();
   });`;
 
+const awaitedTests: Project = {
+  name: 'tests that a module awaits at its top level',
+  files: {
+    'a.mjs': `
+      import assert from 'node:assert/strict';
+      import { readFile } from 'node:fs/promises';
+      import { test } from 'node:test';
+      import { Redis } from 'ioredis';
+      const redis = new Redis();
+      const expires = async () => {
+        await redis.set('session', 'open', 'EX', 3000);
+        await new Promise((resolve) => setTimeout(resolve, 3_600_000));
+        assert.equal(await redis.get('session'), null);
+      };
+      await test('first', expires);
+      await test('second', expires);
+      await readFile('a.mjs');
+      test('is not awaited', expires);
+      test('last', () => expires().then(() => redis.quit()));`,
+  },
+  tests: ['a.mjs'],
+  passes: 4,
+};
+
 const twoFiles: Project = {
   name: 'two files under the setup entry',
   files: { 'a.cjs': COUNTS, 'b.cjs': COUNTS },
@@ -394,6 +418,7 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   jest(twoFiles, '--resetModules'),
   mocha(twice(defaults), '--parallel', '--jobs', '2'),
   nodeTest(twoFiles),
+  nodeTest(awaitedTests),
   vitest(ownSetup('setup.mjs', 'await setUpTests(options);')),
   nodeTest(ownSetup('setup.mjs', 'await setUpTests(options);')),
   jest(ownSetup('setup.cjs', 'module.exports = () => setUpTests(options);')),
