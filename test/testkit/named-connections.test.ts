@@ -27,6 +27,16 @@ const attempt = (options: object = {}) => roleAt(net.connect({ host, port: 6379,
 const addresses = async () => (await dns.promises.lookup(host, { all: true })).map(({ address }) => address);
 
 describe('a name with several addresses', () => {
+  it('leads a node that is among them to itself, as glibc sorts them', async () => {
+    await using server = await startServer({ clock: 'manual', replicas: 2, ownAddresses: true });
+    const [listed, other] = server.replicas as [TestNode, TestNode];
+    server.pointHostname(host, [server.primary, listed]);
+    for (const replica of [listed, other]) await replica.command('REPLICAOF', host, 6379);
+    await server.advance('10s');
+    expect(await listed.command('INFO', 'replication')).toContain('master_link_status:down');
+    expect(await other.command('INFO', 'replication')).toContain('master_link_status:up');
+  });
+
   it('reports the errors of all attempts if every host is dark', async () => {
     await using server = await start();
     server.pointHostname(host, server.nodes);

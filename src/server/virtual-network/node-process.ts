@@ -478,7 +478,7 @@ export class NodeProcess implements NodeHost {
   }
 
   lookUp(name: string, blocks = true): string | null | undefined {
-    const answer = this.network.resolver?.lookUp(name, blocks);
+    const answer = this.network.resolver?.lookUp(name, blocks, this.name);
     if (answer === 'hangs' && blocks) this.freeze(LOOKUP_TIMEOUT_MS);
     return typeof answer === 'string' ? null : answer?.address;
   }
@@ -507,7 +507,7 @@ export class NodeProcess implements NodeHost {
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure {
     const { network, name: from } = this;
-    const answer = network.resolver?.lookUp(host, true);
+    const answer = network.resolver?.lookUp(host, true, from);
     if (answer === 'hangs') spend(LOOKUP_TIMEOUT_MS);
     if (typeof answer === 'string') return 'unresolved';
     let to = { host: answer?.address ?? this.#ipOf(host), port };

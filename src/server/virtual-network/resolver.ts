@@ -14,9 +14,14 @@ export interface Resolver {
   readonly isUnsettled: boolean;
   /**
    * @param counts it is a node's lookup, and so a hit of the fault that makes it fail.
+   * @param from the name of the asking node. As with glibc, its own address is preferred to the other addresses of a name.
    * @returns undefined for a name that is left to the real resolver.
    */
-  lookUp(name: string, counts: boolean): { readonly address: string } | 'fails' | 'hangs' | undefined;
+  lookUp(
+    name: string,
+    counts: boolean,
+    from?: string,
+  ): { readonly address: string } | 'fails' | 'hangs' | undefined;
   /** Whether this is a client port of the node that has, or had, that made-up address. */
   isClientPort(ip: string, port: number): boolean;
   /**

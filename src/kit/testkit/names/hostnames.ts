@@ -243,13 +243,18 @@ export class Hostnames implements Resolver {
     return this.shared.some((table) => table.#failureCount > 0 || table.#moves.size > 0);
   }
 
-  lookUp(name: string, counts: boolean): ReturnType<Resolver['lookUp']> {
+  lookUp(name: string, counts: boolean, from?: string): ReturnType<Resolver['lookUp']> {
     const entries = this.#entriesOf(name);
     if (entries.length > 0 ? isMalformed(name) : this.#isMissingInDomain(name)) return 'fails';
     const entry = entries.find(hasAddress) ?? entries[0];
     const answer = entry && this.#answer(entry, counts);
     if (answer === undefined || answer === 'hangs') return answer;
-    return 'address' in answer ? answer : 'fails';
+    if (!('address' in answer)) return 'fails';
+    const own = answer.others?.find((ip) => {
+      const route = this.addresses.routeOf(ip);
+      return typeof route === 'object' && route.name === from;
+    });
+    return own === undefined ? answer : { address: own };
   }
 
   isClientPort(ip: string, port: number): boolean {
