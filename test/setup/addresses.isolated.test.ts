@@ -337,6 +337,23 @@ for (const virtualTime of [true, false])
         }
     });
 
+    it('throws as Node.js does for invalid options of a socket to a redirected address', async () => {
+      await install();
+      const connect = (host: string, options: object) => () =>
+        net.connect({ host, port: 6379, ...options }).destroy();
+      expect(connect('cache.test', { family: '4' })).toThrow(/family/);
+      expect(connect('cache.test', { lookup: 1 })).toThrow(/lookup/);
+      expect(connect('127.0.0.1', { localAddress: 'x' })).toThrow(/Invalid IP address/);
+      expect(connect('127.0.0.1', { family: '4', lookup: 1 })).not.toThrow();
+    });
+
+    it('gives a redirected name an IPv6 address that leads to its node', async () => {
+      await install({ addresses: ['cache.test:7000'] });
+      const { address, family } = await dns.promises.lookup('cache.test', 6);
+      expect(family).toBe(6);
+      expect(await portAt(`redis://[${address}]:7000`)).toBe(currentDeployment('server').primary.port);
+    });
+
     it('checks the name in a certificate only after setCertificateNames()', async () => {
       await install({ server: { tls: true } });
       const one = currentDeployment('server');
@@ -565,8 +582,10 @@ for (const virtualTime of [true, false])
       expect(String(await once(net.connect({ host: '127.1', port, lookup: dns.lookup }), 'data'))).toBe(
         'real',
       );
-      receiver.send('hello', receiver.address().port, '127.1');
-      expect(String((await once(receiver, 'message'))[0])).toBe('hello');
+      for (const host of ['127.1', (await dns.promises.lookup('127.1')).address]) {
+        receiver.send('hello', receiver.address().port, host);
+        expect(String((await once(receiver, 'message'))[0])).toBe('hello');
+      }
     });
 
     it('gives independent servers and replicas their addresses', async () => {

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect, it, vi } from 'vitest';
@@ -192,7 +194,10 @@ describe('a Sentinel group with ownAddresses', () => {
     await group.reschedule(former, { data: 'kept' });
     await expect(group.failover()).rejects.toThrow('as after reschedule(). Advance the clock');
     await group.advance('5m');
-    expect(group.problem('ok')).toBe(`${former.name} does not replicate the primary ${group.primary.name}`);
+    expect(group.problem('ok')).toMatch(
+      `${former.name} does not replicate the primary ${group.primary.name}`,
+    );
+    expect(group.problem('ok')).toMatch('Send it REPLICAOF');
     await former.command('REPLICAOF', ipOf(group.primary), group.primary.port);
     await group.waitFor('ok');
   });
@@ -307,5 +312,18 @@ describe('the links between nodes, as observed on Redis 7.2.4', () => {
     target.resume();
     await server.advance('1s');
     expect(await target.command('EXISTS', 'key')).toBe(0);
+  });
+});
+
+describe('the address of a removed node', () => {
+  it.for([startCluster, startSentinel])('drops packets, like that of a deleted pod', async (start) => {
+    await using handle = await start(OPTIONS);
+    const [removed, killed] = handle.nodes.slice(-2) as [TestNode, TestNode];
+    await handle.removeNode(removed);
+    await killed.kill();
+    const errorAt = async (node: TestNode) => (await once(connect(6379, ipOf(node)), 'error'))[0].code;
+    await handle.inVirtualTime(async () => {
+      expect([await errorAt(removed), await errorAt(killed)]).toEqual(['ETIMEDOUT', 'ECONNREFUSED']);
+    });
   });
 });

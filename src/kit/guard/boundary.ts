@@ -186,7 +186,7 @@ export class Boundary implements Rule {
     if (isPlaceholder(name)) return { error: 'ENOTFOUND' };
     if (!isName(name)) return undefined;
     const isKnown = isOfRedis || this.book.hasName(name) || this.#nodes?.announces(name) === true;
-    return isKnown ? { address: this.#aliasOf(name) } : undefined;
+    return isKnown ? { address: this.#aliasOf(name), hasEveryFamily: true } : undefined;
   }
 
   route(given: string, port: number, isTls: boolean): Outcome | undefined {
@@ -215,6 +215,11 @@ export class Boundary implements Rule {
 
   redirects(host: string, port: number): boolean {
     return this.book.placeOf({ host, port }) !== undefined || this.#nodes?.announces(host) === true;
+  }
+
+  realHostOf(ip: string): string | undefined {
+    const name = this.book.nameOf(ip);
+    return name === ip ? undefined : name;
   }
 
   tlsAt(host: string, port: number): TlsShortcut | undefined {

@@ -36,7 +36,7 @@ import {
   type TlsShortcut,
 } from './rule.js';
 import { emitFailedLookup, emitLastAttempt, emitStepsSoon, forwardSteps } from './socket-events.js';
-import { afterLookup, DECIDED, DIALED } from './socket-options.js';
+import { afterLookup, checkOptions, DECIDED, DIALED } from './socket-options.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -118,6 +118,7 @@ export function addressIn({ host, port, path }: ConnectOptions): Address {
   return path ? socketAt(String(path)) : { host: canonicalHost(String(host ?? '')), port: Number(port) };
 }
 
+/** @throws what Node.js throws for invalid options. */
 function decide(
   participants: readonly Participant[],
   rules: readonly Rule[],
@@ -125,9 +126,11 @@ function decide(
   isTls: boolean,
 ): Decision {
   if (rules.length === 0) return undefined;
-  return (
-    namedConnection(rules, addressIn(options), options) ?? outcomeOf(participants, rules, options, isTls)
-  );
+  const decision =
+    namedConnection(rules, addressIn(options), options) ?? outcomeOf(participants, rules, options, isTls);
+  // Node.js will not see the options as they were given.
+  if (decision !== undefined && !options['path']) checkOptions(options);
+  return decision;
 }
 
 function outcomeOf(

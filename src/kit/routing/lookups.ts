@@ -45,6 +45,12 @@ export function patchLookups(patches: Patches, participants: readonly Participan
 
   patches.intercept('dns.lookup', (real, self, args) => {
     const callback = args.at(-1);
+    // A UDP socket and a server also look up an IP address, such as one that the application has got for a redirected name.
+    const realHost =
+      isBypassed || isIP(String(args[0])) === 0
+        ? undefined
+        : firstAnswer(rulesOf(participants, args), (rule) => rule.realHostOf?.(String(args[0])));
+    if (realHost !== undefined && isForOtherService()) return real.call(self, realHost, ...args.slice(1));
     // A DNS cache that was installed before this wrapper comes first. On a miss, it asks getaddrinfo() below.
     const isInTable = (): boolean =>
       rulesOf(participants, args).some((rule) => rule.nodesNamed?.(canonicalHost(String(args[0]))));
@@ -100,7 +106,8 @@ export function deliver(answer: Answer, [name, given]: unknown[], done: Done): v
     family: wanted,
     hints = 0,
   }: LookupOptions = typeof given === 'number' ? { family: given } : Object(given);
-  const maps = String(wanted).endsWith('6') && (hints & builtin('node:dns').V4MAPPED) !== 0;
+  const mayMap = 'hasEveryFamily' in answer || (hints & builtin('node:dns').V4MAPPED) !== 0;
+  const maps = mayMap && String(wanted).endsWith('6');
   nextTurn(() => {
     if ('error' in answer) return done(lookupError(String(name), answer.error));
     const found = [answer.address, ...(answer.others ?? [])]

@@ -28,7 +28,7 @@ import {
   emitLastAttempt,
   emitLookup,
 } from './socket-events.js';
-import { checkOptions, familyOf, lookupOptionsOf, unassignedAddressIn } from './socket-options.js';
+import { familyOf, lookupOptionsOf, unassignedAddressIn } from './socket-options.js';
 
 /** A connection that begins with a lookup. */
 export interface NamedConnection extends Address {
@@ -50,15 +50,13 @@ interface Steps {
 /** The arguments of a lookup's callback, which may be anything. */
 type Reply = readonly [error: Error | null, found?: unknown, family?: unknown];
 
-/** @returns undefined if the rules can decide at once. @throws what Node.js throws for invalid options. */
+/** @returns undefined if the rules can decide at once. */
 export function namedConnection(
   rules: readonly Rule[],
   address: Address,
   options: ConnectOptions,
 ): NamedConnection | undefined {
   const nodes = firstAnswer(rules, (rule) => rule.nodesNamed?.(address.host));
-  // Every port of a made-up address leads to its node, so nothing else would refuse this one.
-  if (address.port > 65_535 || (nodes !== undefined && !isRedirected(rules, address))) checkOptions(options);
   if (nodes === undefined) return undefined;
   const needsSteps =
     nodes.length > 1 ||

@@ -1,9 +1,12 @@
 /** The rules of the router work in the two steps of a real network: a name has an IP address, and an address with a port leads to a node. */
 import type { Address } from './hosts.js';
 
-/** The result of a lookup. `others` follow the first address. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS. */
+/**
+ * The result of a lookup. `others` follow the first address. If the name `hasEveryFamily`, a lookup for IPv6 gets the addresses in their
+ * IPv4-mapped form. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS.
+ */
 export type Answer =
-  | { readonly address: string; readonly others?: readonly string[] }
+  | { readonly address: string; readonly others?: readonly string[]; readonly hasEveryFamily?: true }
   | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' }
   | 'hangs';
 
@@ -40,6 +43,8 @@ export interface Rule {
   nodesNamed?(name: string): readonly RoutedNode[] | undefined;
   /** Whether the address must lead to the nodes, whatever the options of a socket say. */
   redirects?(host: string, port: number): boolean;
+  /** The real host that a made-up IP address stands for, at every port that is not redirected. */
+  realHostOf?(ip: string): string | undefined;
   /** It is asked once for each connection. */
   route(host: string, port: number, isTls: boolean): Outcome | undefined;
   /** @param host and @param port the real address of a node. */

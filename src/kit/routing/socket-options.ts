@@ -1,4 +1,4 @@
-/** The options of a socket that connects to a hostname of the test, read and checked as Node.js does. */
+/** The options of a socket that the rules lead somewhere, read and checked as Node.js does. */
 import type { LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamily, isIP, type LookupFunction, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -27,11 +27,16 @@ const IS_USUAL: Record<string, (value: unknown) => boolean> = {
   localPort: () => false,
 };
 
+/** Node.js ignores them for an IP address. */
+const OF_LOOKUP = ['family', 'hints', 'lookup'];
+
 /** Lets Node.js throw its own error for invalid options, on a socket whose lookup never answers. */
 export function checkOptions(options: ConnectOptions): void {
-  const given = Object.entries(IS_USUAL).filter(([name]) => !isAbsent(options[name]));
+  const isIgnored = (name: string): boolean =>
+    OF_LOOKUP.includes(name) && isIP(String(options['host'])) !== 0;
+  const given = Object.entries(IS_USUAL).filter(([name]) => !isAbsent(options[name]) && !isIgnored(name));
   if (given.every(([name, isUsual]) => isUsual(options[name]))) return;
-  const { lookup } = options;
+  const lookup = isIgnored('lookup') ? undefined : options['lookup'];
   // An IP address needs no resolver, but the options of its lookup are checked all the same.
   const neverAnswer = (_name: string, asked: LookupOptions): void => {
     if (isAbsent(lookup)) (withoutRules(undefined) as LookupFunction)('127.0.0.1', asked, () => undefined);

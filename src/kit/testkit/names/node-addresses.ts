@@ -84,7 +84,10 @@ export class NodeAddresses {
 
   routeOf(ip: string): TestNode | 'swallowed' | undefined {
     const node = this.ownerOf(ip);
-    return node === undefined || this.#current.get(node) === unmapped(ip) ? node : 'swallowed';
+    if (node === undefined) return undefined;
+    // A removed node takes its own address with it, as a deleted pod does.
+    const isRemoved = this.areOwn && !node.isRunning && !this.#kit.members.includes(node);
+    return this.#current.get(node) === unmapped(ip) && !isRemoved ? node : 'swallowed';
   }
 
   /** Whether this port of the node's made-up address leads other nodes to its client port. */

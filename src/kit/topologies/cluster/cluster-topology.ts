@@ -92,6 +92,7 @@ export class ClusterTopology implements Topology {
   drop(instance: Instance): void {
     const index = this.#kit.members.findIndex((node) => node.instance === instance);
     if (index >= 0) this.#kit.members.splice(index, 1);
+    this.#kit.hostnames.onChange?.();
   }
 
   /** @param readyAtMs at the first start: the virtual time at which built-in nodes are to be ready. */

@@ -80,6 +80,7 @@ export class Roster {
 
   remove(node: TestNode): void {
     this.#setMembers(this.#kit.members.filter((member) => member !== node));
+    this.#kit.hostnames.onChange?.();
   }
 
   /** Returns to the first members. Those that come back are stopped. */

@@ -120,7 +120,14 @@ export class SentinelTopology implements Topology {
     }
     const replicas = this.dataNodes.filter((node) => node !== primary && counts(node));
     const stray = replicas.find(({ master }) => master !== primary);
-    if (stray !== undefined) return `${stray.name} does not replicate the primary ${primary.name}`;
+    if (stray !== undefined) {
+      const isUnknown =
+        this.#kit.hostnames.addresses.areOwn && this.shape.domain === null && stray.process.machine > 0;
+      const remedy = isUnknown
+        ? '. After reschedule(), the Sentinels may not know its new address. Send it REPLICAOF with the address of the primary.'
+        : '';
+      return `${stray.name} does not replicate the primary ${primary.name}${remedy}`;
+    }
     if (condition === 'converged') return null;
     if (primary.state !== 'running')
       return `the primary ${primary.name} is ${primary.state}, and the Sentinels have not replaced it (${watching.length} of ${this.sentinels.length} run, the quorum is ${this.shape.quorum})`;
