@@ -1,5 +1,14 @@
 /** The control addresses of the clusters that this account runs from the command line, in files that only it can read. */
-import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isRunning } from './starters.js';
@@ -20,20 +29,47 @@ export function announceRunning(address: string, index = 0): () => void {
   const file = join(folder, `${process.pid}${index === 0 ? '' : `-${index}`}.json`);
   rmSync(file, { force: true });
   const running: RunningCluster = { pid: process.pid, address, index };
-  writeFileSync(file, JSON.stringify(running), { mode: 0o600, flag: 'wx' });
-  return () => rmSync(file, { force: true });
+  try {
+    writeFileSync(file, JSON.stringify(running), { mode: 0o600, flag: 'wx' });
+  } catch (error) {
+    // Another process has just removed the empty folder.
+    if (Object(error).code === 'ENOENT') return announceRunning(address, index);
+    throw error;
+  }
+  return () => {
+    rmSync(file, { force: true });
+    removeIfEmpty(folder);
+  };
 }
 
 export function runningClusters(): readonly RunningCluster[] {
   const folder = folderOfOwn();
   if (folder === null) return [];
-  return readdirSync(folder).flatMap((name) => {
+  const found = namesIn(folder).flatMap((name) => {
     const running = read(join(folder, name));
     if (running !== null && isRunning(running.pid)) return [running];
     // Its process was killed.
     rmSync(join(folder, name), { force: true });
     return [];
   });
+  removeIfEmpty(folder);
+  return found;
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+}
+
+function removeIfEmpty(folder: string): void {
+  try {
+    rmdirSync(folder);
+  } catch {
+    // It lists other clusters, or is gone.
+  }
 }
 
 /** Null if it cannot be created or belongs to another account, since all accounts can write to the temporary folder. */
@@ -47,8 +83,10 @@ function folderOfOwn(): string | null {
     if (owner !== uid) return null;
     if ((mode & OWNER_ONLY) !== 0) chmodSync(folder, 0o700);
     return lstatSync(folder).isDirectory() ? folder : null;
-  } catch {
-    return null;
+  } catch (error) {
+    // Another process has removed the empty folder between two of these calls.
+    const { code, syscall } = Object(error);
+    return code === 'ENOENT' && syscall !== 'mkdir' ? folderOfOwn() : null;
   }
 }
 

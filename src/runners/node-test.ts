@@ -4,6 +4,7 @@
  */
 import { executionAsyncResource } from 'node:async_hooks';
 import { readFileSync, writeSync } from 'node:fs';
+import * as timers from 'node:timers';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import { importModule } from '../runtime/internals/import-module.js';
@@ -45,7 +46,8 @@ const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
 let heldHooks: Promise<unknown> | null = null;
 
-const unmockedImmediate = setImmediate;
+/** Taken before mock.timers can replace it. A simulated browser has no global of that name. */
+const unmockedImmediate = timers.setImmediate;
 
 const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
 /** In a line that is not indented, or before a test. */

@@ -35,6 +35,11 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual(['ENOTFOUND', 'no error', 'ETIMEDOUT', 'no error']);
   });
 
+  it('leave nothing in the temporary folder', async () => {
+    const { temporary, outcome } = project.start([node, '-e', '']);
+    expect([(await outcome).code, readdirSync(temporary)]).toEqual([0, []]);
+  });
+
   it('keep the process alive until a handle has closed, also if a reply arrives meanwhile', async () => {
     expect((await project.run('nodes.cjs', 'closeDuringCall')).result).toEqual(['closed']);
   });

@@ -43,7 +43,7 @@ export function patchBlockingWaits(patches: Patches): void {
     // Node.js cannot run setImmediate() callbacks within one another, and the clock runs the application in such callbacks.
     if (String(args[1]).endsWith('deasync.node'))
       warn(
-        'deasync runs the event loop inside a call, which can hang or crash in virtual time. Set virtualTime: false, or use redis-test-cluster run.',
+        'deasync runs the event loop inside a call, which can hang or crash in virtual time. Use redis-test-cluster run. virtualTime: false helps only if deasync waits for no Redis command.',
       );
     return real.apply(self, args);
   });
