@@ -91,6 +91,7 @@ type Undeclared =
   | 'forgetConnection'
   | 'isDark'
   | 'moveTo'
+  | 'whenAwake'
   | 'resumeNow'
   | 'dispose'
   | 'release'

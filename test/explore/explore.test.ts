@@ -176,6 +176,14 @@ describe('no false blame', () => {
     expect(replies).toBe(`$-1\r\n${expected}`);
     expect(printed.join().includes('after CLIENT REPLY')).toBe(request.startsWith('CLIENT'));
   });
+
+  it('names CLIENT REPLY as a reason for having seen no command', async () => {
+    const scenario = scenarioOf(async (redis) => [
+      await redis.call('CLIENT', 'REPLY', 'ON'),
+      await redis.get('a'),
+    ]);
+    await expect(explore(ON_SERVER, scenario)).rejects.toThrow(/nothing to explore.*after CLIENT REPLY/);
+  });
 });
 
 describe('coverage', () => {

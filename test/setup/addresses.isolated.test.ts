@@ -354,6 +354,38 @@ for (const virtualTime of [true, false])
       expect(await portAt(`redis://[${address}]:7000`)).toBe(currentDeployment('server').primary.port);
     });
 
+    it('lets a TLS client wait for its handshake while a node without TLS is frozen', async () => {
+      await install();
+      const { primary } = currentDeployment('server');
+      primary.pause();
+      const socket = tls.connect({ host: 'cache.test', port: 6379 });
+      const steps: string[] = [];
+      socket.once('secureConnect', () => steps.push('secure'));
+      await once(socket, 'ready');
+      steps.push('resumed');
+      primary.resume();
+      await once(socket, 'secureConnect');
+      socket.write('PING\r\n');
+      expect([...steps, String(await once(socket, 'data'))]).toEqual(['resumed', 'secure', '+PONG\r\n']);
+      socket.destroy();
+    });
+
+    it('serves a TLS client with its own lookup on a node without TLS', async () => {
+      await install();
+      const one = currentDeployment('server');
+      one.pointHostname('named.test', one.primary);
+      const lookup: net.LookupFunction = (name, options, done) => dns.lookup(name, options, done);
+      const options = { host: 'named.test', port: 6379, lookup };
+      for (const open of [() => tls.connect(options), () => tls.connect({ socket: net.connect(options) })]) {
+        const socket = open();
+        socket.write('PING\r\n');
+        expect(String(await once(socket, 'data'))).toBe('+PONG\r\n');
+        // Only a connection in memory shows the made-up address.
+        expect(socket.remoteAddress !== '127.0.0.1').toBe(virtualTime);
+        socket.destroy();
+      }
+    });
+
     it('checks the name in a certificate only after setCertificateNames()', async () => {
       await install({ server: { tls: true } });
       const one = currentDeployment('server');

@@ -12,6 +12,10 @@ import { describeWithBrowser, openPage } from './browser.js';
 const folder = mkdtempSync(join(tmpdir(), 'report-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+it.for([null, 'cluster', {}])('writeReport() refuses %j in place of a handle', async (given) => {
+  await expect(writeReport(given as never, 'failed')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});
+
 /** The file that the message of an error names. */
 async function reportOf(failing: Promise<unknown>): Promise<string> {
   const error = await failing.then(

@@ -45,6 +45,11 @@ export async function writeReport(
   cluster: Cluster | RemoteCluster | Deployment | RemoteDeployment,
   failure: string,
 ): Promise<string | null> {
+  if (typeof cluster !== 'object' || cluster === null || !('writeReport' in cluster || 'parts' in cluster))
+    throw new RedisTestClusterError(
+      'INVALID_ARGUMENT',
+      'writeReport(): the first argument must be a cluster, a server or a Sentinel group.',
+    );
   if ('writeReport' in cluster) return await cluster.writeReport(String(failure));
   cluster.parts.assertRunning();
   return await reportOf(cluster, String(failure)).catch((cause: NodeJS.ErrnoException) => {

@@ -1,4 +1,5 @@
 /** Asks the rules once where a connection goes, and makes it: in memory inside virtual time, otherwise by the operating system. */
+import { AsyncResource } from 'node:async_hooks';
 import { errorMonitor } from 'node:events';
 import { isIP, isIPv6, Socket } from 'node:net';
 import { builtin } from '../../runtime/catalogue.js';
@@ -48,8 +49,8 @@ const CHECKED_BY_TLS =
     ' ',
   );
 
-/** The real address behind each socket that a rule has led to a node. */
-const nodesOfSockets = new WeakMap<Socket, Address>();
+/** The node that a rule has led each socket to. Until a name has been looked up, it is the first node of that name. */
+const nodesOfSockets = new WeakMap<Socket, RoutedNode>();
 /** The hostname that a routed socket was given. TLS around that socket checks the certificate against it. */
 const namesOfSockets = new WeakMap<Socket, string>();
 /** The peer of each socket's latest attempt to connect, if a rule has led that attempt to a node. */
@@ -98,6 +99,7 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     const shortcut = shortcutAround(rulesOf(participants, args), socket as Socket);
     if (shortcut === 'plain') {
       checkTlsOptions(options);
+      noteWrapper(socket as Socket, socket as Socket);
       return asIfSecure(socket as Socket, onSecure);
     }
     const name = namesOfSockets.get(socket as Socket);
@@ -215,6 +217,8 @@ function follow(
     socket.once('close', () => clearTimeout(timer));
   };
   const node = nodeOf(outcome);
+  const [firstNamed] = typeof outcome === 'object' && 'rules' in outcome ? outcome.nodes : [];
+  if (firstNamed !== undefined) nodesOfSockets.set(socket, firstNamed);
   // A real socket gets a lookup, and Node.js then emits its `lookup` and `connectionAttempt` events.
   const looksUp =
     node !== undefined &&
@@ -242,7 +246,7 @@ function follow(
   } else if (node !== undefined) {
     showPeer(socket, outcome.address, port);
     if (!options['path']) showRefusal(socket, outcome.address, port);
-    nodesOfSockets.set(socket, node.address);
+    nodesOfSockets.set(socket, node);
     open(
       { ...optionsFor(options, node), [DIALED]: { host: outcome.address, port } },
       true,
@@ -300,7 +304,7 @@ function connectSecurely(
 
 /** For TLS that the user's code puts around a socket of its own. */
 function shortcutAround(rules: readonly Rule[], socket: Socket): TlsShortcut | undefined {
-  const address = nodesOfSockets.get(socket);
+  const address = nodesOfSockets.get(socket)?.address;
   return address && firstAnswer(rules, (rule) => rule.tlsAt?.(canonicalHost(address.host), address.port));
 }
 
@@ -352,7 +356,17 @@ function checkTlsOptions(options: ConnectOptions): void {
 
 /** A plain socket with what clients read of a TLS socket. */
 function asIfSecure(socket: Socket, onSecure: (() => void) | null): Socket {
-  const secure = (): void => void socket.emit('secureConnect');
+  const secure = (): void => {
+    const node = nodesOfSockets.get(socket);
+    const finish = AsyncResource.bind((): void => {
+      socket.uncork();
+      if (!socket.destroyed) socket.emit('secureConnect');
+    });
+    // A frozen node would not answer the handshake, and TLS sends no data before that.
+    socket.cork();
+    if (node?.whenAwake === undefined) finish();
+    else socket.once('close', node.whenAwake(finish));
+  };
   if (onSecure !== null) socket.once('secureConnect', onSecure);
   // nock and MSW call only the listeners of 'connect' until the client has written something.
   if (socket.connecting) socket.once(isIntercepted(socket) ? 'connect' : 'ready', secure);

@@ -17,6 +17,8 @@ export interface RoutedNode {
   /** Its machine drops the packets of clients, whether it runs or not. */
   readonly isDark?: boolean;
   readonly ports?: { readonly admitsClients: boolean; onRefused?(): void };
+  /** Calls `run` once the node is neither frozen nor dark, and so could answer a TLS handshake. @returns what ends the wait. */
+  whenAwake?(run: () => void): () => void;
 }
 
 /** Where a connection ends. With 'swallowed' it is neither accepted nor refused. */

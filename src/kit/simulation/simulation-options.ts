@@ -92,6 +92,7 @@ export interface SimulationRun {
   readonly replicas: number;
   /** Virtual time that passed, ms. */
   readonly virtualMs: number;
+  /** The steps that have tried to start or end a random fault, including those for which no node was suitable. */
   readonly faults: number;
   readonly acknowledgedWrites: number;
   /** Acknowledged writes that were lost, by the reason that allowed it. */

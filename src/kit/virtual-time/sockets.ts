@@ -76,7 +76,8 @@ function carrierFor(options: ConnectOptions): Carrier | null {
   const target = targetOf(options);
   if (target === null) return null;
   return (socket, connectReally) => {
-    if (!('encrypted' in socket))
+    // A plain socket that stands for a TLS one has that property too.
+    if (!('encrypted' in socket && socket instanceof builtin('node:tls').TLSSocket))
       return inside(target.application, () => connectByName(socket, options, target, connectReally));
     target.application.refuse(
       'this client took tls.connect() before the call, so its TLS connection cannot be made in memory. Import the client inside, or pass it a socket from net.connect().',

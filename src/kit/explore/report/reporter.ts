@@ -150,7 +150,7 @@ export class Reporter {
     );
   }
 
-  noCommands({ entries }: Run): ExplorationFailure {
+  noCommands({ entries, hasUnseenCommands }: Run): ExplorationFailure {
     const result = this.result();
     const [problem, connect, wrap] = this.#isProgram
       ? [
@@ -163,8 +163,11 @@ export class Reporter {
           `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setUpFile.lender !== null && this.#plan.loan === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
           'Wrap the code under test: await withFaults(() => ...).',
         ];
-    const advice =
+    const usual =
       entries.length === 0 ? `${connect} Connection commands such as PING and INFO do not count.` : wrap;
+    const advice = hasUnseenCommands
+      ? `${usual} Commands that a client sends after CLIENT REPLY do not count either.`
+      : usual;
     const message = `${this.#name}: ${problem}, so there is nothing to explore. ${result.runs > 1 ? 'The first run did: create clients and caches again in each run.' : advice}`;
     return new ExplorationFailure(message, { reason: 'no-commands', findings: [], report: null }, result);
   }

@@ -27,7 +27,7 @@ import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../../ba
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import { runningFakeTicks } from '../../../server/io/fake-timers.js';
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn, nextTurn } from '../../../server/io/natives.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
@@ -400,6 +400,22 @@ export class TestNode extends ShownNode {
   /** @internal A partition drops the packets between it and its clients, so its machine does not even refuse them. */
   get isDark(): boolean {
     return this.#owner.links.darkens(this);
+  }
+
+  /** @internal */
+  whenAwake(run: () => void): () => void {
+    const process = this.#instance.builtIn;
+    const isAwake = (): boolean => process?.isSuspended !== true && !this.isDark;
+    const stop = (): void => void process?.network.lossWatchers.delete(check);
+    const check = (): void => {
+      if (!isAwake()) return;
+      stop();
+      this.#owner.pump.traffic++;
+      nextTurn(run);
+    };
+    if (process === null || isAwake()) run();
+    else process.network.lossWatchers.add(check);
+    return stop;
   }
 
   /** @internal */

@@ -124,7 +124,7 @@ export class SentinelTopology implements Topology {
       const isUnknown =
         this.#kit.hostnames.addresses.areOwn && this.shape.domain === null && stray.process.machine > 0;
       const remedy = isUnknown
-        ? '. After reschedule(), the Sentinels may not know its new address. Send it REPLICAOF with the address of the primary.'
+        ? '. After reschedule(), the Sentinels may not know its new address. Send it REPLICAOF with the address of the primary'
         : '';
       return `${stray.name} does not replicate the primary ${primary.name}${remedy}`;
     }
