@@ -65,7 +65,7 @@ export function supportTable(compared: Compared): string {
     '',
     `The table lists ${rows.length} commands and subcommands. An empty cell means that the release does not have the command.`,
     '',
-    "- `same`: implemented, and this project's comparison with a real server (`npm run parity`) found no difference.",
+    "- `same`: implemented, and this project's comparison with a real server (`npm run parity`) found no difference. The help texts of `HELP` and `COMMAND DOCS` are worded differently, and their wording is not compared.",
     '- `yes`: implemented, but its replies were not compared with those of a real server.',
     '- `partly`: implemented, but with a limit that is specific to this command.',
     "- `option`: implemented as in Redis 8.8, if the option [`modules`](modules.md) names the command's group or is `true`.",

@@ -27,6 +27,12 @@ const attempt = (options: object = {}) => roleAt(net.connect({ host, port: 6379,
 const addresses = async () => (await dns.promises.lookup(host, { all: true })).map(({ address }) => address);
 
 describe('a name with several addresses', () => {
+  it.for([`${host} `, `${host}\r`, `[${host}]`, '127.76.0.1.'])('is not found as %j', async (given) => {
+    await using server = await start();
+    server.pointHostname(host, server.nodes);
+    expect(await server.inVirtualTime(() => attempt({ host: given }))).toBe('ENOTFOUND');
+  });
+
   it('leads a node that is among them to itself, as glibc sorts them', async () => {
     await using server = await startServer({ clock: 'manual', replicas: 2, ownAddresses: true });
     const [listed, other] = server.replicas as [TestNode, TestNode];

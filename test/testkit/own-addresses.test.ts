@@ -327,3 +327,13 @@ describe('the address of a removed node', () => {
     });
   });
 });
+
+it('runs the RESTORE of a MIGRATE to its own address after the timeout, as a real server does', async () => {
+  await using server = await startServer(OPTIONS);
+  const { primary } = server;
+  await primary.command('SET', 'k', 'v');
+  const reply = primary.command('MIGRATE', ipOf(primary), 6379, 'k', 1, 300).catch(String);
+  await server.advance('1s');
+  expect(await reply).toContain('IOERR');
+  expect(await primary.command('INFO', 'keyspace')).toMatch(/db0:keys=1.*db1:keys=1/s);
+});

@@ -44,7 +44,7 @@ export function isName(host: string): boolean {
 export function isMalformed(host: unknown): boolean {
   if (typeof host !== 'string' || isIP(host) !== 0) return false;
   const isOutOfRange = /^\d+(\.\d+){3,}$/.test(host) && !URL.canParse(`http://${host}`);
-  return isOutOfRange || /[^\p{L}\p{M}\p{N}_.-]/u.test(host);
+  return isOutOfRange || /^\d+(\.\d+){3}\.$/.test(host) || /[^\p{L}\p{M}\p{N}_.-]/u.test(host);
 }
 
 /** The IP address of a canonical host that is no name. */

@@ -10,7 +10,7 @@ import { allFailedError, bindError, connectError } from '../../runtime/net/syste
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import { nextTurn } from '../../server/io/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
-import { type Address, canonicalHost } from './hosts.js';
+import { type Address, canonicalHost, isMalformed } from './hosts.js';
 import { deliver, replacedLookup } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
 import {
@@ -146,7 +146,8 @@ function lookUp(
   const { host, port, rules } = named;
   const name = String(options['host']);
   const askRules = (family: number, earlier?: Reply): void => {
-    const answer = firstAnswer(rules, (rule) => rule.lookUp?.(host, false)) ?? { error: 'ENOTFOUND' };
+    const known = isMalformed(name) ? undefined : firstAnswer(rules, (rule) => rule.lookUp?.(host, false));
+    const answer = known ?? { error: 'ENOTFOUND' };
     // The socket's own lookup has already waited for that.
     if (answer === 'hangs' && earlier?.[0]) {
       done(earlier);

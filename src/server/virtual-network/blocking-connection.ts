@@ -65,6 +65,8 @@ class WaitingEnd implements BlockingConnection {
   #left = false;
   /** Bytes that did not arrive within the timeout. The kernel has taken them, so it is the next read that fails. */
   #stuck: ByteString = '';
+  /** What a node has sent to itself. It reads that once its command has failed. */
+  #toItself: ByteString = '';
   /** The bytes that have arrived since the last read, and the most of them. */
   #burst = 0;
   #largestBurst = 0;
@@ -101,7 +103,8 @@ class WaitingEnd implements BlockingConnection {
     this.#burst += bytes.length;
     this.#largestBurst = Math.max(this.#largestBurst, this.#burst);
     // A node that connects to itself cannot answer, so it times out.
-    if (this.#listener.host !== from && !this.#isBroken) this.#enter(() => this.#handlers?.onData(bytes));
+    if (this.#listener.host === from) this.#toItself += bytes;
+    else if (!this.#isBroken) this.#enter(() => this.#handlers?.onData(bytes));
     if ((this.#handlers?.excessBytes ?? 0) === 0) return 'written';
     // The other node is paused, and its socket is full.
     this.#route.spend(timeoutMs);
@@ -139,7 +142,13 @@ class WaitingEnd implements BlockingConnection {
       bytes: 0,
     } as const;
     if (payload !== '' && network.isCut(frame)) this.#retransmit(frame);
+    else if (this.#toItself !== '') network.clock.scheduleAfter(0, () => this.#readOwnBytes());
     else this.#closeFarEnd();
+  }
+
+  #readOwnBytes(): void {
+    if (!this.#isBroken) this.#enter(() => this.#handlers?.onData(this.#toItself.slice(0, BUFFER_BYTES)));
+    this.#closeFarEnd();
   }
 
   /** The kernel goes on sending what a closed socket has left, so it arrives if the partition heals in time. */
