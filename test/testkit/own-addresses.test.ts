@@ -337,3 +337,17 @@ it('runs the RESTORE of a MIGRATE to its own address after the timeout, as a rea
   expect(await reply).toContain('IOERR');
   expect(await primary.command('INFO', 'keyspace')).toMatch(/db0:keys=1.*db1:keys=1/s);
 });
+
+it('counts the idle time of a client that connects to a frozen node from the resume', async () => {
+  await using server = await startServer({ ...OPTIONS, config: { timeout: 3 } });
+  await server.inVirtualTime(async () => {
+    server.primary.pause();
+    const socket = connect(6379, ipOf(server.primary));
+    socket.write('INCR new\r\n');
+    await sleep(6000);
+    server.primary.resume();
+    const [reply] = await Promise.race([once(socket, 'data'), once(socket, 'close')]);
+    expect(String(reply)).toBe(':1\r\n');
+    socket.destroy();
+  });
+});

@@ -14,6 +14,11 @@ interface InputProcess {
   readonly busFilter: ((message: BusMessage) => BusMessage | null) | null;
 }
 
+interface ClientTimes {
+  createdAtMs: number;
+  lastInteractionMs: number;
+}
+
 export class ProcessInputs implements LinkOwner {
   machine: ClusterStateMachine | null;
   startedAtMs: number;
@@ -28,6 +33,8 @@ export class ProcessInputs implements LinkOwner {
   #script: { readonly busy: boolean; readonly step: () => void } | null = null;
   /** Timers that wait for the script's end. */
   #afterScript: Input[] = [];
+  /** Clients that have connected while the process sleeps. Their age and idle time begin when it wakes. */
+  readonly #unaccepted: ClientTimes[] = [];
   #linksToFlush: ProcessBusLink[] = [];
   #isPaused = false;
   /** It has resumed, and inputs that were sent during the pause are still being collected. */
@@ -64,6 +71,7 @@ export class ProcessInputs implements LinkOwner {
     this.machine = null;
     this.#inbox.clear();
     this.#backlog.clear();
+    this.#unaccepted.length = 0;
     this.#script = null;
     this.#afterScript = [];
     this.#linksToFlush = [];
@@ -88,8 +96,10 @@ export class ProcessInputs implements LinkOwner {
     this.#drainInbox();
   }
 
-  onConnection(source: Source): void {
-    if (this.#sleeps) this.#inbox.open(source);
+  onConnection(session: Source & ClientTimes): void {
+    if (!this.#sleeps) return;
+    this.#inbox.open(session);
+    this.#unaccepted.push(session);
   }
 
   onTimer(run: () => void): void {
@@ -216,7 +226,7 @@ export class ProcessInputs implements LinkOwner {
     if (this.#draining) return;
     this.#draining = true;
     try {
-      if (!this.#sleeps) this.#inbox.arrange();
+      if (!this.#sleeps) this.#wake();
       while (!this.#sleeps) {
         const input = this.#inbox.shift();
         if (input === undefined) break;
@@ -225,6 +235,14 @@ export class ProcessInputs implements LinkOwner {
     } finally {
       this.#draining = false;
     }
+  }
+
+  #wake(): void {
+    for (const client of this.#unaccepted.splice(0)) {
+      client.createdAtMs = this.#node?.nowMs() ?? client.createdAtMs;
+      client.lastInteractionMs = client.createdAtMs;
+    }
+    this.#inbox.arrange();
   }
 
   get #sleeps(): boolean {
