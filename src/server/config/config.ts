@@ -111,7 +111,7 @@ export class Config {
   /** Of the directives that may not change to any value later. */
   readonly #atStart = new Map<DirectiveName, unknown>();
   readonly #mirrors = new Map<DirectiveName, () => ByteString>();
-  /** Grows whenever directives are set. */
+  /** Grows whenever directives are set, and with the other settings that can change the answer to a heartbeat: users, and those of a Sentinel. */
   changes = 0;
   readonly #listeners: ConfigListener[] = [];
 

@@ -8,6 +8,7 @@ import {
 } from '../../../src/index.js';
 import { Random } from '../../../src/server/time/random.js';
 import { SLOW } from '../../support/slow.js';
+import { sleep } from '../../virtual-time/helpers.js';
 
 /** SENTINEL_SEEDS=200 makes it a long run. */
 const seeds = Array.from({ length: Number(process.env['SENTINEL_SEEDS'] ?? 3) }, (_, index) => index + 1);
@@ -154,5 +155,35 @@ describe('idle time of a Sentinel group', () => {
     await group.advance('21s');
     await client.ping();
     expect(hellos).toBe(30);
+  });
+});
+
+describe('idle Sentinels notice what a client has changed', () => {
+  const afterIdleTime = (
+    group: SentinelGroup,
+    nodes: readonly TestNode[],
+    ...command: [string, ...string[]]
+  ) =>
+    group.inVirtualTime(async () => {
+      const clients = nodes.map(({ port, host }) => new Redis(port, host).on('error', () => undefined));
+      await sleep(60_000);
+      for (const client of clients) await client.call(...command);
+      await sleep(120_000);
+      for (const client of clients) client.disconnect();
+    });
+
+  it('in the permissions of a user', async () => {
+    await using group = await startSentinel({ seed: 1 });
+    const first = group.primary;
+    await afterIdleTime(group, [first], 'ACL', 'SETUSER', 'default', '-ping');
+    expect(group.primary).not.toBe(first);
+  });
+
+  it('in the address that they announce', async () => {
+    await using group = await startSentinel({ seed: 1, ownAddresses: true });
+    await afterIdleTime(group, group.sentinels, 'SENTINEL', 'CONFIG', 'SET', 'announce-ip', '127.0.0.1');
+    expect(String(await group.sentinels[0]!.command('SENTINEL', 'SENTINELS', group.name))).toContain(
+      '127.0.0.1',
+    );
   });
 });

@@ -40,6 +40,7 @@ export const userCommands = [
     variants: [[until('7.2'), { tips: [] }]],
     run({ node }, argv) {
       if (hasSpaces(argv[2]!)) return BAD_USER_NAME;
+      node.config.changes++;
       return node.acl.setUser(argv[2]!, argv.slice(3)) ?? OK;
     },
   },
@@ -71,6 +72,7 @@ export const userCommands = [
     run({ node }, argv) {
       const names = argv.slice(2);
       if (names.some((name) => asCString(name) === DEFAULT_USER)) return DEFAULT_USER_STAYS;
+      node.config.changes++;
       return names.filter((name) => node.acl.deleteUser(name)).length;
     },
   },
@@ -112,7 +114,11 @@ export const userCommands = [
     complexity: 'O(N). Where N is the number of configured users.',
     arity: 2,
     flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
-    run: ({ node }) => (node.config.values.aclfile === '' ? NO_ACL_FILE : (node.acl.load() ?? OK)),
+    run({ node }) {
+      if (node.config.values.aclfile === '') return NO_ACL_FILE;
+      node.config.changes++;
+      return node.acl.load() ?? OK;
+    },
   },
   {
     name: 'save',

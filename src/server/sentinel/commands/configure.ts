@@ -198,6 +198,7 @@ function setParameters(state: SentinelState, args: Args): Reply {
       return error("'announce-ip' must not contain control characters");
     changes.set(name, value);
   }
+  state.node.config.changes++;
   for (const [name, value] of changes) {
     if (name === 'loglevel') state.node.config.assign('loglevel', logLevelOf(value)!);
     else setGlobal(state, name, value);
@@ -218,7 +219,7 @@ function isValid(name: string, value: ByteString): boolean {
   return name !== 'loglevel' || logLevelOf(value) !== undefined;
 }
 
-export function debug({ periods }: SentinelState, args: Args): Reply {
+export function debug({ periods, node }: SentinelState, args: Args): Reply {
   if (args.length === 0)
     return MapReply.of(
       Object.entries(periods).map(([name, ms]) => [name.toUpperCase(), String(ms)] as const),
@@ -230,6 +231,7 @@ export function debug({ periods }: SentinelState, args: Args): Reply {
     const ms = Number(parseInteger(value) ?? 0);
     if (ms <= 0) return invalidArgument('DEBUG', option, value);
     periods[name as keyof Periods] = ms;
+    node.config.changes++;
   }
   return OK;
 }
