@@ -32,8 +32,10 @@ describeParity('a node that has every slot', () => {
       one: MULTI | PING | EVAL <text:getB> 0 | EXEC
     `));
 
+  // With full coverage, the error of a real server depends on whether its cron runs before it has marked the cluster as down.
   it('redirects a blocked client whose slot has moved', () =>
     transcript.play(`
+      main: CONFIG SET cluster-require-full-coverage no
       one: BLPOP {a}list 0
       three3: XREAD BLOCK 0 STREAMS {a}s $
       main: CLUSTER DELSLOTS 15495 | one hears
