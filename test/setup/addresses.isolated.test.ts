@@ -370,6 +370,19 @@ for (const virtualTime of [true, false])
       socket.destroy();
     });
 
+    it('completes no handshake for a TLS client if the frozen node without TLS is killed', async () => {
+      await install();
+      const { primary } = currentDeployment('server');
+      primary.pause();
+      const onSecure = vi.fn();
+      const socket = tls.connect({ host: 'cache.test', port: 6379 }, onSecure).on('error', () => undefined);
+      await once(socket, 'ready');
+      const closed = new Promise((resolve) => socket.resume().once('close', resolve));
+      await primary.kill();
+      await closed;
+      expect(onSecure).not.toHaveBeenCalled();
+    });
+
     it('serves a TLS client with its own lookup on a node without TLS', async () => {
       await install();
       const one = currentDeployment('server');

@@ -1,6 +1,6 @@
 import { Module } from 'node:module';
 
-/** lib/internal/modules/cjs/loader.js, 20 to 26. */
+/** lib/internal/modules/cjs/loader.js, 20 to 24. */
 type Compilable = Module & { _compile(code: string, filename: string): void };
 
 /** An import() through the loader of Node.js. The built files cannot call it themselves, since they are compiled without that loader. */

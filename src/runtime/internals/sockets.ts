@@ -365,7 +365,7 @@ export interface LookupRequest {
   oncomplete(errno: number, addresses: readonly string[]): void;
 }
 
-/** A handle before it is given to a server: `createServerHandle()` in lib/net.js, 20 to 26. A number is an error. */
+/** A handle before it is given to a server: `createServerHandle()` in lib/net.js, 20 to 26 (`getsockname()`: 20 to 24). A number is an error. */
 type ServerHandle =
   | number
   | { listen(backlog: number): number; getsockname(out: object): number; close(): void };

@@ -405,7 +405,10 @@ export class TestNode extends ShownNode {
   /** @internal */
   whenAwake(run: () => void): () => void {
     const process = this.#instance.builtIn;
-    const isAwake = (): boolean => process?.isSuspended !== true && !this.isDark;
+    const machine = process?.machine;
+    // After a kill or reschedule(), the connection that waits gets no answer any more.
+    const isAwake = (): boolean =>
+      process?.isRunning === true && process.machine === machine && !process.isSuspended && !this.isDark;
     const stop = (): void => void process?.network.lossWatchers.delete(check);
     const check = (): void => {
       if (!isAwake()) return;
