@@ -363,3 +363,27 @@ it.each([
     expect(await server.primary.command('DBSIZE')).toBe(keys);
   }),
 );
+
+describe('connect()', () => {
+  it('sends nothing if the signal of the socket has aborted before', () =>
+    withServer({}, async (server) => {
+      const socket = connect(server, { signal: AbortSignal.abort() });
+      const events: string[] = [];
+      socket.on('connect', () => events.push('connect')).on('error', ({ name }) => events.push(name));
+      socket.write('SET cart book\r\n');
+      await sleep(1000);
+      expect(events).toEqual(['AbortError']);
+      expect(await server.primary.command('GET', 'cart')).toBeNull();
+      socket.destroy();
+    }));
+
+  it('fails with EALREADY while an earlier attempt still waits', () =>
+    withServer({ replicas: 1 }, async (server) => {
+      server.pointHostname('dark.test', server.primary);
+      server.pointHostname('spare.test', server.replicas);
+      server.primary.blackhole();
+      const socket = connect(server, { host: 'dark.test', timeout: 500 });
+      socket.once('timeout', () => socket.connect(6379, 'spare.test'));
+      expect(await eventsOf(socket)).toBe('EALREADY close(true)');
+    }));
+});

@@ -9,6 +9,7 @@ import { serveOnread } from '../../runtime/internals/onread.js';
 import {
   connectArguments,
   type Endpoint,
+  endIfAborted,
   failTogether,
   handOverToTls,
   isIntercepted,
@@ -55,6 +56,8 @@ const nodesOfSockets = new WeakMap<Socket, RoutedNode>();
 const namesOfSockets = new WeakMap<Socket, string>();
 /** The peer of each socket's latest attempt to connect, if a rule has led that attempt to a node. */
 const peersOfSockets = new WeakMap<Socket, Endpoint>();
+/** The sockets whose connection Node.js has not made by itself. It would not notice a second connect() on them. */
+const takenOver = new WeakSet<Socket>();
 
 export function patchConnections(patches: Patches, participants: readonly Participant[]): void {
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
@@ -62,6 +65,12 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     const [options, onConnect] = connectArguments(args);
     peersOfSockets.delete(socket);
     if (Reflect.get(options, DECIDED) === 'unrouted') return real.apply(socket, args);
+    if (takenOver.has(socket) && socket.connecting && !socket.destroyed) {
+      const { host, port } = addressIn(options);
+      process.nextTick(() => socket.destroy(connectError('EALREADY', host, port)));
+      return socket;
+    }
+    takenOver.delete(socket);
     const route = (): Decision =>
       decide(participants, rulesOf(participants, [options, onConnect]), options, false);
     const outcome = DECIDED in options ? (options[DECIDED] as Decision) : route();
@@ -69,6 +78,8 @@ export function patchConnections(patches: Patches, participants: readonly Partic
       for (const one of participants) one.onRealConnection?.(socket, options, false);
       return real.apply(socket, args);
     }
+    endIfAborted(socket);
+    takenOver.add(socket);
     if (onConnect !== null) socket.once('connect', onConnect);
     if (outcome !== undefined) for (const one of participants) one.onRouted?.(socket, options);
     const host = String(options['host']);

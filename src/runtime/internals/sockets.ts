@@ -22,6 +22,7 @@ interface SocketFields extends Socket {
   readonly _isStdio?: boolean;
   /** Only `process.stdin`, `stdout` and `stderr` have it, and the first lacks `_isStdio`. */
   readonly fd?: number;
+  readonly _aborted?: boolean;
   _pendingData: unknown;
   _unrefTimer(): void;
   _onTimeout(): void;
@@ -219,6 +220,12 @@ export function keepAliveOfTls(
 /** Makes a destroyed socket usable again, as its connect() does. */
 export function revive(socket: Socket): void {
   if (socket.destroyed) (socket as SocketFields)._undestroy();
+}
+
+/** Ends a socket that was made with an aborted `signal`. Its constructor undoes the abort, and only the next tick shows it. */
+export function endIfAborted(socket: Socket): void {
+  const isAborted = (): boolean => (socket as SocketFields)._aborted === true;
+  if (!isAborted()) process.nextTick(() => isAborted() && socket.destroy());
 }
 
 /** Undoes driveSocket(). */
