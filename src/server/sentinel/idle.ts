@@ -47,6 +47,8 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
   const downMs = downAtMs(state, instance);
   if (isSdown !== nowMs >= downMs || (!isSdown && link.pendingCommands > 0)) return 0;
   const untilMs = isSdown ? NEVER : downMs;
+  // A client may have killed the connection, as with CLIENT KILL. Only a new attempt shows whether the instance is still there.
+  if (!isSdown && link.isDisconnected && link.reconnectedAtMs <= link.pongAtMs) return 0;
   const answers = isAnswering(instance);
   // A hello that is refused is repeated on every tick.
   if (answers && nowMs - instance.helloSentAtMs > 2 * state.periods['publish-period']) return 0;

@@ -271,7 +271,8 @@ class End implements ConnectionEnd {
   #close(): void {
     if (this.closed) return;
     this.closed = true;
-    this.#early = null;
+    // A listener may answer and close while it accepts, as at `maxclients`. Both then follow the accept.
+    this.#early = this.#isClient || this.isOpen ? null : [...(this.#early ?? []), CLOSE];
     this.#connection.opposite(this.#isClient)?.dropExcess?.();
     if (this.#lane !== null) this.#leaveToKernel(this.#lane);
     if (this.isOpen) this.push(CLOSE);

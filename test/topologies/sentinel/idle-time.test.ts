@@ -179,6 +179,37 @@ describe('idle Sentinels notice what a client has changed', () => {
     expect(group.primary).not.toBe(first);
   });
 
+  it.each(['normal', 'pubsub'])('when CLIENT KILL TYPE %s has closed their connections', async (type) => {
+    await using group = await startSentinel({ seed: 3 });
+    await afterIdleTime(group, [group.primary, ...group.sentinels], 'CLIENT', 'KILL', 'TYPE', type);
+    expect(group.timeline()).not.toContain('sdown');
+  });
+
+  it('when a primary that was at maxclients has room again', async () => {
+    await using group = await startSentinel({ seed: 3, replicas: 0, sentinels: 1, quorum: 1 });
+    await group.inVirtualTime(async () => {
+      const redis = new Redis(group.primary.port, group.primary.host);
+      await sleep(60_000);
+      await redis.multi().config('SET', 'maxclients', 2).call('CLIENT', 'KILL', 'TYPE', 'normal').exec();
+      await sleep(20_000);
+      redis.disconnect();
+      await sleep(120_000);
+    });
+    expect(group.timeline()).not.toContain('sdown');
+  });
+
+  it('in the replication id of a primary, whose replicas stay connected', async () => {
+    await using group = await startSentinel({ seed: 3, config: { 'enable-debug-command': 'yes' } });
+    await afterIdleTime(group, [group.primary], 'DEBUG', 'CHANGE-REPL-ID');
+    expect(group.timeline()).not.toContain('lost the');
+  });
+
+  it('when DEBUG PAUSE-CRON keeps a replica from acknowledging', async () => {
+    await using group = await startSentinel({ seed: 3, config: { 'enable-debug-command': 'yes' } });
+    await afterIdleTime(group, group.replicas.slice(0, 1), 'DEBUG', 'PAUSE-CRON', '1');
+    expect(group.timeline()).toContain('lost the replica');
+  });
+
   it('in the address that they announce', async () => {
     await using group = await startSentinel({ seed: 1, ownAddresses: true });
     await afterIdleTime(group, group.sentinels, 'SENTINEL', 'CONFIG', 'SET', 'announce-ip', '127.0.0.1');

@@ -11,6 +11,19 @@ import { clientOf, serverFor } from './standalone.js';
 describe('startServer()', () => {
   behavesAsServer(() => ({}));
 
+  it('has a replica that tries again every second while its primary is at maxclients', async () => {
+    const server = await serverFor({ replicas: 1 });
+    const redis = clientOf(server.primary);
+    await redis.config('SET', 'maxclients', 1);
+    await redis.call('CLIENT', 'KILL', 'TYPE', 'slave');
+    await server.advance('5s');
+    const rejected = Number(/rejected_connections:(\d+)/.exec(await redis.info('stats'))?.[1]);
+    expect(rejected).toBeGreaterThanOrEqual(5);
+    await redis.config('SET', 'maxclients', 10);
+    await server.advance('2s');
+    expect(await redis.info('replication')).toContain('state=online');
+  });
+
   it('offers no method that needs cluster mode', async () => {
     expectTypeOf<
       Extract<keyof Server, 'seeds' | 'migrateSlot' | 'nodeForKey' | 'dropMessages'>

@@ -131,7 +131,7 @@ function replicateSteadily(nodes: readonly Node[]): boolean {
 }
 
 /** False when a replication link leads to a real server, or is about to time out because its other end is gone. */
-function haveBothEnds(nodes: readonly Node[]): boolean {
+export function haveBothEnds(nodes: readonly Node[]): boolean {
   const balances = new Map<string, number>();
   for (const { replication } of nodes) {
     const balance = replication.replicas.length - Number(replication.isMasterLinkUp());

@@ -115,8 +115,9 @@ export class IdleTime {
       return true;
     const noticed = this.#pump.traffic + this.#kit.log.total;
     for (const process of running) {
-      const { replication } = process.node;
-      if (replication.isReplica) process.deliver(() => replication.acknowledge());
+      const { replication, debugSwitches } = process.node;
+      if (replication.isReplica && !debugSwitches.cronPaused)
+        process.deliver(() => replication.acknowledge());
     }
     this.#clock.runDue();
     return this.#pump.traffic + this.#kit.log.total === noticed;

@@ -9,7 +9,7 @@ import { lastInfoRoundMs, sentinelIdleUntilMs } from '../../../server/sentinel/i
 import { type Sentinel, sentinelOf } from '../../../server/sentinel/sentinel.js';
 import { globMatches } from '../../../server/structures/glob.js';
 import type { Core } from '../../testkit/core.js';
-import { idleUntilMs, MARGIN_MS, MIN_SKIP_MS } from '../../testkit/time/idle-state.js';
+import { haveBothEnds, idleUntilMs, MARGIN_MS, MIN_SKIP_MS } from '../../testkit/time/idle-state.js';
 import { LastChange } from '../../testkit/time/last-change.js';
 import type { Heartbeats } from '../../testkit/topology.js';
 
@@ -50,8 +50,9 @@ export class SentinelHeartbeats implements Heartbeats {
 
   idleUntilMs(node: Node): number | null {
     let changes = this.#changes;
+    // A node at `maxclients` lets a Sentinel in as soon as any client leaves.
     for (const { process } of this.#kit.members)
-      if (process.isRunning) changes += process.node.config.changes;
+      if (process.isRunning) changes += process.node.config.changes + process.node.stats.rejectedConnections;
     return idleUntilOf(node, this.#lastChange.unchangedMs(this.#kit.pump.clock.steadyMs(), changes));
   }
 
@@ -117,6 +118,7 @@ export class SentinelHeartbeats implements Heartbeats {
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
     // A primary would replicate hellos between its other commands.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
+    if (!haveBothEnds(nodes)) return null;
     const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>
       isIdle(node) ? idleUntilOf(node, unchangedMs) : null,
     );
