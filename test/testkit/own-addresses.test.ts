@@ -47,6 +47,23 @@ describe('a cluster with ownAddresses', () => {
     for (const node of cluster.nodes) expect(await listedBy(node)).toEqual(FIRST_SIX);
   });
 
+  it.for(['7.2', 'valkey-9.0'] as const)(
+    'cuts a hostname in cluster-announce-ip to 45 characters on %s, as real servers do',
+    async (version) => {
+      await using cluster = await startCluster({ ...OPTIONS, version });
+      const [other, master] = [cluster.nodeForKey('b'), cluster.nodeForKey('c')];
+      const [replica] = master.replicas;
+      const hostname = 'redis-cluster-1.redis-cluster-headless.default.svc.cluster.local';
+      cluster.pointHostname(hostname, master);
+      await cluster.announce(master, { ip: hostname });
+      await cluster.advance('6s');
+      await expect(other.command('GET', 'c')).rejects.toThrow(
+        'MOVED 7365 redis-cluster-1.redis-cluster-headless.defaul:',
+      );
+      expect(await replica?.command('INFO', 'replication')).toContain('master_link_status:down');
+    },
+  );
+
   it('lets ioredis use up its redirections on a master that has just been rescheduled, as real servers do', async () => {
     await using cluster = await startCluster(OPTIONS);
     await cluster.inVirtualTime(async () => {

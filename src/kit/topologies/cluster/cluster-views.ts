@@ -5,6 +5,7 @@ import type { Announcement, DisputeOptions } from '../../../api/types/topology.j
 import { invalid, show } from '../../../base/arguments.js';
 import { Todo } from '../../../server/cluster/cluster-state.js';
 import { REJOIN_DELAY_MAX_MS } from '../../../server/cluster/constants.js';
+import { asAnnouncedIp } from '../../../server/cluster/membership/announced-address.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import { runOn } from '../../testkit/nodes/operator.js';
@@ -173,7 +174,7 @@ async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<voi
             seen.tlsPort === own.tlsPort &&
             seen.busPort === own.busPort &&
             seen.hostname === own.hostname &&
-            (ip === '' || seen.ip === ip))
+            (ip === '' || seen.ip === asAnnouncedIp(ip)))
         );
       });
     },

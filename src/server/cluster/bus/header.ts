@@ -1,7 +1,7 @@
 /** The header of my messages: who I am and what I claim (cluster.c, clusterBuildMessageHdr; specification, "Heartbeat packet content"). */
 
 import type { ClusterState } from '../cluster-state.js';
-import { announcedPorts } from '../membership/announced-address.js';
+import { announcedPorts, asAnnouncedIp } from '../membership/announced-address.js';
 import type { MessageHeader } from './message.js';
 
 /** @param forceAck asks for votes although the master is up; only in the vote requests of a manual failover. */
@@ -20,7 +20,7 @@ export function buildHeader(state: ClusterState, forceAck = false): MessageHeade
     offset: host.replication.offset(),
     slots: owner.slots.snapshot(),
     replicaOf: myself.replicaOf === null ? null : myself.replicaOf.id,
-    ip: config['cluster-announce-ip'],
+    ip: asAnnouncedIp(config['cluster-announce-ip']),
     port: tls ? tlsPort : port,
     secondaryPort: tls ? port : tlsPort,
     busPort,

@@ -35,9 +35,14 @@ export function updateMyPorts(state: ClusterState): void {
   state.myself.busPort = busPort;
 }
 
+/** The field for an address has room for 45 characters. Releases that accept a longer hostname in cluster-announce-ip cut it off. */
+export function asAnnouncedIp(value: string): string {
+  return value.slice(0, 45);
+}
+
 /** Follows cluster-announce-ip. Taking the option away empties the address, so that the next ping discovers it again. */
 export function updateMyIp(state: ClusterState): void {
-  const announced = state.host.config['cluster-announce-ip'];
+  const announced = asAnnouncedIp(state.host.config['cluster-announce-ip']);
   if (announced === state.announcedIp) return;
   state.announcedIp = announced;
   state.myself.ip = announced;
