@@ -183,6 +183,16 @@ describe('a cluster with ownAddresses', () => {
 });
 
 describe('a Sentinel group with ownAddresses', () => {
+  it('lists a Sentinel at port 26379 once it announces that port', async () => {
+    await using group = await startSentinel(OPTIONS);
+    for (const node of group.sentinels)
+      await node.command('SENTINEL', 'CONFIG', 'SET', 'announce-port', 26_379);
+    await group.advance('10s');
+    const peers = String(await group.sentinels[0]?.command('SENTINEL', 'SENTINELS', group.name));
+    expect(peers.match(/port,\d+/g)).toEqual(['port,26379', 'port,26379']);
+    expect(group.problem('ok')).toBeNull();
+  });
+
   it('lists a rescheduled replica twice, and promotes it at its new address', SLOW, async () => {
     await using group = await startSentinel({ ...OPTIONS, replicas: 1 });
     const [sentinel] = group.sentinels as unknown as [TestNode];

@@ -34,7 +34,9 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   if (fields.length !== 8 || primary === undefined) return;
   const known = primary.sentinels.get(id);
   const sender = state.addressOf(host, leadingInteger(port));
-  const isKnown = sender.problem === null && known?.address.equals(sender) === true;
+  // Two ports of a made-up address can count as equal, but a peer is dialled at the one that it announces.
+  const isKnown =
+    sender.problem === null && known?.address.port === sender.port && known.address.equals(sender);
   const peer = isKnown ? known : discover(state, primary, id, sender);
   state.observeEpoch(leadingInteger(epoch));
   if (peer === null) return;
