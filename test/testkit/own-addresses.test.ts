@@ -64,6 +64,15 @@ describe('a cluster with ownAddresses', () => {
     },
   );
 
+  it('lets a node that meets itself at 127.0.0.1 give that address to clients, as a real one does', async () => {
+    await using cluster = await startCluster({ ...OPTIONS, config: { 'cluster-announce-ip': '' } });
+    const [master, other] = cluster.masters as [TestNode, TestNode];
+    await master.command('CLUSTER', 'MEET', '127.0.0.1', master.port, master.busPort);
+    await cluster.advance('4s');
+    expect(await listedBy(master)).toEqual(['127.0.0.1', ...FIRST_SIX.slice(1)]);
+    expect(await listedBy(other)).toEqual(FIRST_SIX);
+  });
+
   it('lets ioredis use up its redirections on a master that has just been rescheduled, as real servers do', async () => {
     await using cluster = await startCluster(OPTIONS);
     await cluster.inVirtualTime(async () => {

@@ -2,6 +2,7 @@
 
 import { type FrameInfo, type HostId, hasFleetingNews, type Traffic } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
+import { LOOPBACK_IP } from './own-host.js';
 import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 
 /** Frames are handed over as they are: bus messages, byte strings or byte arrays. */
@@ -122,6 +123,11 @@ export class Connection {
     return end;
   }
 
+  /** A host that dials its loopback address reaches itself there, and not at the address that others know. */
+  get reachedIp(): string {
+    return this.network.hasOwnHosts && this.clientIp === LOOPBACK_IP ? LOOPBACK_IP : this.serverIp;
+  }
+
   /** Its first frame has not arrived yet. */
   get isUnanswered(): boolean {
     return this.#server === null;
@@ -219,7 +225,7 @@ class End implements ConnectionEnd {
   }
 
   get localIp(): string {
-    return this.#isClient ? this.#connection.clientIp : this.#connection.serverIp;
+    return this.#isClient ? this.#connection.clientIp : this.#connection.reachedIp;
   }
 
   get localPort(): number {
@@ -227,7 +233,7 @@ class End implements ConnectionEnd {
   }
 
   get peerIp(): string {
-    return this.#isClient ? this.#connection.serverIp : this.#connection.clientIp;
+    return this.#isClient ? this.#connection.reachedIp : this.#connection.clientIp;
   }
 
   get peerPort(): number {

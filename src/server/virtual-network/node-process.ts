@@ -33,7 +33,7 @@ import type { ClientInterceptor, ConnectionInterceptor } from './client-link.js'
 import type { Source } from './inbox.js';
 import { acceptStream, connectStream } from './memory-stream.js';
 import type { HostId, Network } from './network.js';
-import { isBoundTo, isLoopback } from './own-host.js';
+import { isBoundTo, isLoopback, LOOPBACK_IP } from './own-host.js';
 import { type BusTransport, type BusTransportHandlers, ProcessBusLink } from './process-bus-link.js';
 import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
@@ -468,9 +468,10 @@ export class NodeProcess implements NodeHost {
     if (link === null) return null;
     const inner =
       this.network.isOwn(ip, busPort) && (listed !== undefined || this.outside?.carriesInnerBus !== true);
+    const from = this.ownIp !== null && isLoopback(host) ? LOOPBACK_IP : this.ip;
     const transport =
       inner || this.outside === null
-        ? this.network.connect(this.name, this.ip, ip, busPort, 'bus', link)
+        ? this.network.connect(this.name, from, ip, busPort, 'bus', link)
         : this.outside.connectBus(this, ip, busPort, link);
     if (transport === null) return null;
     link.attach(transport);

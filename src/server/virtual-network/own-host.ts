@@ -1,5 +1,6 @@
 /** The addresses of a host that a node has to itself. */
 
+export const LOOPBACK_IP = '127.0.0.1';
 const EVERY_IPV4 = ['*', '0.0.0.0'];
 
 /** Whether a connection to this host stays on the machine that makes it. The rest of 127.0.0.0/8 holds the made-up addresses. */
