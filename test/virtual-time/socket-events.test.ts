@@ -377,6 +377,25 @@ describe('connect()', () => {
       socket.destroy();
     }));
 
+  it('keeps the connection of a socket that is connected already', () =>
+    withServer({ replicas: 1 }, async (server) => {
+      server.pointHostname('spare.test', server.replicas);
+      const socket = connect(server);
+      await once(socket, 'connect');
+      await once(socket.connect(6379, 'spare.test'), 'connect');
+      socket.write('ROLE\r\n');
+      expect(String(await once(socket, 'data'))).toContain('master');
+      socket.destroy();
+    }));
+
+  it('fails a write if the former connection of the socket has not closed yet', () =>
+    withServer({}, async (server) => {
+      const socket = connect(server);
+      await once(socket, 'connect');
+      socket.destroy().connect(NAMED).write('PING\r\n');
+      expect(await once(socket, 'error')).toMatchObject([{ code: 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION' }]);
+    }));
+
   it('fails with EALREADY while an earlier attempt still waits', () =>
     withServer({ replicas: 1 }, async (server) => {
       server.pointHostname('dark.test', server.primary);

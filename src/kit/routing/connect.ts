@@ -65,11 +65,7 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     const [options, onConnect] = connectArguments(args);
     peersOfSockets.delete(socket);
     if (Reflect.get(options, DECIDED) === 'unrouted') return real.apply(socket, args);
-    if (takenOver.has(socket) && socket.connecting && !socket.destroyed) {
-      const { host, port } = addressIn(options);
-      process.nextTick(() => socket.destroy(connectError('EALREADY', host, port)));
-      return socket;
-    }
+    if (takenOver.has(socket) && !socket.destroyed) return connectAgain(socket, options, onConnect);
     takenOver.delete(socket);
     const route = (): Decision =>
       decide(participants, rulesOf(participants, [options, onConnect]), options, false);
@@ -125,6 +121,18 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     for (const one of participants) one.onTlsAround?.(socket as Socket, secure);
     return secure;
   });
+}
+
+/** Linux refuses a second connect() while the first one waits. After that, it reports success and keeps the first connection. */
+function connectAgain(socket: Socket, options: ConnectOptions, onConnect: (() => void) | null): Socket {
+  const { host, port } = addressIn(options);
+  if (onConnect !== null) socket.once('connect', onConnect);
+  if (socket.connecting) process.nextTick(() => socket.destroy(connectError('EALREADY', host, port)));
+  else
+    nextTurn(() => {
+      for (const event of ['connect', 'ready']) if (!socket.destroyed) socket.emit(event);
+    });
+  return socket;
 }
 
 export function addressIn({ host, port, path }: ConnectOptions): Address {

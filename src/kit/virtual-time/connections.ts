@@ -405,8 +405,8 @@ class End implements SocketDriver {
   #send(all: Buffer, done: (error?: Error) => void): void {
     const peer = this.#peer;
     if (peer === null) {
-      // A socket that has been connected anew has forgotten this write.
-      const fail = (): void => void (this.socket.destroyed && done(unsentError()));
+      // A socket that has been connected anew has forgotten this write. As in Node.js, the late close of its former connection fails a new one.
+      const fail = (): void => void ((this.socket.destroyed || !this.#isClosed) && done(unsentError()));
       this.socket.once('close', fail);
       this.#early = () => {
         this.socket.off('close', fail);
