@@ -173,6 +173,16 @@ describe('a cluster with ownAddresses', () => {
     redis.disconnect();
   });
 
+  it('warns at reschedule() that natMap gets around the new address', async () => {
+    await using cluster = await startCluster(OPTIONS);
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
+    await cluster.reschedule(cluster.nodeForKey('a'));
+    expect(warn).not.toHaveBeenCalled();
+    expect(Object.keys(cluster.natMap)).toHaveLength(6);
+    for (const key of ['b', 'c']) await cluster.reschedule(cluster.nodeForKey(key));
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('A client with natMap'), expect.anything()]]);
+  });
+
   it('takes a snapshot, and restores it after a node has moved', async () => {
     await using cluster = await startCluster(OPTIONS);
     await cluster.nodeForKey('a').command('SET', 'a', 'kept');

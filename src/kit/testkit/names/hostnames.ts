@@ -7,6 +7,7 @@ import type {
   RescheduleOptions,
 } from '../../../api/types/hostnames.js';
 import { toMilliseconds } from '../../../base/duration.js';
+import { warn } from '../../../runtime/warning.js';
 import type { Timer } from '../../../server/time/clock.js';
 import { MIN_CONNECT_MS } from '../../../server/virtual-network/connection.js';
 import { isLoopback } from '../../../server/virtual-network/own-host.js';
@@ -21,6 +22,9 @@ import type { TestNode } from '../nodes/test-node.js';
 import { Certificates } from './certificates.js';
 import { NodeAddresses } from './node-addresses.js';
 import { Relocations } from './relocations.js';
+
+const NAT_MAP_WARNING =
+  'A client with natMap still reaches a rescheduled node, even if it knows only the old IP address, because natMap leads to the real port. To test a change of address, leave out natMap and create the client in inVirtualTime().';
 
 type Parts = Core & {
   readonly faults: FaultRegistry;
@@ -119,6 +123,8 @@ export class Hostnames implements Resolver {
 
   async reschedule(node: TestNode, { delay = 0, ...restart }: RescheduleOptions): Promise<void> {
     const delayMs = toMilliseconds(delay, 'delay');
+    if (this.addresses.areOwn && this.addresses.mayBeBypassed) warn(NAT_MAP_WARNING);
+    this.addresses.mayBeBypassed = false;
     this.#kit.pump.input(() => {
       const formerIp = this.addresses.of(node);
       this.addresses.retire(node);

@@ -22,6 +22,8 @@ export const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
 export class NodeAddresses {
   /** The option `ownAddresses`. */
   readonly areOwn: boolean;
+  /** The test has read `natMap`, with which a client gets around these addresses. */
+  mayBeBypassed = false;
   readonly #kit: Parts;
   readonly #current = new Map<TestNode, string>();
   readonly #owners = new Map<string, TestNode>();
@@ -106,6 +108,7 @@ export class NodeAddresses {
 
   clear(): void {
     for (const timer of this.#timeouts.splice(0)) timer.cancel();
+    this.mayBeBypassed = false;
     this.#current.clear();
     this.#owners.clear();
     this.#count = this.#first.length;

@@ -223,6 +223,7 @@ export class Cluster extends Deployment {
 
   /** Maps the addresses of mapAddresses() to the real ones, for ioredis's `natMap` and node-redis's `nodeAddressMap`. */
   get natMap(): AddressMap {
+    this.parts.hostnames.addresses.mayBeBypassed = true;
     return this.parts.addresses.natMap;
   }
 

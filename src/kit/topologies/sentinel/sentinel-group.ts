@@ -128,6 +128,7 @@ export class SentinelGroup extends PrimaryDeployment {
    */
   get natMap(): AddressMap {
     const { addresses, hostnames, topology } = this.parts;
+    hostnames.addresses.mayBeBypassed = true;
     const mapped = addresses.natMap;
     // Members with IP addresses of their own still announce their hostnames.
     if (hostnames.addresses.areOwn) return { ...topology.roster.hostnameMap, ...mapped };
