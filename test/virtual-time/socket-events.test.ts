@@ -406,3 +406,44 @@ describe('connect()', () => {
       expect(await eventsOf(socket)).toBe('EALREADY close(true)');
     }));
 });
+
+describe('a host that goes dark while a connection is being opened', () => {
+  const darken = {
+    'reschedule()': (server: Server) => server.reschedule(server.primary),
+    'blackhole() and kill()': ({ primary }: Server) => primary.blackhole() && primary.kill(),
+  };
+  const afterMinute = (socket: Socket) =>
+    Promise.race([eventsOf(socket), sleep(60_000).then(() => 'silent')]);
+
+  it('does not refuse an attempt that began before reschedule()', () =>
+    withServer({}, async (server) => {
+      const events = eventsOf(connect(server));
+      await server.reschedule(server.primary);
+      expect(await events).toBe('ETIMEDOUT close(true)');
+    }));
+
+  it.each(Object.entries(darken))('does not end a TLS handshake at %s', (_, fault) =>
+    withServer({ tls: true }, async (server) => {
+      const socket = connect(server);
+      await once(socket, 'secureConnect');
+      const events = afterMinute(socket);
+      await fault(server);
+      socket.write('PING\r\n');
+      expect(await events).toBe('silent');
+      socket.destroy();
+    }),
+  );
+
+  it('ends a stalled connection only when packets pass again', () =>
+    withServer({}, async (server) => {
+      server.primary.refuseConnections({ how: 'stall' });
+      const socket = connect(server).resume();
+      await sleep(1000);
+      await darken['blackhole() and kill()'](server);
+      await sleep(10_000);
+      expect(socket.readyState).toBe('open');
+      const events = eventsOf(socket);
+      server.heal();
+      expect(await events).toBe('end finish close(false)');
+    }));
+});

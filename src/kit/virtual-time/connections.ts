@@ -43,9 +43,10 @@ export interface Destination {
   readonly port: number;
   /**
    * Calls `done` when packets pass between the client and the address: at once, unless a fault swallows them.
+   * @param dialed the host that the client has asked for.
    * @returns a function that gives up.
    */
-  reach(done: (outcome: 'reached' | 'timeout') => void): () => void;
+  reach(dialed: string, done: (outcome: 'reached' | 'timeout') => void): () => void;
   /** Those of the node that the address leads to now; null: nothing listens. */
   ports(): NodePorts | null;
   /** The port that the client has chosen for its own end. */
@@ -231,7 +232,7 @@ export class Connections {
   #shakeHands(client: End, destination: Destination, dialed: Address): void {
     let hasWaited = false;
     let isOver = false;
-    const giveUp = destination.reach((outcome) => {
+    const giveUp = destination.reach(dialed.host, (outcome) => {
       isOver = true;
       const complete = (): void => {
         if (outcome === 'reached') this.#accept(client, destination, dialed);

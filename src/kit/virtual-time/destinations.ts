@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { nodeSockets } from '../../server/io/natives.js';
 import { shakeHands } from '../../server/virtual-network/client-handshake.js';
+import { isLoopback } from '../../server/virtual-network/own-host.js';
 import type { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Destination } from './connections.js';
@@ -33,23 +34,26 @@ export function destinationAt(
       : (members.find((node) => node.port === port) ?? life.formerPorts.nodeAt(port));
   const host = find()?.host;
   if (host === undefined) return null;
+  const hasLeft = watchMachine(find());
   return {
     host,
     port,
     wake: () => void pump.traffic++,
     nextClientPort: () => network.nextEphemeralPort(),
-    reach: (done) => {
+    reach: (dialed, done) => {
       const node = find();
       const end: typeof done = (outcome) => {
         // Ends a jump of the clock.
         pump.traffic++;
         done(outcome);
       };
+      // The node may have left a made-up address since connect() was called. Its real address never moves.
+      const isMadeUp = dialed !== host && dialed.startsWith('127.') && !isLoopback(dialed);
       return shakeHands(
         network,
         node?.name ?? `${host}:${port}`,
         end,
-        watchMachine(node),
+        isMadeUp ? hasLeft : watchMachine(node),
         network.retransmissions,
       );
     },

@@ -48,7 +48,8 @@ export class ClientListener {
   readonly #refusalOf: (socket: Socket) => string | null;
   /** The path of a unix socket. */
   #path: ByteString = '';
-  readonly #sockets = new Set<Socket>();
+  /** Each with the `machine` of the process when it was accepted. */
+  readonly #sockets = new Map<Socket, number | undefined>();
   /** By the socket that carries RESP, which with TLS is not the one in #sockets. */
   readonly #links = new Map<Socket, ClientInput>();
   /** They have outlived their node, because their clients cannot hear of its end before a partition heals. */
@@ -125,7 +126,7 @@ export class ClientListener {
   /** Connections from other nodes do not count, nor do those that only a fault keeps open. */
   get connectionCount(): number {
     let count = 0;
-    for (const socket of this.#sockets) {
+    for (const socket of this.#sockets.keys()) {
       const peer = peerOf(socket);
       if (this.process?.isPeer(peer) !== true && !this.#leaving.has(peer) && !this.#waiting.has(socket))
         count++;
@@ -140,9 +141,12 @@ export class ClientListener {
     const cutOff = new Set(
       [...this.#links].flatMap(([socket, link]) => (link.isCutOff ? peerOf(socket) : [])),
     );
-    for (const socket of this.#sockets) {
-      if (this.#waiting.get(socket)?.() ?? (cutOff.size > 0 && cutOff.has(peerOf(socket))))
-        this.#cutOff.add(socket);
+    for (const socket of this.#sockets.keys()) {
+      const isLinkCutOff = cutOff.size > 0 && cutOff.has(peerOf(socket));
+      // No session tells the client of a stalled connection, or of an unfinished TLS handshake, that the node has ended.
+      if (!isLinkCutOff && !this.#waiting.has(socket) && this.#missesEnd(socket))
+        this.#whenHeard(socket, () => socket.destroy());
+      if (this.#waiting.get(socket)?.() ?? isLinkCutOff) this.#cutOff.add(socket);
       else socket.destroy();
     }
     this.#sockets.clear();
@@ -156,6 +160,13 @@ export class ClientListener {
 
   closeCutOff(): void {
     for (const socket of this.#cutOff) socket.destroy();
+  }
+
+  #missesEnd(socket: Socket): boolean {
+    const { process } = this;
+    if (process?.isSuspended === undefined || process.network.isStopping || socket.destroyed) return false;
+    if (process.isPeer(peerOf(socket))) return false;
+    return this.#sockets.get(socket) !== process.machine || isDark(process);
   }
 
   #plainServer(): Server {
@@ -195,7 +206,9 @@ export class ClientListener {
       this.#handshakes.delete(peerOf(socket));
       const wire = this.#wires.get(peerOf(socket));
       if (wire !== undefined) noteSecured(wire, socket);
-      if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
+      // The process that began this handshake has ended.
+      if (wire !== undefined && this.#cutOff.has(wire)) socket.on('error', () => undefined);
+      else if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
       else socket.destroy();
     });
     server.on('tlsClientError', () => undefined);
@@ -269,14 +282,16 @@ export class ClientListener {
 
   /** The kernel accepts a connection, but the TLS handshake needs a process that runs, and packets that pass. */
   #whenHeard(socket: Socket, shakeHands: () => void): void {
+    if (this.#cutOff.has(socket)) return;
     const { process } = this;
+    const machine = this.#sockets.get(socket) ?? process?.machine;
+    const isCutOff = (): boolean => process !== null && (process.machine !== machine || isDark(process));
     // A relay cannot tell a client from another server before the handshake.
-    if (process?.isSuspended === undefined || !(process.isSuspended || isDark(process))) {
+    if (process?.isSuspended === undefined || !(process.isSuspended || isCutOff())) {
       shakeHands();
       return;
     }
-    const { network, machine } = process;
-    const isCutOff = (): boolean => process.machine !== machine || isDark(process);
+    const { network } = process;
     const begin = AsyncResource.bind(() => socket.destroyed || shakeHands());
     const stopWaiting = (): void => {
       this.#waiting.delete(socket);
@@ -296,10 +311,11 @@ export class ClientListener {
     this.#waiting.set(socket, isCutOff);
     network.lossWatchers.add(check);
     socket.once('close', stopWaiting);
+    check();
   }
 
   #track(socket: Socket): void {
-    this.#sockets.add(socket);
+    this.#sockets.set(socket, this.process?.machine);
     watchForDrop(this.#pump, socket);
     // A client's own socket keeps the process alive while it waits. Ours must not.
     socket.unref();

@@ -35,7 +35,7 @@ export function shakeHands(
   });
   const frames = [frameOf('connect', client, host), frameOf('accept', host, client)];
   const isCut = (): boolean => frames.some((frame) => network.isCut(frame));
-  if (!isCut()) {
+  if (!isCut() && !hasMoved()) {
     done('reached');
     return () => undefined;
   }
