@@ -292,6 +292,12 @@ describe('a Sentinel group with ownAddresses', () => {
 });
 
 describe('a server with ownAddresses', () => {
+  it('says that a replica tries the old address of its primary', async () => {
+    await using server = await startServer({ ...OPTIONS, replicas: 1 });
+    await server.reschedule(server.primary);
+    expect(server.problem('ok')).toContain('because it still tries the old address 127.76.0.1');
+  });
+
   it('accepts FAILOVER TO port 6379 of the old address of a replica that it still lists', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     await server.reschedule(server.replicas[0] as TestNode);

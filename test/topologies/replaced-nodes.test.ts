@@ -1,4 +1,5 @@
 import dns from 'node:dns/promises';
+import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../src/index.js';
@@ -413,6 +414,18 @@ describe('the spelling of a host', () => {
       await expect(dns.lookup('target.test\n')).rejects.toMatchObject({ code: 'ENOTFOUND' });
       await expect(migrate('target.test\n')).rejects.toThrow('IOERR');
       expect(await migrate(`::ffff:${(await dns.lookup('target.test')).address}`)).toBe('OK');
+    });
+  });
+
+  it('does not refuse a Connector that is connecting when the node is rescheduled', async () => {
+    await using server = await startServer({ clock: 'manual' });
+    server.pointHostname('redis.test', server.primary);
+    await server.inVirtualTime(async () => {
+      const redis = new Redis({ host: 'redis.test', Connector: server.Connector });
+      const failure = once(redis, 'error');
+      await server.reschedule(server.primary);
+      expect(await failure).toMatchObject([{ code: 'ETIMEDOUT' }]);
+      redis.disconnect();
     });
   });
 

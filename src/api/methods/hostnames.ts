@@ -10,7 +10,7 @@ const HOSTNAME = /^(?![Ll][Oo][Cc][Aa][Ll][Hh][Oo][Ss][Tt]\.?$)(?:[\w-]{1,63}\.)
 
 export const hostname = (maxLength = 253) =>
   noted(v.pipe(v.string(), v.maxLength(maxLength), v.regex(HOSTNAME)), {
-    expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test'`,
+    expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test' (only ASCII letters, digits, hyphens, underscores and dots)`,
   });
 
 const delay = () => optional(duration(), 'Virtual time for which lookups still get the former answer.');

@@ -15,9 +15,15 @@ export function syncProblem(nodes: readonly TestNode[]): string | null {
     const { master } = node;
     if (master?.isRunning !== true) continue;
     if (!node.instance.node.replication.isMasterLinkUp() || !isOnline(master, node))
-      return `${node.name} is not in sync with ${master.name}`;
+      return `${node.name} is not in sync with ${master.name}${oldAddressHint(node)}`;
   }
   return null;
+}
+
+function oldAddressHint({ instance: { builtIn, node } }: TestNode): string {
+  const { host = '', port = 0 } = node.replication.masterAddress() ?? {};
+  const isOld = builtIn?.ownIp != null && builtIn.network.resolver?.route(host, port) === 'swallowed';
+  return isOld ? `, because it still tries the old address ${host}` : '';
 }
 
 /** The replica has every write of the master. Pings may still be in flight. */

@@ -9,6 +9,7 @@ import { canonicalHost, isMalformed } from '../../routing/hosts.js';
 import type { NameTable } from '../../routing/name-table.js';
 import { acceptsClients } from '../../routing/rule.js';
 import type { Core } from '../core.js';
+import { MemorySocket } from './memory-socket.js';
 
 const warned = new WeakSet<Core>();
 
@@ -39,7 +40,8 @@ export function connectByName(
   if (route === 'swallowed')
     return new FailingSocket(kit, connectError('ETIMEDOUT', address, port), CONNECT_TIMEOUT_MS);
   const node = members.find((member) => member === route);
-  return node?.createConnection() ?? refusedConnection(kit, address, port);
+  if (node === undefined) return refusedConnection(kit, address, port);
+  return new MemorySocket(kit.pump, node.instance, true);
 }
 
 /** Released programs rely on such a connection, so it is not refused. */

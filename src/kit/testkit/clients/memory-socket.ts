@@ -25,16 +25,21 @@ export class MemorySocket extends Duplex {
   #giveUpHandshake = (): void => undefined;
   #connectTimer: RealTimer | null = null;
 
-  /** It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED. */
-  constructor(pump: RealTimePump, instance: Instance) {
+  /**
+   * It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED.
+   * @param isToMadeUpAddress it gets no answer if the node is rescheduled before it has connected.
+   */
+  constructor(pump: RealTimePump, instance: Instance, isToMadeUpAddress = false) {
     super({ allowHalfOpen: false });
     this.#pump = pump;
     this.#instance = instance;
     this.remoteAddress = instance.ports.host;
     this.remotePort = instance.ports.port;
     this.localPort = instance.network.nextEphemeralPort();
+    const machine = instance.builtIn?.machine;
+    const hasMoved = (): boolean => isToMadeUpAddress && instance.builtIn?.machine !== machine;
     // In a later turn, as with a socket, so that the caller can add listeners.
-    void nextLoopTurn().then(() => this.#shakeHands());
+    void nextLoopTurn().then(() => this.#shakeHands(hasMoved));
   }
 
   /** Applies only to connecting, which is what ioredis uses it for. */
@@ -95,20 +100,21 @@ export class MemorySocket extends Duplex {
     done(error);
   }
 
-  #shakeHands(): void {
+  #shakeHands(hasMoved: () => boolean): void {
     const { network, name } = this.#instance;
     if (this.destroyed) return;
-    if (!network.hasRules) {
+    if (!network.hasRules && !hasMoved()) {
       this.#connect();
       return;
     }
+    const done = (outcome: 'reached' | 'timeout'): void => {
+      this.#pump.traffic++;
+      if (outcome === 'timeout') this.destroy(systemError('ETIMEDOUT', `connect ETIMEDOUT ${name}`));
+      // The client's listeners must not run inside an input of the nodes.
+      else void Promise.resolve().then(() => this.#connect());
+    };
     this.#pump.input(() => {
-      this.#giveUpHandshake = shakeHands(network, name, (outcome) => {
-        this.#pump.traffic++;
-        if (outcome === 'timeout') this.destroy(systemError('ETIMEDOUT', `connect ETIMEDOUT ${name}`));
-        // The client's listeners must not run inside an input of the nodes.
-        else void Promise.resolve().then(() => this.#connect());
-      });
+      this.#giveUpHandshake = shakeHands(network, name, done, hasMoved);
     });
   }
 
