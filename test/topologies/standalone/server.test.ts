@@ -24,6 +24,18 @@ describe('startServer()', () => {
     expect(await redis.info('replication')).toContain('state=online');
   });
 
+  it('does not list a SHUTDOWN in INFO commandstats while it waits for a replica', async () => {
+    const server = await serverFor({ replicas: 1 });
+    server.replicas[0]?.blackhole();
+    await server.primary.command('SET', 'cart', 'book');
+    const arrived = server.whenCommand('SHUTDOWN');
+    clientOf(server.primary).shutdown().catch(String);
+    await arrived;
+    const info = await server.primary.command('INFO', 'everything');
+    expect(info).toContain('shutdown_in_milliseconds');
+    expect(info).not.toContain('cmdstat_shutdown');
+  });
+
   it('offers no method that needs cluster mode', async () => {
     expectTypeOf<
       Extract<keyof Server, 'seeds' | 'migrateSlot' | 'nodeForKey' | 'dropMessages'>

@@ -4,7 +4,11 @@ import type { CommandContext } from '../../context.js';
 import type { InfoLines } from './section.js';
 
 export function commandStatsSection({ node }: CommandContext): InfoLines {
-  return [...node.stats.commands].map(([command, { calls, microseconds, rejected, failed, slow }]) => {
+  // A command that is still blocked in its first call has no line yet.
+  const counted = [...node.stats.commands].filter(
+    ([, { calls, rejected, failed }]) => calls + rejected + failed > 0,
+  );
+  return counted.map(([command, { calls, microseconds, rejected, failed, slow }]) => {
     const slowText =
       slow === undefined
         ? ''
