@@ -25,9 +25,9 @@ export const LAZY_PARTS = {
   // The entry guards the addresses before it awaits anything.
   'set-up': ['setup/set-up'],
   // A file that does not use Redis needs none of these.
-  'first-use': ['kit/start/start-reserved', 'setup/logins'],
-  'option-checks': ['setup/option-checks', 'api/file-time-options'],
-  variables: within('kit/guard', 'environment own-servers'),
+  'first-use': ['kit/start/start-reserved', 'project/logins'],
+  'option-checks': ['project/option-checks', 'api/file-time-options'],
+  variables: within('kit/addresses', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
   'database-protocols': within('kit/virtual-time/databases', 'conversation statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
@@ -80,15 +80,16 @@ export const LAZY_PARTS = {
  */
 export const PER_THREAD = [
   ...within('runtime', 'registry errors'),
-  ...within('kit', 'routing/router guard/guard tree/member'),
+  ...within('kit', 'routing/router guard/guard'),
+  'run/member/member',
   // Programs of their own, which have to start quickly.
   'kit/guard/cli-address',
-  'cli/run/watchdog',
+  'run/launcher/watchdog',
   'server/io/free-port',
 ];
 
 /** They lie in dist/src/thread too, but share no files with the others, which would then be more files for every process to load. */
-export const STAND_INS = ['cli/run/stand-ins/program', 'kit/tree/stand-ins/testcontainers'];
+export const STAND_INS = ['run/stand-ins/launcher/program', 'run/stand-ins/member/testcontainers'];
 
 /** Each takes milliseconds to load, and few clusters need them. */
 export const LAZY_BUILTINS = ['node:child_process', 'node:crypto', 'node:tls', 'node:v8'];

@@ -42,7 +42,7 @@ export = setUp;
   load('guard.cjs').followParent((link) => load('member.cjs').joinLauncher(link)),
 );
 `,
-  // It runs in place of the file of a worker thread whose class was saved before the entry: see src/kit/guard/workers.ts.
+  // It runs in place of the file of a worker thread whose class was saved before the entry: see src/kit/processes/workers.ts.
   'setup-thread.cjs': `require('./setup-child.cjs');
 process.argv.splice(1, 1);
 process.mainModule = undefined;
@@ -55,7 +55,7 @@ export const OWN_SETUP_CHECK = `if (Symbol.for('jest-native-promise') in globalT
   require('./loader.cjs').loadBuilt(module.filename, 'of-setup.cjs')?.expectOwnSetUp(module);
 `;
 
-/** Stands before the machine's redis-cli, redis-benchmark or their Valkey forms on the PATH of a child: see src/kit/guard/cli-wrappers.ts. */
+/** Stands before the machine's redis-cli, redis-benchmark or their Valkey forms on the PATH of a child: see src/kit/processes/cli-wrappers.ts. */
 export const CLI_WRAPPER = `#!/bin/sh
 folder=\${0%/*}
 words=$("\${REDIS_TEST_CLUSTER_NODE:-node}" "$folder/../../thread/cli-address.cjs" "\${0##*/}" "$@" </dev/null) || exit

@@ -14,7 +14,7 @@ async function main([verb, ...args]: readonly string[]): Promise<number> {
     return await exploreCommand(args);
   }
   if (verb === 'run') {
-    const { runCommand } = await import('./run/run.js');
+    const { runCommand } = await import('../run/launcher/run.js');
     return await runCommand(args);
   }
   if (verb === undefined) return await help(2);

@@ -1,8 +1,8 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 
+export type { SetupAddresses, SetupOptions } from '../project/options.js';
 export type { FileTimeOptions } from '../session/file-time.js';
 export type { BetweenTests, TestHooks } from '../session/test-hooks.js';
-export type { SetupAddresses, SetupOptions } from '../setup/options.js';
 export { setUpTests } from '../setup/set-up-tests.js';
 export type { SharedClusterSetup } from './global-setup.js';
 export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';

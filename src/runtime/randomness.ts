@@ -1,7 +1,8 @@
 /** Replaces the random functions of Node.js for the code that has a seeded source. Other code gets the originals. */
-import { nextTurn } from '../server/io/natives.js';
+
 import { builtin, type Target } from './catalogue.js';
 import type { Clock } from './clocks/clock.js';
+import { nextTurn } from './natives.js';
 import { type Patches, type Source, type Substitute, substituting } from './patches.js';
 
 export interface Seeded {

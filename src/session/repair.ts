@@ -5,8 +5,8 @@ import type { Kit } from '../kit/testkit/kit.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { clockOwners } from '../kit/testkit/time/time-control.js';
 import { isHeldBack } from '../kit/topologies/replication.js';
+import { realNowMs } from '../runtime/natives.js';
 import { runningFakeTicks } from '../server/io/fake-timers.js';
-import { realNowMs } from '../server/io/natives.js';
 import { fireFakedRetries } from './faked-retries.js';
 import { importsFromReplacedMaster, watchMigrations } from './unfinished-migrations.js';
 

@@ -7,17 +7,17 @@ import { runningEntries, setUpDeployments, setUpFile } from '../kit/start/curren
 import { type Reservation, reserveServer } from '../kit/start/reservation.js';
 import { startReserved } from '../kit/start/start-reserved.js';
 import { noteCodeUse, saveCodeCache } from '../loading/code-cache.js';
+import { Deployments } from '../project/deployments.js';
+import { ENTRY, type SetupOptions } from '../project/options.js';
 import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
+import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
-import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../server/io/natives.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { FileTime } from '../session/file-time.js';
 import { repairerOf } from '../session/repair.js';
 import { Session } from '../session/session.js';
-import { Deployments } from './deployments.js';
 import { AddressLender } from './lender.js';
-import { ENTRY, type SetupOptions } from './options.js';
 import { Surprises } from './surprises.js';
 
 /** In real time. A client that is still busy after this is not closing, and a longer wait could use up the timeout of the last hook. */

@@ -3,8 +3,8 @@ import type { TopologyKind } from '../api/capabilities.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { Deployment } from '../index.js';
 import { type Lender, type Loan, setUpDeployments } from '../kit/start/current-deployment.js';
+import type { Deployments } from '../project/deployments.js';
 import type { FileTime } from '../session/file-time.js';
-import type { Deployments } from './deployments.js';
 
 /** What the application may rely on. Ports, the clock and the seed belong to each run. */
 const INHERITED = new Set([

@@ -1,9 +1,9 @@
 /** setUpTests(): the setup entry as a function. Everything behind it is loaded by the call, which guards the addresses before it returns. */
 
+import type { SetupOptions } from '../project/options.js';
 import type { MochaHooks } from '../runners/adapter.js';
 import { captureCallSites } from '../runtime/call-sites.js';
 import type { TestHooks } from '../session/test-hooks.js';
-import type { SetupOptions } from './options.js';
 import { guardUncalledExport, guardUntilCalled, setUp } from './set-up.js';
 
 /**

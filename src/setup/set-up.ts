@@ -4,18 +4,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
 import { followParent, guardFile } from '../kit/guard/guard.js';
 import { warnOnce } from '../kit/guard/warnings.js';
+import { ENTRY, readOptions, type SetupOptions } from '../project/options.js';
 import type { MochaHooks, Runner } from '../runners/adapter.js';
 import { whenJestHasHooks } from '../runners/jest.js';
 import { stateOfJest } from '../runners/jest-state.js';
 import { findRunner } from '../runners/runners.js';
 import { setFakesAside } from '../runtime/clocks/left-fakes.js';
+import { startRealTimer } from '../runtime/natives.js';
 import { perThread } from '../runtime/thread.js';
-import { startRealTimer } from '../server/io/natives.js';
 import { hooksOf, type TestHooks } from '../session/test-hooks.js';
-import { fileWithUncalledExport } from './default-exports.js';
-import { warnOfGlobalSetup } from './global-setups.js';
+import { fileWithUncalledExport } from './early-use/default-exports.js';
+import { warnOfGlobalSetup } from './early-use/global-setups.js';
 import { Installation } from './installation.js';
-import { ENTRY, readOptions, type SetupOptions } from './options.js';
 
 /** The real time after the last hook from which the timers that were left get a warning. */
 const LINGERING_MS = 2500;

@@ -1,6 +1,6 @@
 /** Tells the user about redirects that a test may not have meant. */
-import { type AddressBook, keyOf, NOWHERE, type Place } from '../kit/guard/address-book.js';
-import { isLocalPortInUse } from '../kit/guard/own-servers.js';
+import { type AddressBook, keyOf, NOWHERE, type Place } from '../kit/addresses/address-book.js';
+import { isLocalPortInUse } from '../kit/addresses/own-servers.js';
 import { warnOnce } from '../kit/guard/warnings.js';
 import { type Address, isMalformed, textOf, UNIX } from '../kit/routing/hosts.js';
 import type { RunningTest } from '../runners/running-test.js';

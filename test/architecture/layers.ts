@@ -33,11 +33,12 @@ const belowKit = ['base', 'fixtures', 'loading', ...CORE, 'io', 'runtime', 'api'
 /** Each of these may import those before it. */
 const kit = [
   'routing',
+  'addresses',
+  'processes',
   'guard',
   'backends',
   'testkit',
   'virtual-time',
-  'tree',
   'topologies',
   'remote',
   'report',
@@ -53,21 +54,25 @@ const ALLOWED: Record<string, readonly string[]> = {
   fixtures: ['base'],
   loading: ['base', 'runtime'],
   ...core,
-  // These two share the real timers of natives.ts, and the state of runtime/thread.ts.
   io: ['base', 'fixtures', ...CORE, 'runtime'],
-  runtime: ['base', 'io'],
-  'redis-server': ['base', 'fixtures', ...CORE, 'io'],
+  runtime: ['base'],
+  'redis-server': ['base', 'fixtures', ...CORE, 'runtime', 'io'],
   // From node/ it takes only the type of the events that nodes report, and from modules/ their names.
   api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node', 'runtime'],
   runners: ['base', 'runtime', 'api'],
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
+  addresses: [...belowKit, 'routing', 'processes'],
+  processes: [...belowKit, 'routing', 'addresses', 'guard'],
   // From the last two it takes only types: see forbiddenImports().
-  remote: ['base', 'fixtures', 'releases', 'io', 'api', 'testkit', 'topologies'],
+  remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'testkit', 'topologies'],
   index: library,
   session: [...library, 'index'],
-  setup: [...library, 'index', 'session'],
-  hooks: ['base', 'api', 'runners', 'index', 'session', 'setup'],
-  cli: [...library, 'redis-server', 'setup'],
+  project: [...library, 'index', 'session'],
+  setup: [...library, 'index', 'session', 'project'],
+  hooks: ['base', 'api', 'runners', 'index', 'session', 'project', 'setup'],
+  // The launcher is a command, and shares its flags and signals with the other commands.
+  run: [...library, 'redis-server', 'project', 'cli'],
+  cli: [...library, 'redis-server', 'project', 'run'],
   'web-ui': library,
 };
 

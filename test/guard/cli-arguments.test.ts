@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withCliAddressReplaced } from '../../src/kit/guard/cli-arguments.js';
+import { withCliAddressReplaced } from '../../src/kit/addresses/cli-arguments.js';
 import { beginsCommand } from '../../src/kit/guard/clients.js';
 
 function replaced(line: string, isSecure = false, program?: string): string {

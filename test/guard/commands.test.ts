@@ -3,10 +3,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { withAssignmentsReplaced } from '../../src/kit/guard/assignments.js';
-import { commandOf, runsOnlyNode } from '../../src/kit/guard/commands.js';
-import { serversStartedBy } from '../../src/kit/guard/own-servers.js';
-import { fileThatRemovesGuard, missesCliWrapper } from '../../src/kit/guard/scripts.js';
+import { serversStartedBy } from '../../src/kit/addresses/own-servers.js';
+import { withAssignmentsReplaced } from '../../src/kit/processes/assignments.js';
+import { commandOf, runsOnlyNode } from '../../src/kit/processes/commands.js';
+import { fileThatRemovesGuard, missesCliWrapper } from '../../src/kit/processes/scripts.js';
 import { socketAt } from '../../src/kit/routing/hosts.js';
 import { listening } from '../virtual-time/helpers.js';
 

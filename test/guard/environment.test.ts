@@ -7,7 +7,7 @@ import {
   separateLoginsIn,
   type Variables,
   withAddressesReplaced,
-} from '../../src/kit/guard/environment.js';
+} from '../../src/kit/addresses/environment.js';
 import { canonicalHost, textOf } from '../../src/kit/routing/hosts.js';
 
 const found = (variables: Variables): string[] => [...new Set(addressesIn(variables).map(textOf))].sort();

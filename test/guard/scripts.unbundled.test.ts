@@ -1,9 +1,9 @@
 import { execSync } from 'node:child_process';
 import { expect, it, vi } from 'vitest';
-import { withGuardInScript } from '../../src/kit/guard/scripts.js';
+import { withGuardInScript } from '../../src/kit/processes/scripts.js';
 import { needs, program } from '../support/needs.js';
 
-vi.mock('../../src/kit/guard/preload.js', () => ({
+vi.mock('../../src/kit/processes/preload.js', () => ({
   PRELOAD: '/my app/child.cjs',
   withPreload: () => '--require="/my app/child.cjs"',
 }));

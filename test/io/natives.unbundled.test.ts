@@ -1,6 +1,6 @@
 /** The runtime's own timers, while a test fakes those that everybody sees. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import * as natives from '../../src/server/io/natives.js';
+import * as natives from '../../src/runtime/natives.js';
 
 type Natives = typeof natives;
 
@@ -26,7 +26,7 @@ const EVERYTHING = {
 /** The file, loaded as if nobody had loaded it before. */
 async function loadAnew(): Promise<Natives> {
   vi.resetModules();
-  return await import('../../src/server/io/natives.js');
+  return await import('../../src/runtime/natives.js');
 }
 
 function timerFires({ startRealTimer }: Natives, delayMs: number): Promise<void> {

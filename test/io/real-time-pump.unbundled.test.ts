@@ -16,7 +16,7 @@ const real = vi.hoisted(() => ({
   delays: [] as number[],
 }));
 
-vi.mock('../../src/server/io/natives.js', () => ({
+vi.mock('../../src/runtime/natives.js', () => ({
   realNowMs: () => real.nowMs,
   startRealTimer(delayMs: number, run: () => void) {
     const timer = { dueAtMs: real.nowMs + delayMs, run };

@@ -2,13 +2,13 @@
 import { Redis } from 'ioredis';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { realNowMs } from '../../src/server/io/natives.js';
+import { realNowMs } from '../../src/runtime/natives.js';
 
 const slow = vi.hoisted(() => ({ aheadMs: 0, LOAD_MS: 60_000 }));
 const TTL_MS = 600_000;
 
-vi.mock('../../src/server/io/natives.js', async (original) => {
-  const natives = await original<typeof import('../../src/server/io/natives.js')>();
+vi.mock('../../src/runtime/natives.js', async (original) => {
+  const natives = await original<typeof import('../../src/runtime/natives.js')>();
   return { ...natives, realNowMs: () => natives.realNowMs() + slow.aheadMs };
 });
 vi.mock('../../src/server/lua/wasm-module.js', async (original) => {

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { parseRunArguments } from '../../src/cli/run/arguments.js';
-import { readCompose } from '../../src/cli/run/compose/compose.js';
-import { optionsOf } from '../../src/cli/run/options.js';
+import { parseRunArguments } from '../../src/run/launcher/arguments.js';
+import { optionsOf } from '../../src/run/launcher/options.js';
+import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
 
 function read(text: string | Buffer, files: Record<string, string> = {}, environment = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-compose-'));

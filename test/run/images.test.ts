@@ -1,10 +1,10 @@
 /** What the stand-ins make of the names of images, and of the commands of containers. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { type Image, imageOf } from '../../src/cli/run/images/image.js';
-import { MountedFiles } from '../../src/cli/run/images/mounted-files.js';
-import { serverCommandOf } from '../../src/cli/run/images/server-command.js';
-import { Shell } from '../../src/cli/run/images/shell.js';
+import { type Image, imageOf } from '../../src/run/stand-ins/images/image.js';
+import { MountedFiles } from '../../src/run/stand-ins/images/mounted-files.js';
+import { serverCommandOf } from '../../src/run/stand-ins/images/server-command.js';
+import { Shell } from '../../src/run/stand-ins/images/shell.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 

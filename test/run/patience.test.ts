@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Patience } from '../../src/cli/run/patience.js';
+import { Patience } from '../../src/run/launcher/patience.js';
 
 /** Jumps from one timer to the next, as a worker that polls Redis makes them. @returns the number of jumps at full speed. */
 function fastJumps(goalAt: (nowMs: number) => number | null, between?: (patience: Patience) => void): number {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { programOf } from '../../src/kit/tree/programs.js';
+import { programOf } from '../../src/run/member/programs.js';
 
 const cwd = mkdtempSync(join(tmpdir(), 'rtc-'));
 writeFileSync(

@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { redisCli } from '../../src/cli/run/stand-ins/redis-cli.js';
 import { startServer } from '../../src/index.js';
+import { redisCli } from '../../src/run/stand-ins/launcher/redis-cli.js';
 import { systemWords } from '../../src/server/io/system-words.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
 import { needs, redisCli as realCli } from '../support/needs.js';

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { commandOf } from '../../src/kit/guard/commands.js';
-import { serversOfScripts } from '../../src/kit/tree/script-servers.js';
+import { commandOf } from '../../src/kit/processes/commands.js';
+import { serversOfScripts } from '../../src/run/member/script-servers.js';
 
 function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts?: 'possible'): number[] {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-'));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Summary } from '../../src/cli/run/summary.js';
+import { Summary } from '../../src/run/launcher/summary.js';
 
 it.each([
   ['docker', 'run --compose'],

@@ -5,8 +5,8 @@ import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { currentDeployment, type Server, startServer, type TestNode } from '../../src/index.js';
+import type { SetupOptions } from '../../src/project/options.js';
 import { Installation } from '../../src/setup/installation.js';
-import type { SetupOptions } from '../../src/setup/options.js';
 
 async function install(options: SetupOptions): Promise<void> {
   const installation = new Installation(options);

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { REAL } from '../../src/kit/guard/address-book.js';
+import { REAL } from '../../src/kit/addresses/address-book.js';
 import { Boundary } from '../../src/kit/guard/boundary.js';
 import { refuseOrWarn } from '../../src/kit/guard/unlisted.js';
 import { warnOfWrongTopology } from '../../src/kit/guard/wrong-topology.js';
 import type { Runner } from '../../src/runners/adapter.js';
-import { warnOfGlobalSetup } from '../../src/setup/global-setups.js';
+import { warnOfGlobalSetup } from '../../src/setup/early-use/global-setups.js';
+import { requiredByMocha } from '../../src/setup/early-use/mocha-requires.js';
 import { Installation } from '../../src/setup/installation.js';
-import { requiredByMocha } from '../../src/setup/mocha-requires.js';
 
 beforeEach(() => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();

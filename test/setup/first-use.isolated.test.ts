@@ -4,9 +4,9 @@ import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment, startServer } from '../../src/index.js';
 import { setUpDeployments } from '../../src/kit/start/current-deployment.js';
+import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
-import type { SetupOptions } from '../../src/setup/options.js';
 import { sleep } from '../virtual-time/helpers.js';
 
 const HOUR_MS = 3_600_000;

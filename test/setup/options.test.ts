@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment } from '../../src/index.js';
-import { readOptions } from '../../src/setup/options.js';
+import { readOptions } from '../../src/project/options.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 

@@ -1,7 +1,7 @@
 import type { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../src/index.js';
-import { realMonotonicMs } from '../../src/server/io/natives.js';
+import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { client, server, timed } from './helpers.js';
 
 /** Takes 40 ms without reading the application's clock. */

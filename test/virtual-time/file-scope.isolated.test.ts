@@ -20,7 +20,7 @@ import {
   pendingFakedImmediates,
   realMonotonicMs,
   startRealTimer,
-} from '../../src/server/io/natives.js';
+} from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep, timed } from './helpers.js';
 

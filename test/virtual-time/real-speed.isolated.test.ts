@@ -7,7 +7,7 @@ import { ExpiryPolls } from '../../src/kit/virtual-time/expiry-polls.js';
 import { Hold } from '../../src/kit/virtual-time/hold.js';
 import { describeRealSpeed, SlowReplies, SlowSleeps } from '../../src/kit/virtual-time/real-speed.js';
 import { SlowClock } from '../../src/kit/virtual-time/slow-clock.js';
-import { realMonotonicMs } from '../../src/server/io/natives.js';
+import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep } from './helpers.js';
 

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
-import { realMonotonicMs } from '../../src/server/io/natives.js';
+import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
 import { beforeTimeout, client, listening, PATIENT, server, sleep, timed } from './helpers.js';
 

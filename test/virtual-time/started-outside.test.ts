@@ -5,7 +5,7 @@ import { connect as connectHttp2, createServer as createHttp2Server } from 'node
 import { connect, createServer } from 'node:net';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { outsideVirtualTime } from '../../src/server/io/natives.js';
+import { outsideVirtualTime } from '../../src/runtime/natives.js';
 import { beforeTimeout, listening, PATIENT, server, sleep } from './helpers.js';
 
 type Prepared = () => PromiseLike<unknown>;

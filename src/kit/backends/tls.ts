@@ -2,10 +2,10 @@
 
 import { didYouMean } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { realNowMs } from '../../runtime/natives.js';
 import { Config, type ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { createCertificate, type Identity } from '../../server/io/certificate.js';
-import { realNowMs } from '../../server/io/natives.js';
 import { type TlsSettings, tlsSettingsOf } from '../../server/io/tls-settings.js';
 import { modulesOf, moduleWithDirective } from '../../server/modules/index.js';
 import type { BackendOptions } from './backend.js';

@@ -1,7 +1,7 @@
 /** One exploration: record, search, shrink, confirm, report. */
 import { invalid, show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { holdProcessFor, realNowMs } from '../../server/io/natives.js';
+import { holdProcessFor, realNowMs } from '../../runtime/natives.js';
 import { isAccepted } from './accept.js';
 import { Diagnoser, type Diagnosis } from './diagnosis/diagnose.js';
 import { Failures, type Group } from './failures.js';

@@ -1,6 +1,6 @@
 /** explore() in a file under the setup entry: the application's own addresses lead to the nodes of each run. */
 import type { TopologyKind } from '../../api/capabilities.js';
-import { outsideVirtualTime } from '../../server/io/natives.js';
+import { outsideVirtualTime } from '../../runtime/natives.js';
 import { type Loan, setUpDeployments, setUpFile } from '../start/current-deployment.js';
 import { current, leaveFileScope } from '../virtual-time/context.js';
 import { ExplorationFailure } from './exploration-failure.js';

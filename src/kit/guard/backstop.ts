@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import { builtin } from '../../runtime/catalogue.js';
 import { hidden } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
+import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
 import { renewRouter } from '../routing/router.js';
-import type { AddressBook } from './address-book.js';
 import { USE_RUN, warnOnce } from './warnings.js';
 
 /** @returns the set to which the router adds each socket that it lets through. */

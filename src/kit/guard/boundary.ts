@@ -4,15 +4,15 @@
  */
 import type { Socket } from 'node:net';
 import { withRealFiles } from '../../runtime/real-files.js';
+import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from '../addresses/address-book.js';
+import { addressesIn, sharesLogin, type Variables } from '../addresses/environment.js';
+import { type NamesData, NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
+import { FamilyHead, FamilyMember } from '../processes/family.js';
+import { type Inheritance, inheritedNodes, isPlaceholder } from '../processes/inheritance.js';
+import { withNames } from '../processes/inherited-names.js';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
-import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from './address-book.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
-import { addressesIn, sharesLogin, type Variables } from './environment.js';
-import { FamilyHead, FamilyMember } from './family.js';
-import { type Inheritance, inheritedNodes, isPlaceholder } from './inheritance.js';
-import { withNames } from './inherited-names.js';
-import { type NamesData, NO_NODES, type Nodes, type NodesData } from './nodes.js';
 import { RedirectedSockets } from './redirected-sockets.js';
 import { warnOnce } from './warnings.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';

@@ -1,12 +1,13 @@
 /** The program behind the wrappers of redis-cli and redis-benchmark. It gets their name and arguments, and prints the words of a shell that take their place. */
+
+import { keyOf } from '../addresses/address-book.js';
+import { withCliAddressReplaced } from '../addresses/cli-arguments.js';
+import type { Replacement } from '../addresses/urls.js';
+import { NOWHERE_ADDRESS } from '../processes/inheritance.js';
 import type { Address } from '../routing/hosts.js';
 import { presentRules } from '../routing/router.js';
 import { firstAnswer, type Outcome } from '../routing/rule.js';
-import { keyOf } from './address-book.js';
-import { withCliAddressReplaced } from './cli-arguments.js';
 import { checkUnlisted, nodesStarted } from './guard.js';
-import { NOWHERE_ADDRESS } from './inheritance.js';
-import type { Replacement } from './urls.js';
 
 function outcomeOf({ host, port }: Address): Outcome | undefined {
   return firstAnswer(presentRules(), (rule) => rule.route(host, port, false));

@@ -6,16 +6,12 @@ import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worke
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
-import { addressIn } from '../routing/connect.js';
-import { type Address, UNIX } from '../routing/hosts.js';
-import { joinRouter } from '../routing/router.js';
-import { keyOf } from './address-book.js';
-import { patchBackstop } from './backstop.js';
-import { Boundary } from './boundary.js';
-import { patchChildren } from './children.js';
-import { removeCliWrappers } from './cli-wrappers.js';
-import { warnOfIgnoredOptions } from './env-files.js';
-import { withAddressesReplaced } from './environment.js';
+import { keyOf } from '../addresses/address-book.js';
+import { withAddressesReplaced } from '../addresses/environment.js';
+import { isFree, noteListeners } from '../addresses/own-servers.js';
+import { patchChildren } from '../processes/children.js';
+import { removeCliWrappers } from '../processes/cli-wrappers.js';
+import { warnOfIgnoredOptions } from '../processes/env-files.js';
 import {
   INHERITED,
   type Inheritance,
@@ -23,13 +19,17 @@ import {
   type LinkSource,
   parseInheritance,
   replacementOf,
-} from './inheritance.js';
-import { patchModuleHooks } from './module-hooks.js';
-import { isFree, noteListeners } from './own-servers.js';
-import { PRELOAD, withoutPreload, withPreload } from './preload.js';
+} from '../processes/inheritance.js';
+import { patchModuleHooks } from '../processes/module-hooks.js';
+import { PRELOAD, withoutPreload, withPreload } from '../processes/preload.js';
+import { patchWorkers } from '../processes/workers.js';
+import { addressIn } from '../routing/connect.js';
+import { type Address, UNIX } from '../routing/hosts.js';
+import { joinRouter } from '../routing/router.js';
+import { patchBackstop } from './backstop.js';
+import { Boundary } from './boundary.js';
 import { warnOfOpenSockets } from './too-late.js';
 import { type RefusalSource, refuseOrWarn, UnlistedConnections, warnOfFailure } from './unlisted.js';
-import { patchWorkers } from './workers.js';
 
 interface Guard {
   readonly files: TestFiles<Boundary>;

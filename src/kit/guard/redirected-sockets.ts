@@ -1,7 +1,7 @@
 /** The redirected connections to addresses of this machine. They are closed when the suite starts its own server there. */
 import type { Socket } from 'node:net';
+import { type AddressBook, keyOf } from '../addresses/address-book.js';
 import type { Address } from '../routing/hosts.js';
-import { type AddressBook, keyOf } from './address-book.js';
 
 export class RedirectedSockets {
   /** With the addresses that they have asked for. */

@@ -2,8 +2,8 @@
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
+import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
-import { nodeSockets, portsOfHandles } from '../../server/io/natives.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isCalledByRedisClient, isPartOfHeader } from './clients.js';
 import { warnOnce } from './warnings.js';

@@ -5,8 +5,8 @@ import { onCancel } from '../../api/calls/cancellation.js';
 import { type Answer, type ClusterStateMessage, PROTOCOL_VERSION, type Welcome } from '../../api/protocol.js';
 import { show } from '../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../base/error.js';
+import { nextLoopTurn, startRealTimer } from '../../runtime/natives.js';
 import { connectJsonLines, type JsonLines, tooLargeToSend } from '../../server/io/json-lines.js';
-import { nextLoopTurn, startRealTimer } from '../../server/io/natives.js';
 
 /** Real time in which the server must reply to `hello`. */
 const GREETING_LIMIT_MS = 5000;

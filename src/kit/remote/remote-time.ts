@@ -5,8 +5,8 @@ import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { limitOf } from '../../base/limit.js';
+import { realNowMs } from '../../runtime/natives.js';
 import { assertSocketsCanWork, TimersInStep } from '../../server/io/fake-timers.js';
-import { realNowMs } from '../../server/io/natives.js';
 import type { Call } from './forward.js';
 
 const DEFAULT_LIMIT_MS = 120_000;

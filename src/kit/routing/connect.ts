@@ -18,10 +18,10 @@ import {
   restartIdleTimeout,
   wireStateOf,
 } from '../../runtime/internals/sockets.js';
+import { nextTurn } from '../../runtime/natives.js';
 import { connectError, lookupError } from '../../runtime/net/system-errors.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import type { Patches } from '../../runtime/patches.js';
-import { nextTurn } from '../../server/io/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import { type Address, canonicalHost, isMalformed, isName, socketAt, textOf } from './hosts.js';

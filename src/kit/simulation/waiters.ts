@@ -1,5 +1,5 @@
 /** Lets several parts of a simulation wait at once: virtual time advances for all of them, and stops when one can continue. */
-import { nextLoopTurn } from '../../server/io/natives.js';
+import { nextLoopTurn } from '../../runtime/natives.js';
 
 interface Waiter {
   readonly condition: () => boolean;

@@ -1,8 +1,8 @@
 /** attachCluster(): a handle for a cluster that is already running. */
 
 import { tracedAsync } from '../../base/call-site.js';
+import { holdProcessFor } from '../../runtime/natives.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
-import { holdProcessFor } from '../../server/io/natives.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './attach-options.js';

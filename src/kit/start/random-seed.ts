@@ -1,4 +1,4 @@
-import { realNowMs } from '../../server/io/natives.js';
+import { realNowMs } from '../../runtime/natives.js';
 import { Random } from '../../server/time/random.js';
 
 /** For a deployment without the option `seed`. */

@@ -1,6 +1,6 @@
 /** Starts a reserved server within one synchronous call. It takes the steps of launch(), none of which waits for such a server. */
 import { noteCodeUse } from '../../loading/code-cache.js';
-import { realNowMs } from '../../server/io/natives.js';
+import { realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import { BuiltInBackend } from '../backends/built-in/built-in-backend.js';
 import { EventLog } from '../testkit/events/event-log.js';

@@ -1,6 +1,6 @@
 /** The time that code inside sees. It is the nodes' time, except while it is frozen. */
 import { Offset } from '../../runtime/clocks/offset.js';
-import { realMonotonicMs, realNowMs } from '../../server/io/natives.js';
+import { realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 
 /** A loop that waits by reading the clock gets one millisecond for this many reads, which is about real speed. */

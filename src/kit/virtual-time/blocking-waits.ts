@@ -1,9 +1,9 @@
 /** Lets the clock of a whole file count the time for which a synchronous call has blocked the thread. */
 import { captureCallSites } from '../../runtime/call-sites.js';
+import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
 import { warn } from '../../runtime/warning.js';
-import { realMonotonicMs } from '../../server/io/natives.js';
 import { current } from './context.js';
 
 /**

@@ -18,13 +18,13 @@ import {
   wasUnreferenced,
   withAddressesOf,
 } from '../../runtime/internals/sockets.js';
+import { holdProcessFor, nextTurn } from '../../runtime/natives.js';
 import {
   cancelledWriteError,
   connectError,
   systemError,
   unsentError,
 } from '../../runtime/net/system-errors.js';
-import { holdProcessFor, nextTurn } from '../../server/io/natives.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
 import { type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';

@@ -2,8 +2,8 @@
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { socketOfHttp2Request } from '../../runtime/internals/http.js';
+import { isOwnImmediate, setVirtualTimeExit } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
-import { isOwnImmediate, setVirtualTimeExit } from '../../server/io/natives.js';
 import type { Rule } from '../routing/rule.js';
 import type { ApplicationClock } from './application-clock.js';
 import type { Connections, Destination } from './connections.js';

@@ -1,7 +1,7 @@
 /** Notes when code inside virtual time waits for a UDP datagram. A socket that only sends, or only listens, holds nothing. */
 import type { Socket } from 'node:dgram';
+import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Patches, Source } from '../../runtime/patches.js';
-import { realMonotonicMs } from '../../server/io/natives.js';
 import type { RealWork } from './real-work.js';
 
 /** Real time for which a reply is awaited. UDP does not tell whether one will come. */

@@ -1,6 +1,6 @@
 /** Which ports and sockets are those of a deployment's nodes. */
 import type { Socket } from 'node:net';
-import { nodeSockets } from '../../server/io/natives.js';
+import { nodeSockets } from '../../runtime/natives.js';
 import { shakeHands } from '../../server/virtual-network/client-handshake.js';
 import { isLoopback } from '../../server/virtual-network/own-host.js';
 import type { Kit } from '../testkit/kit.js';

@@ -3,7 +3,7 @@
  * of these that applies: wait for real work, deliver bytes and fire timers, end a wait of the test, move the clock.
  */
 import { debug } from '../../runtime/debug.js';
-import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../server/io/natives.js';
+import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../runtime/natives.js';
 import type { Application } from './application.js';
 import { inside } from './context.js';
 import type { DriverOptions } from './driver-options.js';

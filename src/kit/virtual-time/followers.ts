@@ -1,5 +1,5 @@
 /** The deployments that the code of a file has started by itself. Their clocks flow, and skip what the file's clock skips. */
-import { realNowMs } from '../../server/io/natives.js';
+import { realNowMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 
 export class Followers {

@@ -11,7 +11,7 @@ import {
   isZlibOpen,
   keepsProcessAlive,
 } from '../../runtime/internals/handles.js';
-import { realMonotonicMs } from '../../server/io/natives.js';
+import { realMonotonicMs } from '../../runtime/natives.js';
 import { HeldTime } from './real-speed.js';
 
 export interface Work {

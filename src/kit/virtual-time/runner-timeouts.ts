@@ -2,7 +2,7 @@
 import { endFileOfNodeTest, fileTimeoutOfNodeTest } from '../../runners/node-test.js';
 import { type Stopwatch, stopwatches, type Timing } from '../../runners/stopwatches.js';
 import type { RunningTimeout } from '../../runtime/internals/timers.js';
-import { nextTurn } from '../../server/io/natives.js';
+import { nextTurn } from '../../runtime/natives.js';
 
 /** A test or a hook has taken at least as much virtual time as its timeout. */
 export interface Overrun extends Timing {

@@ -8,7 +8,7 @@ import { isOfEarlierFile } from '../../runners/earlier-files.js';
 import { runnerTimerOf } from '../../runners/runners.js';
 import { type CallSites, captureCallSites, detached, stackOf } from '../../runtime/call-sites.js';
 import { beforeNextPoll, DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
-import { isOwnTimer, nextTurn, outsideVirtualTime } from '../../server/io/natives.js';
+import { isOwnTimer, nextTurn, outsideVirtualTime } from '../../runtime/natives.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
 import { EarlyPhases } from './early-phases.js';

@@ -5,7 +5,7 @@
 import { runnerTimerOf } from '../../runners/runners.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
-import { isOwnTimer, realMonotonicMs } from '../../server/io/natives.js';
+import { isOwnTimer, realMonotonicMs } from '../../runtime/natives.js';
 import { EARLIER_TIMER } from './real-speed.js';
 import { isRequest, type RealWork } from './real-work.js';
 import type { Timers } from './timers.js';

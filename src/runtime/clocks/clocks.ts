@@ -1,7 +1,8 @@
 /** Replaces the clocks of Node.js for the code that has a clock of its own. Other code gets the originals. */
-import { realMonotonicMs } from '../../server/io/natives.js';
+
 import type { Target } from '../catalogue.js';
 import { addDateHeader } from '../internals/http.js';
+import { realMonotonicMs } from '../natives.js';
 import { isSpy, type Patches, type Source, type Substitute, substituting } from '../patches.js';
 import { type Handler, renewWrapper } from '../registry.js';
 import type { Clock } from './clock.js';

@@ -1,6 +1,6 @@
 /** Gives monitorEventLoopDelay() the samples of skipped time. Without any, its mean is NaN, which libraries that shed load take for a blocked loop. */
 import type { Histogram } from 'node:perf_hooks';
-import { realMonotonicMs } from '../../server/io/natives.js';
+import { realMonotonicMs } from '../natives.js';
 import type { Patches, Source } from '../patches.js';
 
 const NS_PER_MS = 1e6;

@@ -1,5 +1,5 @@
 /** Puts virtual time on what takes no time from the replaced clocks: events, files, the load of the event loop, and other contexts. */
-import { realMonotonicMs } from '../../server/io/natives.js';
+import { realMonotonicMs } from '../natives.js';
 import type { Patches, Source } from '../patches.js';
 import { watchRealms } from '../sandboxes.js';
 import type { JumpingClock } from './clock.js';

@@ -1,6 +1,6 @@
 /** Refuses a runtime whose timers or sockets are not those that this folder describes. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { outsideVirtualTime } from '../../server/io/natives.js';
+import { outsideVirtualTime } from '../natives.js';
 import { hasKnownSockets } from './sockets.js';
 import { hasKnownTimers } from './timers.js';
 

@@ -1,7 +1,7 @@
 /** The undocumented parts of the timers of Node.js. README.md in this folder says how each use is described. */
 import { createHook } from 'node:async_hooks';
 import { setTimeout } from 'node:timers';
-import { outsideVirtualTime, startClientTimer } from '../../server/io/natives.js';
+import { outsideVirtualTime, startClientTimer } from '../natives.js';
 
 /** The longest delay of a timer, about 25 days. */
 const NEVER_MS = 2 ** 31 - 1;

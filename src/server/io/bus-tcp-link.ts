@@ -2,6 +2,7 @@
 
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { openNodeSocket } from '../../runtime/natives.js';
 import type { BusLink } from '../cluster/bus/bus-link.js';
 import { takesLightMessages } from '../cluster/bus/light-messages.js';
 import type { BusMessage } from '../cluster/bus/message.js';
@@ -11,7 +12,6 @@ import { type DroppedPacket, decodeMessage } from '../cluster/wire/decode-messag
 import { encodeMessage } from '../cluster/wire/encode-message.js';
 import { PacketReader } from '../cluster/wire/packet-reader.js';
 import { DEFAULT_VERSION, REDIS_VERSIONS, type RedisVersion } from '../releases/releases.js';
-import { openNodeSocket } from './natives.js';
 import type { TlsSettings } from './tls-settings.js';
 
 /** Why a link ended without having been closed on this side. */

@@ -4,6 +4,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { noteSecured, wireStateOf } from '../../runtime/internals/sockets.js';
+import { beforeAccept, nextTurn } from '../../runtime/natives.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import {
@@ -19,7 +20,6 @@ import { watchForDrop } from './dropped-clients.js';
 import { watchHandshake } from './handshake-timeout.js';
 import { watchForHanging } from './hanging-clients.js';
 import { BACKLOG, onListening } from './listening.js';
-import { beforeAccept, nextTurn } from './natives.js';
 import { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
 import { socketOrderOf } from './socket-order.js';

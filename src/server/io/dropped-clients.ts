@@ -1,7 +1,7 @@
 /** Remembers that a deployment has closed the real socket of a client, which may now be waiting to reconnect. */
 import type { Socket } from 'node:net';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
-import { realMonotonicMs } from './natives.js';
+import { realMonotonicMs } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 
 /** Real time for which such a client is expected back. No usual retry strategy waits longer. */

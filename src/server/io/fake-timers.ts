@@ -1,7 +1,7 @@
 /** The fake timers of a test (vitest, jest, sinon, node:test), moved in step with the time of a cluster. */
 import { RedisTestClusterError } from '../../base/error.js';
+import { holdProcessFor, isNextTickFaked, startRealTimer } from '../../runtime/natives.js';
 import { threadGlobals } from '../../runtime/thread.js';
-import { holdProcessFor, isNextTickFaked, startRealTimer } from './natives.js';
 
 /** @throws RedisTestClusterError FAKED_TIMERS when process.nextTick is faked: streams do not move without it. */
 export function assertSocketsCanWork(call: string): void {

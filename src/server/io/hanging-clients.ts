@@ -1,7 +1,12 @@
 /** Warns once when a client hangs because the test faked setImmediate, which node-redis needs to send. */
 import type { Socket } from 'node:net';
+import {
+  isSetImmediateFaked,
+  pendingFakedImmediates,
+  type RealTimer,
+  startRealTimer,
+} from '../../runtime/natives.js';
 import { warn } from '../../runtime/warning.js';
-import { isSetImmediateFaked, pendingFakedImmediates, type RealTimer, startRealTimer } from './natives.js';
 
 interface Client {
   readonly socket: Socket;

@@ -3,7 +3,7 @@
 import { connect, type Socket } from 'node:net';
 import { StringDecoder } from 'node:string_decoder';
 import { RedisTestClusterError } from '../../base/error.js';
-import { nextLoopTurn } from './natives.js';
+import { nextLoopTurn } from '../../runtime/natives.js';
 
 /** No valid message is longer. */
 export const LONGEST_LINE = 256 * 1024 * 1024;

@@ -1,10 +1,10 @@
 /** Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it once for the process, at the first script. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { nextLoopTurn, realNowMs } from '../../runtime/natives.js';
 import { unstubbedFs } from '../../runtime/unstubbed-fs.js';
 import { LuaEngine } from '../lua/engine.js';
 import type { ScriptingHost } from '../node/ports.js';
-import { nextLoopTurn, realNowMs } from './natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 
 /** The Lua engine and scheduling for nodes. @param pump runs the next slice of a long script like any other input. */

@@ -1,12 +1,12 @@
 /** The TCP ports of one node: bound at its start, closed when it is killed, and bound again on restart. */
 
 import type { Socket } from 'node:net';
+import { holdProcessFor, startRealTimer } from '../../runtime/natives.js';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import { bindPort, isTaken, isUnavailable, portError } from './bind-port.js';
 import { ClientListener, type InMemory } from './client-listener.js';
 import { runningFakeTicks } from './fake-timers.js';
-import { holdProcessFor, startRealTimer } from './natives.js';
 import { giveBackPort } from './port-range.js';
 import type { RealTimePump } from './real-time-pump.js';
 import type { ReservedPort } from './reserved-port.js';

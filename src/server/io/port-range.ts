@@ -6,10 +6,10 @@
 import { createServer, type Server } from 'node:net';
 import { threadId } from 'node:worker_threads';
 import { RedisTestClusterError } from '../../base/error.js';
+import { realNowMs, withRealTimers } from '../../runtime/natives.js';
 import { Random } from '../time/random.js';
 import { findFreePort } from './free-port.js';
 import { onListening } from './listening.js';
-import { realNowMs, withRealTimers } from './natives.js';
 
 /** Of client ports; the bus ports are 10000 above. */
 const FIRST_PORT = 10_000;

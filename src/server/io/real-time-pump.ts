@@ -1,5 +1,5 @@
 /** Drives the virtual clock, by real time or only by the test. All input from outside passes through here. */
-import type { VirtualClock } from '../time/virtual-clock.js';
+
 import {
   currentNowMs,
   currentTimers,
@@ -8,7 +8,8 @@ import {
   realNowMs,
   startCurrentTimer,
   startRealTimer,
-} from './natives.js';
+} from '../../runtime/natives.js';
+import type { VirtualClock } from '../time/virtual-clock.js';
 
 /** The longest delay that Node.js timers accept. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;

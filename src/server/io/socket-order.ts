@@ -4,7 +4,7 @@
  * is already closed, and a blocked one would take its job. So data that closely follows another socket's data waits for that
  * turn. A single client never waits.
  */
-import { nextTurn } from './natives.js';
+import { nextTurn } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 
 interface Input {

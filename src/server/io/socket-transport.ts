@@ -3,10 +3,10 @@
  * own in V8, which slows every access once there are several connections.
  */
 import type { Socket } from 'node:net';
+import { nextTurn } from '../../runtime/natives.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientTransport } from '../virtual-network/client-link.js';
 import type { ClientTcp } from '../virtual-network/client-tcp.js';
-import { nextTurn } from './natives.js';
 import type { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
 

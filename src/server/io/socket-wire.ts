@@ -1,7 +1,7 @@
 /** A real socket that carries a node's stream. */
 import { connect, type TcpNetConnectOpts } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { openNodeSocket } from './natives.js';
+import { openNodeSocket } from '../../runtime/natives.js';
 import type { OpenWire } from './outside-stream.js';
 import { systemWords } from './system-words.js';
 import type { TlsSettings } from './tls-settings.js';

@@ -2,6 +2,8 @@
  * Loads the code that a request needs before the clock is read for it. A command computes its TTLs from the time at which it
  * begins, so whatever it loaded on its way would be taken off them.
  */
+
+import { realNowMs } from '../../runtime/natives.js';
 import type { Node } from '../node/node.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { asBuffer } from '../resp/byte-string.js';
@@ -13,7 +15,6 @@ import { MemoryStorage } from '../virtual-network/memory-storage.js';
 import { Network } from '../virtual-network/network.js';
 import { NodeProcess } from '../virtual-network/node-process.js';
 import { luaEngine } from './lua-interpreter.js';
-import { realNowMs } from './natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 import { commandNamesIn } from './request-names.js';
 

@@ -2,12 +2,12 @@
 
 import { unlinkSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { realNowMs } from '../../runtime/natives.js';
 import type { ConfigValues } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { DirectoryStorage } from '../io/directory-storage.js';
 import { scriptingHostOf } from '../io/lua-interpreter.js';
 import { hintAtModule } from '../io/module-hint.js';
-import { realNowMs } from '../io/natives.js';
 import { TcpConnector } from '../io/outside-connector.js';
 import { RealTimePump } from '../io/real-time-pump.js';
 import { withUmask } from '../io/umask.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { OutsidePeers } from '../../../src/index.js';
-import { realNowMs } from '../../../src/server/io/natives.js';
+import { realNowMs } from '../../../src/runtime/natives.js';
 import { client, listening, PATIENT, server, sleep } from '../helpers.js';
 import { ask, databaseServer, pausingDatabase, session } from './fake-database.js';
 import { postgres } from './messages.js';

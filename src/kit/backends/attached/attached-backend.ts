@@ -3,9 +3,9 @@
 import { type AttachPermission, CAPABILITIES } from '../../../api/capabilities.js';
 import { lacking } from '../../../api/refusals.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { holdProcessFor, realNowMs } from '../../../runtime/natives.js';
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
-import { holdProcessFor, realNowMs } from '../../../server/io/natives.js';
 import { TcpConnector } from '../../../server/io/outside-connector.js';
 import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';

@@ -1,6 +1,6 @@
 /** A server that runs elsewhere. start() and kill() only connect to it and disconnect from it. */
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../server/io/natives.js';
+import { holdProcessFor } from '../../../runtime/natives.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { ProcessState } from '../../../server/virtual-network/node-process.js';
 import type { BackendOptions, Disk, Instance, NodeAddress } from '../backend.js';

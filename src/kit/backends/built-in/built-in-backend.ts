@@ -2,11 +2,11 @@
 
 import { CAPABILITIES } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import { Config } from '../../../server/config/config.js';
 import { type Identity, issueCertificate } from '../../../server/io/certificate.js';
 import { scriptingHostOf } from '../../../server/io/lua-interpreter.js';
 import { hintAtModule } from '../../../server/io/module-hint.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import { NodePorts } from '../../../server/io/node-ports.js';
 import { TcpConnector } from '../../../server/io/outside-connector.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';

@@ -1,5 +1,5 @@
 /** Ages the data of real servers without moving their clocks: TTLs decrease, and pending stream entries have been idle for longer. */
-import { realNowMs } from '../../../server/io/natives.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { pause, within } from './real-time.js';
 import type { ServerCommands } from './server-commands.js';

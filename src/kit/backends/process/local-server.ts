@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { realNowMs } from '../../../server/io/natives.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import type { Program } from './engine.js';
 import { pause, within } from './real-time.js';
 import type { ServerDisk } from './server-disk.js';

@@ -1,7 +1,7 @@
 /** The address and TLS settings of a real server. */
 import { connect, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { portsOfHandles } from '../../../server/io/natives.js';
+import { portsOfHandles } from '../../../runtime/natives.js';
 
 export interface Place {
   readonly host: string;

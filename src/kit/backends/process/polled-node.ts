@@ -1,10 +1,10 @@
 /** What the handle knows about one run of a real server: the result of the last poll. */
 
+import { realNowMs } from '../../../runtime/natives.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
 import type { ClusterHost } from '../../../server/cluster/ports.js';
 import { NO_MIGRATION } from '../../../server/cluster/slot-migration/holds.js';
 import { migrationFamilyOf } from '../../../server/cluster/slots/slot-migrations.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import type { NodeView } from '../backend.js';
 import { Relay } from '../proxy/relay.js';
 import type { RelayHost } from '../proxy/relay-host.js';

@@ -1,5 +1,5 @@
 /** Waits in real time. They do not keep the process alive; holdProcessFor() does. */
-import { nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
+import { nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
 
 export function pause(durationMs: number): Promise<void> {
   return new Promise((resolve) => {

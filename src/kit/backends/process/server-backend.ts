@@ -1,8 +1,8 @@
 /** What the backends of real servers share: a clock that follows real time, polling, and the ports of the relays. */
 
 import type { Abilities, TopologyKind } from '../../../api/capabilities.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import type { Identity } from '../../../server/io/certificate.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import { type BusPorts, NodePorts } from '../../../server/io/node-ports.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { TlsSettings } from '../../../server/io/tls-settings.js';

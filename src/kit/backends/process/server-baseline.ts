@@ -1,6 +1,6 @@
 /** reset() on real servers: undoes a test's changes with commands, and restarts the servers where that is not enough. */
 
-import { holdProcessFor } from '../../../server/io/natives.js';
+import { holdProcessFor } from '../../../runtime/natives.js';
 import type { Baseline, BaselineHost, BaselineNode } from '../backend.js';
 import type { ManagedServer } from './managed-server.js';
 import { infoField, mapOf, stringsOf } from './server-commands.js';

@@ -1,7 +1,7 @@
 /** The handle's own connection to a real server. It logs in, and reconnects when it was closed, as by CLIENT KILL. */
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../server/io/natives.js';
+import { holdProcessFor } from '../../../runtime/natives.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import type { Place } from './place.js';

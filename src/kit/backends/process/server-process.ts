@@ -3,8 +3,8 @@
 import type { TopologyKind } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { holdProcessFor } from '../../../runtime/natives.js';
 import { Config } from '../../../server/config/config.js';
-import { holdProcessFor } from '../../../server/io/natives.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import { commandTableOf } from '../../../server/modules/command-table.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';

@@ -1,5 +1,5 @@
 /** Waits until a server that was started accepts commands. */
-import { realNowMs } from '../../../server/io/natives.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import { pause, within } from './real-time.js';
 import type { ServerCommands, ServerReply } from './server-commands.js';
 import type { ServerRunner } from './server-runner.js';

@@ -9,7 +9,7 @@ import {
   type RealTimer,
   realNowMs,
   startRealTimer,
-} from '../../../server/io/natives.js';
+} from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
 import { ageData, agingObstacle } from './aging.js';

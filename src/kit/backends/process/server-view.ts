@@ -1,9 +1,10 @@
 /** Reads a real server's state into the form that built-in nodes have, so that waits and lookups work on both. */
+
+import { realNowMs } from '../../../runtime/natives.js';
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { BusLink, ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
 import type { ClusterConfig, ClusterHost } from '../../../server/cluster/ports.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { Random } from '../../../server/time/random.js';

@@ -2,7 +2,7 @@
  * Keeps a close ahead of later commands of other clients. The relay forwards both within microseconds, and a server that reads
  * them together still gives a job or a message to the closed connection. So the commands wait until the server has closed it.
  */
-import { startRealTimer } from '../../../server/io/natives.js';
+import { startRealTimer } from '../../../runtime/natives.js';
 
 /** Real time after which a server that is busy or unreachable no longer holds up the relay. */
 const LONGEST_WAIT_MS = 250;

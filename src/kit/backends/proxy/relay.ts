@@ -2,8 +2,9 @@
  * Accepts clients in place of a real server and relays their commands to it. It gives them the same sessions as a built-in
  * node does, so faults, counters and whenCommand() work for real servers too.
  */
+
+import { realNowMs } from '../../../runtime/natives.js';
 import { keyReferencesOf } from '../../../server/commands/key-references.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import { ClientSession, type SessionOwner } from '../../../server/node/clients/client-session.js';
 import type { ClientConnection } from '../../../server/node/ports.js';
 import { requestLimitsOf } from '../../../server/node/settings/config-changes.js';

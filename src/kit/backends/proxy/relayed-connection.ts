@@ -1,6 +1,6 @@
 /** One client's connection through the relay. Commands go to the server as they arrive, without waiting for earlier replies. */
 
-import { realNowMs, startRealTimer } from '../../../server/io/natives.js';
+import { realNowMs, startRealTimer } from '../../../runtime/natives.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import type { CommandAction, ReplyAction } from '../../../server/node/clients/command-interceptor.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';

@@ -1,5 +1,5 @@
 /** advance() cannot move the clock of a real server, so it rewrites TTLs. This tracks the clients that could tell the difference. */
-import { realNowMs } from '../../../server/io/natives.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { decodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { SentCommand } from './reply-matcher.js';

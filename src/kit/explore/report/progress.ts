@@ -1,7 +1,7 @@
 /** One line of progress: rewritten in place on a terminal, and repeated now and then in a log. */
 
 import { counted } from '../../../base/words.js';
-import { realNowMs } from '../../../server/io/natives.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import type { ExploreCoverage } from '../types.js';
 
 const QUIET_START_MS = 1000;

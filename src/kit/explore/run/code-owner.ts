@@ -4,7 +4,7 @@
  */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks';
 import { runInThisContext } from 'node:vm';
-import { clearRealTimer, isOwnTimer } from '../../../server/io/natives.js';
+import { clearRealTimer, isOwnTimer } from '../../../runtime/natives.js';
 import type { RunFailure } from '../trace.js';
 
 type Emit = (event: string, ...args: unknown[]) => boolean;

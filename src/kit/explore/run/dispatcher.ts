@@ -1,5 +1,5 @@
 /** Decides when each command of the clients runs. While a job changes the cluster, clients notice nothing but a delay. */
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn } from '../../../runtime/natives.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { Schedule } from '../schedule.js';

@@ -1,6 +1,6 @@
 /** Decides when the user's code counts as hung. */
 import { RedisTestClusterError } from '../../../base/error.js';
-import { type RealTimer, startRealTimer } from '../../../server/io/natives.js';
+import { type RealTimer, startRealTimer } from '../../../runtime/natives.js';
 import type { Scope } from '../../virtual-time/scope.js';
 import { FAULTS } from '../faults.js';
 import type { PlannedFault } from '../schedule.js';

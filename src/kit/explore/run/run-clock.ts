@@ -4,7 +4,7 @@ import {
   type RealTimer,
   startClientTimer,
   startCurrentTimer,
-} from '../../../server/io/natives.js';
+} from '../../../runtime/natives.js';
 import { inside } from '../../virtual-time/context.js';
 import type { Scope } from '../../virtual-time/scope.js';
 import type { Plan } from '../plan.js';

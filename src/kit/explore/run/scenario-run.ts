@@ -1,7 +1,7 @@
 /** Runs a scenario once, on a new cluster, under one schedule. */
 import { invalid, show } from '../../../base/arguments.js';
+import { realNowMs, startRealTimer } from '../../../runtime/natives.js';
 import type { TimersInStep } from '../../../server/io/fake-timers.js';
-import { realNowMs, startRealTimer } from '../../../server/io/natives.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { Application } from '../../virtual-time/application.js';
 import { inside } from '../../virtual-time/context.js';

@@ -1,7 +1,7 @@
 /** The fault `slow-task`: one timer, or the code that awaits one reply, waits while other commands run. */
 
 import { LatePromises } from '../../../runtime/late-promises.js';
-import { isOwnTimer } from '../../../server/io/natives.js';
+import { isOwnTimer } from '../../../runtime/natives.js';
 import type { Timers } from '../../virtual-time/timers.js';
 import { idText, type PlannedFault } from '../schedule.js';
 import type { Exchange, TriggeredFault } from '../trace.js';

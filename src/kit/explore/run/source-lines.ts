@@ -3,7 +3,7 @@
  * that a reply settles were created by the call that sent its command, so the stack of their creation has the line.
  */
 import { promiseHooks } from 'node:v8';
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn } from '../../../runtime/natives.js';
 import { callersIn, placeOf } from '../stack-frames.js';
 import type { Exchange } from '../trace.js';
 import { hashOf } from './command-facts.js';

@@ -2,7 +2,7 @@
 import { invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { counted } from '../../../base/words.js';
-import { realMonotonicMs } from '../../../server/io/natives.js';
+import { realMonotonicMs } from '../../../runtime/natives.js';
 import type { Progress } from '../report/progress.js';
 import type { Secrets } from '../secrets.js';
 import type { RunFindingPattern } from '../types.js';

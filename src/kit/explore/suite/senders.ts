@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { isClientFile } from '../../guard/clients.js';
-import { PRELOAD } from '../../guard/preload.js';
+import { PRELOAD } from '../../processes/preload.js';
 import { type Frame, framesOf, placeOf } from '../stack-frames.js';
 import type { SenderNote } from './note-senders.js';
 

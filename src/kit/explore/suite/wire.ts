@@ -1,5 +1,5 @@
 /** Stands between the clients of one run and its nodes. Commands run as they arrive, and a listener can have replies lost. */
-import { nextLoopTurn, realMonotonicMs } from '../../../server/io/natives.js';
+import { nextLoopTurn, realMonotonicMs } from '../../../runtime/natives.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import type { CallObserver } from '../../../server/node/execution/execution.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';

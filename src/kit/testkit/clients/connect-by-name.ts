@@ -1,8 +1,8 @@
 /** Connects `Connector` to a hostname or a made-up IP address of the deployment's name table. */
 import { Duplex } from 'node:stream';
+import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import { connectError, lookupError } from '../../../runtime/net/system-errors.js';
 import { warn } from '../../../runtime/warning.js';
-import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../server/io/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost, isMalformed } from '../../routing/hosts.js';

@@ -1,7 +1,7 @@
 /** A client's connection to a node without a socket: a Duplex stream that behaves like one of node:net, with no bytes that leave the process. */
 
 import { Duplex } from 'node:stream';
-import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../server/io/natives.js';
+import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { shakeHands } from '../../../server/virtual-network/client-handshake.js';

@@ -1,7 +1,7 @@
 /** The commands and replies that a fault holds, until a delay is over or the test releases them. */
 
 import type { FaultPhase } from '../../../api/types/client-faults.js';
-import { startClientTimer } from '../../../server/io/natives.js';
+import { startClientTimer } from '../../../runtime/natives.js';
 import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';
 import type { FrameInfo } from '../../../server/virtual-network/network.js';
 import type { Core } from '../core.js';

@@ -3,8 +3,8 @@
  * refreshes its slot map only after MOVED, or when its commands have timed out. So such a port leads to a master for a while.
  */
 import { createServer, type Server } from 'node:net';
+import { outsideVirtualTime, realNowMs } from '../../../runtime/natives.js';
 import { onListening } from '../../../server/io/listening.js';
-import { outsideVirtualTime, realNowMs } from '../../../server/io/natives.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 

@@ -4,7 +4,7 @@ import { NOT_ALLOWED } from '../../../api/refusals.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { redactText } from '../../../base/secrets.js';
-import { holdProcessFor } from '../../../server/io/natives.js';
+import { holdProcessFor } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { asBuffer, type ByteString } from '../../../server/resp/byte-string.js';

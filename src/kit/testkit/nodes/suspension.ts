@@ -3,7 +3,7 @@
  * are read only by later turns of the event loop, so a node with clients waits for these turns before it handles anything.
  */
 
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { Instance } from '../../backends/backend.js';
 

@@ -2,7 +2,7 @@
 
 import { unlessCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { nextLoopTurn, startRealTimer } from '../../../server/io/natives.js';
+import { nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { Instance } from '../../backends/backend.js';
 import { TimeControl } from './time-control.js';

@@ -2,7 +2,7 @@
 
 import { boundToCall, unlessCancelled } from '../../../api/calls/cancellation.js';
 import { isPromise } from '../../../base/at-once.js';
-import { holdProcessFor, startClientTimer } from '../../../server/io/natives.js';
+import { holdProcessFor, startClientTimer } from '../../../runtime/natives.js';
 
 /** A condition may depend on a client, which reacts after the nodes have done their part. */
 const RECHECK_MS = 10;

@@ -2,7 +2,7 @@
  * `clock: 'skipping'`: time is paused while clients work. When every pending command waits on a timer (a blocking command with a
  * timeout, a delayed reply, CLIENT PAUSE), the clock jumps to the next deadline.
  */
-import { holdProcessFor, startRealTimer } from '../../../server/io/natives.js';
+import { holdProcessFor, startRealTimer } from '../../../runtime/natives.js';
 import type { Core } from '../core.js';
 import type { TimeControl } from './time-control.js';
 

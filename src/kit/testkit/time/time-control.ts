@@ -2,7 +2,7 @@
 
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { nextLoopTurn } from '../../../server/io/natives.js';
+import { nextLoopTurn } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, SteppedTimers } from '../../backends/backend.js';
 import type { IdleTime } from './idle-time.js';

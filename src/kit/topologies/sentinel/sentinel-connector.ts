@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
-import { nextTurn } from '../../../server/io/natives.js';
+import { nextTurn } from '../../../runtime/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost } from '../../routing/hosts.js';

@@ -1,9 +1,9 @@
 /** The databases that one application talks to: whether the clock may jump beside them, and how far their clocks are off. */
 import type { Socket } from 'node:net';
 import { escaped } from '../../../base/arguments.js';
+import { realNowMs } from '../../../runtime/natives.js';
 import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { warn } from '../../../runtime/warning.js';
-import { realNowMs } from '../../../server/io/natives.js';
 import type { ApplicationClock } from '../application-clock.js';
 import { Conversation } from './conversation.js';
 import { OWES_REPLY } from './protocol.js';

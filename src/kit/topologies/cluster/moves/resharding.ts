@@ -2,8 +2,8 @@
 
 import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
+import { nextLoopTurn, realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap, slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
-import { nextLoopTurn, realNowMs } from '../../../../server/io/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
 import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';

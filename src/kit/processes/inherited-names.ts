@@ -1,0 +1,61 @@
+/** The hostnames of a test file in its descendants, which follow each change through the family's journal. */
+
+import { type AddressBook, nodeAt } from '../addresses/address-book.js';
+import type { NamesData, NameTableData, Nodes } from '../addresses/nodes.js';
+import { type Address, isName } from '../routing/hosts.js';
+import { NameTable } from '../routing/name-table.js';
+import type { Rule } from '../routing/rule.js';
+
+/** @param present gives the latest names of the test file; null while it has announced none. */
+export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesData | null): Nodes {
+  const tables = new WeakMap<NamesData, Rule[]>();
+  return {
+    ...nodes,
+    get rules() {
+      const names = present();
+      if (names === null) return [];
+      if (!tables.has(names)) tables.set(names, names.tables.map(tableOf));
+      return tables.get(names) as Rule[];
+    },
+    relocationOf(name) {
+      const relocations = present()?.relocations ?? {};
+      const { lists } = nodes.describe();
+      const known = Object.entries(book.data.places).filter(([key]) => key.startsWith(`${name}:`));
+      const ports = known.map(([, place]) => nodeAt(place, lists[place[0]]) as Partial<Address>);
+      // A name that is not known yet may lead to any node.
+      const moves =
+        known.length === 0 ? Object.values(relocations) : ports.map(({ port }) => relocations[port ?? 0]);
+      return Math.max(0, ...moves.map((move) => move?.published ?? 0));
+    },
+    tlsAt(host, port) {
+      const tls = nodes.tlsAt(host, port);
+      return typeof tls === 'object' && present()?.checkedPorts.includes(port)
+        ? { ...tls, checksName: true }
+        : tls;
+    },
+    routeOf(address, relocation) {
+      const found = nodes.routeOf(address);
+      if (typeof found?.route !== 'object' || !isName(address.host)) return found;
+      const move = present()?.relocations[found.route.address.port];
+      return move !== undefined && (relocation ?? move.published) < move.latest
+        ? { route: 'swallowed', why: 'this is the address that the node had before reschedule()' }
+        : found;
+    },
+  };
+}
+
+function tableOf({ answers, routes }: NameTableData): NameTable {
+  const table = new NameTable();
+  const byIp = new Map(routes.map(([ip, node]) => [ip, node]));
+  for (const [ip, node, isCurrent] of routes) table.setRoute(ip, () => (isCurrent ? node : 'swallowed'));
+  for (const [name, answer] of answers) {
+    const ips = answer !== 'hangs' && 'address' in answer ? [answer.address, ...(answer.others ?? [])] : [];
+    const nodes = ips.flatMap((ip) => byIp.get(ip) ?? []);
+    table.setRecord(
+      name,
+      () => answer,
+      () => nodes,
+    );
+  }
+  return table;
+}

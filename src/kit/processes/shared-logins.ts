@@ -1,0 +1,49 @@
+/** Tells the process that has the nodes about the users and passwords in another process's environment. */
+import { beforeAccept } from '../../runtime/natives.js';
+import type { Variables } from '../addresses/environment.js';
+import type { Nodes } from '../addresses/nodes.js';
+import { meaningOf } from '../addresses/variable-names.js';
+import type { Address } from '../routing/hosts.js';
+
+/** A client is about to connect to this address, or with null, a program without redirects to any in its variables. */
+export interface LoginsEntry {
+  readonly kind: 'logins';
+  readonly address: Address | null;
+  readonly variables: Variables;
+}
+
+export function shareLogins(
+  journal: { appendOnce(entry: LoginsEntry): void },
+  address: Address | null,
+  all: Variables,
+): void {
+  const isOfRedis = ([name, value]: [string, unknown]): boolean =>
+    meaningOf(name) !== undefined || /(redis|valkey)[\w+-]*:\/\//i.test(String(value));
+  const entries = Object.entries(all).filter(isOfRedis);
+  if (entries.length > 0)
+    journal.appendOnce({ kind: 'logins', address, variables: Object.fromEntries(entries) });
+}
+
+/** Makes the nodes accept the logins in a journal, each before the client that has written it. @returns a function that ends this. */
+export function acceptLogins(
+  journal: { onEntry(listener: (entry: { readonly kind: string }) => void): void; catchUp(): void },
+  nodesOf: () => Nodes | null,
+): () => void {
+  const entries = new Map<string, LoginsEntry>();
+  const informed = new WeakSet<object>();
+  const accept = ({ address, variables }: LoginsEntry): unknown =>
+    address === null ? nodesOf()?.describe(variables) : nodesOf()?.routeOf(address, undefined, variables);
+  journal.onEntry((entry) => {
+    if (entry.kind !== 'logins') return;
+    entries.set(JSON.stringify(entry), entry as LoginsEntry);
+    accept(entry as LoginsEntry);
+  });
+  const onAccept = (server: object): void => {
+    // A restart forgets the logins, and the client does not write them again.
+    if (!informed.has(server)) entries.forEach(accept);
+    informed.add(server);
+    journal.catchUp();
+  };
+  beforeAccept.add(onAccept);
+  return () => void beforeAccept.delete(onAccept);
+}

@@ -1,0 +1,31 @@
+/** Under Yarn's Plug'n'Play the wrappers of redis-cli lie in an archive, which no shell can read. They are copied to where Yarn unpacks such files. */
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { threadId } from 'node:worker_threads';
+import { warnOnce } from '../guard/warnings.js';
+
+/** @param entries the folder of the package's entry points. @returns the folder of the copy, or undefined after a warning. */
+export function unplugWrapper(entries: string, name: string): string | undefined {
+  try {
+    const project = dirname(createRequire(`${entries}/`).resolve('pnpapi'));
+    const folder = join(project, '.yarn/unplugged/redis-test-cluster/wrappers', name);
+    const file = join(folder, name);
+    const script = readFileSync(join(entries, 'wrappers', name, name), 'utf8').replace('$folder/../..', () =>
+      entries.replace(/["$`\\]/g, '\\$&'),
+    );
+    if (existsSync(file) && readFileSync(file, 'utf8') === script) return folder;
+    mkdirSync(folder, { recursive: true });
+    // Another worker may be running the file.
+    const draft = `${file}.${process.pid}.${threadId}`;
+    writeFileSync(draft, script, { mode: 0o755 });
+    renameSync(draft, file);
+    return folder;
+  } catch (error) {
+    warnOnce(
+      `The wrapper of ${name} could not be written to .yarn/unplugged (${Object(error).code}). If a child process calls that program, it reaches whatever really listens at its address. Make that folder writable, or give the program -u "$REDIS_URL".`,
+      'unplugged wrappers',
+    );
+    return undefined;
+  }
+}

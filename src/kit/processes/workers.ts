@@ -1,0 +1,121 @@
+/** Passes the redirects on to worker threads, which reach the nodes over loopback. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { join } from 'node:path';
+import threads, { type WorkerOptions } from 'node:worker_threads';
+import { isLoaderThread } from '../../runtime/internals/handles.js';
+import { isThreadStart, withFirstModule } from '../../runtime/internals/workers.js';
+import type { Patches } from '../../runtime/patches.js';
+import type { Variables } from '../addresses/environment.js';
+import type { Boundary } from '../guard/boundary.js';
+import { USE_RUN, warnOnce } from '../guard/warnings.js';
+import { INHERITED, type LinkSource } from './inheritance.js';
+import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
+
+export function patchWorkers(
+  patches: Patches,
+  boundaryOf: () => Boundary | undefined,
+  linkOf: LinkSource,
+): void {
+  /** Calls `start` while a new thread would get the redirects in its environment data. */
+  const handingOver = <Result>(boundary: Boundary, given: Variables, start: () => Result): Result => {
+    const link = linkOf(boundary, given);
+    const inheritance = {
+      ...boundary.handOver(given, false),
+      nodeOptions: given['NODE_OPTIONS'] ?? null,
+      launcher: link && { ...link, variables: {} },
+    };
+    const usual = threads.getEnvironmentData(INHERITED);
+    threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
+    try {
+      return start();
+    } finally {
+      threads.setEnvironmentData(INHERITED, usual);
+    }
+  };
+  const guarding = (): Boundary | undefined =>
+    hasPermissionModel(process.execArgv) ? undefined : boundaryOf();
+  /** The thread that is being constructed gets the redirects. */
+  let isCovered = false;
+  const construct = (target: typeof threads.Worker, args: unknown[], newTarget: object): object => {
+    const boundary = guarding();
+    const options: WorkerOptions = Object(args[1]);
+    const start = (changes: WorkerOptions): object => {
+      isCovered = true;
+      try {
+        // The caller's options may be inherited properties.
+        const all = Object.assign(Object.create(options), changes);
+        return Reflect.construct(target, [args[0], all], newTarget as typeof target);
+      } finally {
+        isCovered = false;
+      }
+    };
+    if (boundary === undefined) return start({});
+    const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
+    return handingOver(boundary, given, () => {
+      if (PRELOAD === null) return start({});
+      // A shared environment cannot have variables of its own.
+      if (typeof options.env === 'symbol') {
+        const flags = options.execArgv ?? process.execArgv;
+        const withFlags = (kept: readonly string[]) =>
+          start({ execArgv: ['--require', PRELOAD as string, ...kept] });
+        return retrying(flags, options.execArgv === undefined, withFlags);
+      }
+      const flags = withPreload(given['NODE_OPTIONS']).split(/ (?=-)/);
+      return retrying(flags, !options.env, (kept) =>
+        start({ env: { ...given, NODE_OPTIONS: kept.join(' ') } }),
+      );
+    });
+  };
+  patches.replace('worker_threads.Worker', {
+    value: new Proxy(threads.Worker, { construct }),
+    writable: true,
+  });
+
+  // A class that was saved earlier passes the proxy, but its constructor still sends the thread its script.
+  patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
+    const [message, ...rest] = args;
+    if (isCovered || PRELOAD === null || !isThreadStart(message)) return real.apply(self, args);
+    const boundary = guarding();
+    const guarded = boundary && withFirstModule(message, PRELOAD, join(PRELOAD, '../setup-thread.cjs'));
+    if (boundary === undefined || guarded === undefined) return real.apply(self, args);
+    const result = handingOver(boundary, process.env, () => real.call(self, guarded, ...rest));
+    isCovered = true;
+    return result;
+  });
+  const onStarted = (message: unknown): void => {
+    const { worker } = message as { readonly worker: object };
+    if (!isCovered && !isLoaderThread(worker) && guarding() !== undefined)
+      warnOnce(
+        `A worker thread did not get the redirects, because its class Worker was imported before the setup entry. It reaches whatever really listens at an address of Redis. Load the entry first. ${USE_RUN}`,
+      );
+    isCovered = false;
+  };
+  subscribe('worker_threads', onStarted);
+  patches.onUndo(() => unsubscribe('worker_threads', onStarted));
+  // Such a thread can tell that it has missed the redirects.
+  threads.setEnvironmentData(INHERITED, '');
+}
+
+/**
+ * A thread inherits flags that apply to the whole process, but Node.js refuses them by name when they are given explicitly.
+ * @param areInherited false if the caller has given them, and so gets the error.
+ */
+function retrying(
+  flags: readonly string[],
+  areInherited: boolean,
+  start: (flags: readonly string[]) => object,
+): object {
+  try {
+    return start(flags);
+  } catch (error) {
+    const refused: readonly string[] = String(error).match(/--[\w-]+/g) ?? [];
+    const kept = flags.filter((flag) => !refused.includes(flag.replace(/[= ].*/s, '')));
+    if (
+      !areInherited ||
+      Object(error).code !== 'ERR_WORKER_INVALID_EXEC_ARGV' ||
+      kept.length === flags.length
+    )
+      throw error;
+    return retrying(kept, true, start);
+  }
+}

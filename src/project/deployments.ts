@@ -1,0 +1,463 @@
+/** Starts the deployments that the options name, and leads the application's addresses to their nodes. */
+import type { Deployment, Server, ServerOptions } from '../index.js';
+import {
+  type AddressBook,
+  keyOf,
+  NOWHERE,
+  nodeAt,
+  type Place,
+  REAL,
+  reasonFor,
+  SENTINELS,
+  USUAL,
+} from '../kit/addresses/address-book.js';
+import { addressesIn, type Variables } from '../kit/addresses/environment.js';
+import type { NamesData, Nodes, NodesData } from '../kit/addresses/nodes.js';
+import type { Boundary } from '../kit/guard/boundary.js';
+import { warnOnce } from '../kit/guard/warnings.js';
+import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
+import { NOWHERE_ADDRESS } from '../kit/processes/inheritance.js';
+import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
+import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
+import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
+import type { Relocations } from '../kit/testkit/names/relocations.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
+import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
+import { StandIns } from './exploration-nodes.js';
+import { Logins } from './logins.js';
+import { namesOf } from './names-data.js';
+import type { SetupAddresses, SetupOptions } from './options.js';
+
+const ANNOUNCED = 'announced';
+/** Begins the name of a list that assign() has made. */
+const ASSIGNED = 'node ';
+const MIGRATING_SCRIPT =
+  'A Lua script on an engine may call MIGRATE. That call is not redirected, not even under "redis-test-cluster run", and reaches whatever really listens at its address. Send MIGRATE from a client, or use built-in nodes.';
+
+/** With the nodes of its list, and those for port 6379. */
+type Started = readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]];
+
+/** A deployment that is yet to start. */
+interface Planned {
+  readonly options: SetupAddresses & { readonly tls?: unknown };
+  /** The list of its `addresses`. */
+  readonly list: string;
+  /** Its start options, if it is a standalone server. */
+  readonly server?: ServerOptions;
+  start(library: typeof import('../index.js'), index: number): Promise<Started>;
+}
+
+export class Deployments implements Nodes {
+  readonly runInThisThread = true;
+  readonly handles: Deployment[] = [];
+  readonly startOptions = new Map<Deployment, object>();
+  readonly standIns = new StandIns();
+  /** Called for each connection to an address of the book. */
+  onRedirect: ((address: Address, place: Place) => void) | undefined;
+  /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
+  onFirstUse: (() => void) | null = null;
+  readonly #book: AddressBook;
+  readonly #onNamesChanged: () => void;
+  readonly #onEvent: () => void;
+  readonly #planned: readonly Planned[];
+  /** Those that the addresses without a deployment of their own lead to. */
+  readonly #usual: readonly Planned[];
+  /** The lists that the book names. They are read at each connection, because roles and members change. */
+  readonly #lists = new Map<string, () => readonly TestNode[]>();
+  readonly #usualLists: (() => readonly TestNode[])[] = [];
+  /** The deployments that the file's own code has started, and has not stopped. */
+  readonly #guests = new Set<Deployment>();
+  #knownLogins: Logins | undefined;
+  #isInTest = false;
+
+  /** Enters the addresses of the options in the book, so that they are guarded while the nodes start. */
+  constructor(boundary: Boundary, options: SetupOptions) {
+    const { book } = boundary;
+    const [servers, others] = plan(options);
+    const planned = [...servers, ...others];
+    const unaddressed = servers.filter((one) => one.options.addresses === undefined);
+    this.#book = book;
+    this.#onNamesChanged = () => boundary.announceNames();
+    this.#onEvent = oncePerTick(() => boundary.announceNodes());
+    this.#planned = planned;
+    this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
+    book.data.hasSentinels = options.sentinel !== undefined;
+    for (const { options: own, list } of planned) {
+      book.list(own.addresses, list);
+      book.list(own.replicaAddresses, replicasOf(list));
+    }
+    book.list(options.addresses, planned[0]?.list === SENTINELS ? SENTINELS : USUAL);
+    book.list(options.unreachable, NOWHERE);
+    book.list(options.passThrough, REAL);
+    const secure = planned.filter((one) => Boolean(one.options.tls));
+    // The guard outlives this file's sandbox, so it gets no array of it.
+    boundary.expectTls(
+      ...secure.flatMap(({ list }) => [list, replicasOf(list)]),
+      ...(secure.includes(this.#usual[0] as Planned) ? [USUAL] : []),
+    );
+  }
+
+  /** If it fails, `handles` has those that did start. */
+  async start(): Promise<void> {
+    const library = await import('../index.js');
+    for (const one of this.#planned) this.#add(one, await one.start(library, this.handles.length));
+  }
+
+  /** The start options of the only deployment, if that is a standalone server. */
+  get onlyServer(): ServerOptions | undefined {
+    return this.#planned.length === 1 ? this.#planned[0]?.server : undefined;
+  }
+
+  /** In place of start(): takes the server that has been started with the options of `onlyServer`. */
+  addServer(handle: Server): void {
+    this.#add(this.#planned[0] as Planned, startedServer(handle));
+  }
+
+  /** Its hostnames apply to the whole file, until it stops. */
+  addGuest(handle: Deployment): void {
+    this.#guests.add(handle);
+    handle.parts.hostnames.onChange = this.#onNamesChanged;
+    this.#onNamesChanged();
+    handle.parts.life.onStop(() => {
+      this.#guests.delete(handle);
+      this.#onNamesChanged();
+      return Promise.resolve();
+    });
+  }
+
+  #add(one: Planned, [handle, listed, forUsual = listed]: Started): void {
+    this.handles.push(handle);
+    const tables = this.handles.map(({ parts }) => parts.hostnames);
+    for (const table of tables) table.shared = tables;
+    handle.parts.hostnames.onChange = this.#onNamesChanged;
+    handle.parts.log.onEvent(this.#onEvent);
+    handle.parts.network.surroundings = {
+      redirect: (host, port) =>
+        this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
+      redirectBus: (ip, busPort) => this.#busAt(ip, busPort),
+      redirectsName: (name) => this.#book.hasName(name),
+      onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
+      onErrorReply: warnOfWrongTopology,
+    };
+    this.startOptions.set(handle, one.options);
+    this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
+    if (this.#usual.includes(one)) this.#usualLists.push(forUsual);
+    this.#lists.set(USUAL, () => this.#usualLists.flatMap((nodes) => nodes()));
+  }
+
+  /** Where a node of this deployment connects for MIGRATE or REPLICAOF. */
+  #targetFor(from: Deployment, host: string, port: number): Address | undefined {
+    const address = { host: this.#book.nameOf(host), port };
+    const route = this.#find(address)?.route;
+    if (route === undefined) return undefined;
+    if (route === 'refused') return NOWHERE_ADDRESS;
+    if (this.#isOutdated(address, route, this.#book.relocationOf(host))) return SILENT_ADDRESS;
+    // The connecting node is in the middle of a command, and cannot run others.
+    if (this.#handleOf(route) !== from) this.#allow(route, address, process.env);
+    return { host: route.host, port: route.port };
+  }
+
+  /** The same for the made-up IP address of a node in any deployment. */
+  #ofMadeUp(ip: string, port: number): Address | undefined {
+    const [route] = this.handles.flatMap(({ parts }) => parts.hostnames.route(ip, port) ?? []);
+    if (typeof route !== 'object') return route && SILENT_ADDRESS;
+    return route.port === CLOSED_PORT ? NOWHERE_ADDRESS : { host: route.ip, port: route.port };
+  }
+
+  /** Where a node connects after CLUSTER MEET with the IP address of a redirected name. */
+  #busAt(ip: string, busPort: number): { readonly ip: string; readonly busPort: number } | undefined {
+    const address = { host: this.#book.nameOf(ip), port: busPort - BUS_PORT_OFFSET };
+    const route = address.host === ip ? undefined : this.#find(address)?.route;
+    if (typeof route !== 'object') return undefined;
+    if (this.#isOutdated(address, route, this.#book.relocationOf(ip)))
+      return { ip: SILENT_ADDRESS.host, busPort };
+    return route.instance.addressForNodes;
+  }
+
+  /** Whether a redirected name still stands for the address that its node had before reschedule(). */
+  #isOutdated({ host }: Address, node: TestNode, relocation: number | undefined): boolean {
+    const relocations = this.#relocationsOf(node);
+    return isName(host) && (relocation ?? relocations.publishedOf(node)) < relocations.latestOf(node);
+  }
+
+  /** Leads all these addresses to one node. */
+  assign(addresses: readonly string[], node: TestNode): void {
+    const list = `${ASSIGNED}${this.#lists.size}`;
+    this.#lists.set(list, () => [node]);
+    this.#book.list(addresses, list);
+  }
+
+  /** A password that a test puts into the environment is required until the test has ended and has removed it. @returns what ends the test. */
+  watchLogins(): () => void {
+    // vitest's option unstubEnvs restores the variables only before the next test.
+    this.#knownLogins?.withdraw(process.env, true);
+    this.#isInTest = true;
+    return () => {
+      this.#isInTest = false;
+      this.#knownLogins?.withdraw(process.env, false);
+    };
+  }
+
+  /** A client may take its login from a URL, and reach the same nodes at another address. */
+  expectLogins(variables: Variables): void {
+    for (const { login, isOfSentinel, ...address } of addressesIn(variables)) {
+      if (login === null || isOfSentinel || this.#book.isMeantAsReal(address)) continue;
+      // Asking for the node of an address would give it a place in the book before its first connection.
+      const list = this.#book.listOf(address) ?? USUAL;
+      const [only, other] = this.#planned.filter((one) =>
+        list === USUAL ? this.#usual.includes(one) : [one.list, replicasOf(one.list)].includes(list),
+      );
+      const handle = only && this.handles[this.#planned.indexOf(only)];
+      if (handle !== undefined && other === undefined) this.#logins.expect(handle, login);
+    }
+  }
+
+  // Nodes
+
+  get rules(): Rule[] {
+    // Guests come last, because their made-up IP addresses can be the same as those of other deployments.
+    return [
+      ...this.handles.flatMap(({ parts }) => parts.rules),
+      ...[...this.#guests].map(({ parts }) => parts.nameTable),
+    ];
+  }
+
+  relocationOf(name: string): number {
+    const { places } = this.#book.data;
+    const known = [
+      ...Object.keys(places),
+      ...[...this.#book.named, ...this.#announced().map(([one]) => one)].map(keyOf),
+    ];
+    const ports = known.flatMap((key) =>
+      key.startsWith(`${name}:`) ? Number(key.slice(name.length + 1)) : [],
+    );
+    const all = this.#withStandIn.flatMap(({ parts }) => parts.members);
+    const published = (node: TestNode | 'refused' = 'refused'): number =>
+      node === 'refused' ? 0 : this.#relocationsOf(node).publishedOf(node);
+    // Asking for the node of an address would give it a place in the book before its first connection.
+    if (!all.some((node) => published(node) > 0)) return 0;
+    // A name that is not known yet may lead to any node.
+    const nodes = ports.length === 0 ? all : ports.map((port) => this.#find({ host: name, port })?.route);
+    return Math.max(...nodes.map((node) => published(node)));
+  }
+
+  routeOf(
+    address: Address,
+    relocation?: number,
+    environment: Variables = process.env,
+  ): ReturnType<Nodes['routeOf']> {
+    const found = this.#find(address);
+    if (found === undefined) return undefined;
+    const { route, place } = found;
+    if (place !== undefined) this.onRedirect?.(address, place);
+    if (route !== 'refused') {
+      // Each read of process.env searches the whole environment, and a spread reads each variable several times.
+      const names = Object.getOwnPropertyNames(environment);
+      const variables = Object.fromEntries(names.map((name) => [name, environment[name]]));
+      this.#allow(route, address, variables);
+      this.#allowBehindSentinel(route, variables);
+      this.expectLogins(variables);
+    }
+    if (route !== 'refused' && this.#isOutdated(address, route, relocation))
+      return { route: 'swallowed', why: 'this is the address that the node had before reschedule()' };
+    return {
+      route,
+      why: place === undefined ? 'the nodes announce it, or have had it' : reasonFor(place, address.port),
+    };
+  }
+
+  announces(name: string): boolean {
+    return this.#announced().some(([{ host }]) => host === name);
+  }
+
+  tlsAt(host: string, port: number): TlsShortcut | undefined {
+    const handle = this.#withStandIn.find(({ parts }) =>
+      parts.members.some((node) => isSame(node, { host, port })),
+    );
+    if (handle === undefined) return undefined;
+    const { members, hostnames } = handle.parts;
+    const checksName = members.some((node) => node.port === port && hostnames.certificates.isChosen(node));
+    return handle.tls === null ? 'plain' : { ca: handle.tls.ca, checksName };
+  }
+
+  describe(environment?: Variables): NodesData {
+    this.onFirstUse?.();
+    if (environment !== undefined) this.#allowLogins(environment);
+    const announced = this.#announced();
+    const lists = [...this.#lists, [ANNOUNCED, () => announced.map(([, node]) => node)] as const];
+    return {
+      lists: Object.fromEntries(
+        lists.map(([name, nodes]) => [name, nodes().map((node) => this.#addressOf(node, name))]),
+      ),
+      deployments: this.#withStandIn.map(({ tls, parts: { members, topology } }) => ({
+        ca: tls?.ca ?? null,
+        ports: [...members, ...(topology.endpoint === null ? [] : [topology.endpoint])].map(
+          ({ port }) => port,
+        ),
+      })),
+      announced: Object.fromEntries(
+        announced.map(([address], index) => [keyOf(address), [ANNOUNCED, index, 'option']]),
+      ),
+    };
+  }
+
+  get isLent(): boolean {
+    return this.standIns.handle !== null;
+  }
+
+  describeNames(): NamesData {
+    return namesOf([...this.handles, ...this.#guests]);
+  }
+
+  get #logins(): Logins {
+    // Its code is loaded with that of the nodes.
+    this.#knownLogins ??= new Logins();
+    return this.#knownLogins;
+  }
+
+  #allow(node: TestNode, address: Address, variables: Variables): void {
+    this.#logins.allow(this.#handleOf(node), address, variables, this.#isInTest);
+  }
+
+  /** The client of a Sentinel may take its login from a URL such as `redis://app:secret@mymaster`, and never connects to that address. */
+  #allowBehindSentinel(node: TestNode, variables: Variables): void {
+    const dataNodes = this.#handleOf(node).parts.nodes.nodes;
+    if (dataNodes.includes(node)) return;
+    for (const address of addressesIn(variables)) {
+      const route = this.#find(address)?.route ?? 'refused';
+      if (route !== 'refused' && dataNodes.includes(route)) this.#allow(route, address, variables);
+    }
+  }
+
+  get #withStandIn(): Deployment[] {
+    const { handle } = this.standIns;
+    return handle === null ? this.handles : [...this.handles, handle];
+  }
+
+  #find(address: Address): { readonly route: TestNode | 'refused'; readonly place?: Place } | undefined {
+    const [, announced] = this.#announced().find(([one]) => isSame(one, address)) ?? [];
+    if (announced !== undefined) return { route: this.standIns.inPlaceOf(announced) };
+    const place = this.#book.placeOf(address);
+    if (place !== undefined) {
+      this.onFirstUse?.();
+      const node = nodeAt(place, this.#lists.get(place[0])?.());
+      return { route: node === 'refused' ? node : this.standIns.inPlaceOf(node), place };
+    }
+    const isListening = this.#book.data.own[keyOf(address)] === 'open';
+    const route = address.host === 'localhost' ? this.standIns.atPort(address.port, isListening) : undefined;
+    return route && { route };
+  }
+
+  /** A child connects without this thread's router, so its logins have to exist before it starts. */
+  #allowLogins(environment: Variables): void {
+    // Its code may have a fixed address, and take only the password from a variable.
+    for (const node of this.#lists.get(USUAL)?.() ?? [])
+      this.#allow(node, { host: '', port: -1 }, environment);
+    for (const address of addressesIn(environment)) {
+      const route = this.#find(address)?.route ?? 'refused';
+      if (route !== 'refused') this.#allow(route, address, environment);
+    }
+  }
+
+  #relocationsOf(node: TestNode): Relocations {
+    return this.#handleOf(node).parts.hostnames.relocations;
+  }
+
+  #handleOf(node: TestNode): Deployment {
+    return this.#withStandIn.find(({ parts }) => parts.members.includes(node)) as Deployment;
+  }
+
+  /** For a child. A primary is reached through its server's endpoint, which follows a failover, unless the address names that very node. */
+  #addressOf(own: TestNode, list: string): Address | null {
+    const node = this.standIns.inPlaceOf(own);
+    if (node === 'refused') return null;
+    const { endpoint } = this.#handleOf(node).parts.topology;
+    const follows = list !== ANNOUNCED && !list.startsWith(ASSIGNED);
+    return { host: node.host, port: follows && endpoint?.primary === node ? endpoint.port : node.port };
+  }
+
+  /** The addresses of `mapAddresses`, which clients learn from the nodes. */
+  #announced(): [Address, TestNode][] {
+    return this.handles.flatMap(({ parts }) =>
+      Object.entries(parts.addresses.natMap).flatMap(([address, real]): [Address, TestNode][] => {
+        const [, host = '', port] = /^(.*):(\d+)$/.exec(address) ?? [];
+        const node = parts.members.find((member) => member.port === real.port);
+        return node === undefined ? [] : [[{ host: canonicalHost(host), port: Number(port) }, node]];
+      }),
+    );
+  }
+}
+
+/** @returns the standalone servers, and the other deployments. */
+function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Planned[], Planned[]] {
+  const standalone: NonNullable<SetupOptions['server']>[] = [
+    ...(server === undefined ? [] : [server]),
+    ...(typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers),
+  ];
+  if (standalone.length === 0 && cluster === undefined && sentinel === undefined) standalone.push({});
+  const others: Planned[] = [];
+  if (cluster !== undefined)
+    others.push({
+      options: cluster,
+      list: 'cluster',
+      start: ({ startCluster }, block) =>
+        startCluster(forStart(cluster, block)).then((handle) => [handle, () => handle.nodes]),
+    });
+  if (sentinel !== undefined)
+    others.push({
+      options: sentinel,
+      list: SENTINELS,
+      start: ({ startSentinel }, block) =>
+        startSentinel(forStart(sentinel, block)).then((handle) => [
+          handle,
+          () => handle.sentinels,
+          () => [handle.primary],
+        ]),
+    });
+  const planned = standalone.map(
+    (options, index): Planned => ({
+      options,
+      list: `server ${index}`,
+      server: withoutAddresses(options),
+      start: ({ startServer }, block) => startServer(forStart(options, block)).then(startedServer),
+    }),
+  );
+  return [planned, others];
+}
+
+/** Roles are settled only when the step that has caused an event is over. */
+function oncePerTick(run: () => void): () => void {
+  let isDue = false;
+  return () => {
+    if (isDue) return;
+    isDue = true;
+    void Promise.resolve().then(() => {
+      isDue = false;
+      run();
+    });
+  };
+}
+
+function startedServer(handle: Server): Started {
+  return [handle, () => [handle.primary]];
+}
+
+function replicasOf(list: string): string {
+  return `replicas of ${list}`;
+}
+
+/** @param block keeps the made-up IP addresses of the deployments apart. */
+function forStart<Options extends SetupAddresses>(
+  options: Options,
+  block: number,
+): Omit<Options, keyof SetupAddresses> {
+  return { ...withoutAddresses(options), [ADDRESS_BLOCK]: block };
+}
+
+function withoutAddresses<Options extends SetupAddresses>(
+  options: Options,
+): Omit<Options, keyof SetupAddresses> {
+  const { addresses: _, replicaAddresses: _replicas, ...rest } = options;
+  return rest;
+}

@@ -1,0 +1,216 @@
+/** Makes the nodes accept the users and passwords that the environment gives for an address, as the real server does. */
+import type { Deployment } from '../index.js';
+import { keyOf } from '../kit/addresses/address-book.js';
+import { addressesIn, separateLoginsIn, type Variables } from '../kit/addresses/environment.js';
+import { type Login, REDIS_PORT } from '../kit/addresses/urls.js';
+import { meaningOf } from '../kit/addresses/variable-names.js';
+import { warnOnce } from '../kit/guard/warnings.js';
+import { type Address, isSame, textOf } from '../kit/routing/hosts.js';
+import { pipelineOn } from '../kit/testkit/nodes/operator.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { AccessControl } from '../server/commands/acl/access-control.js';
+import type { Node } from '../server/node/node.js';
+import { toByteString } from '../server/resp/byte-string.js';
+
+interface Wanted extends Login {
+  /** Clients without it are refused. */
+  readonly isRequired: boolean;
+  /** The Sentinels have users of their own, so they get only those that their variables name. */
+  readonly isForSentinels?: boolean;
+}
+
+/** The addresses for which a user has got its passwords. It is null for a user that the options or a test have set up. */
+type Added = Set<string> | null;
+
+/** The passwords that a user of one process has got for an address. */
+interface Grant {
+  readonly parts: Deployment['parts'];
+  readonly node: TestNode;
+  readonly server: object;
+  readonly address: Address;
+  readonly name: string;
+  readonly passwords: readonly string[];
+}
+
+export class Logins {
+  /** By process, because a restart forgets them. Each user is added once, so that a test can change or delete it. */
+  readonly #added = new WeakMap<object, Map<string, Added>>();
+  /** The logins that each process has got for each address. */
+  readonly #given = new WeakMap<object, Map<string, readonly [Address, readonly Wanted[]]>>();
+  readonly #expected = new WeakMap<object, Map<string, Login>>();
+  readonly #watched = new WeakSet<object>();
+  /** Those of the latest test. */
+  #grants: Grant[] = [];
+
+  /** Call it before a connection to the address is accepted. A user that the options or a test have set up is left alone. */
+  allow({ parts }: Deployment, address: Address, variables: Variables, isInTest: boolean): void {
+    // Sentinels would lose the nodes without a password of their own.
+    const mayRequire = parts.nodes.nodes.length === parts.members.length;
+    const given: Wanted[] = [
+      ...addressesIn(variables).flatMap(({ login, isCertain, ...named }) =>
+        login !== null && isSame(named, address) ? [{ ...login, isRequired: isCertain && mayRequire }] : [],
+      ),
+      ...separateLoginsIn(variables).map((login) => ({ ...login, isRequired: false })),
+      ...(mayRequire ? [] : usersOfSentinelsIn(variables)),
+    ];
+    // A URL may have only the name, while the password is in a variable of its own.
+    const hasPassword = (name: string): boolean =>
+      given.some((one) => one.username === name && one.password !== '');
+    const logins = given.filter(({ username, password }) => password !== '' || !hasPassword(username));
+    if (logins.length === 0) this.#warnOfPassword(parts, address, variables);
+    else this.#give(parts, address, logins, isInTest);
+  }
+
+  /** Accepts a login without requiring it. Its user is created only when it logs in, so that a test can still set that user up. */
+  expect({ parts }: Pick<Deployment, 'parts'>, login: Login): void {
+    if (parts.isStopped || login.password === '') return;
+    this.#watchStarts(parts);
+    this.#expected.set(parts, (this.#expected.get(parts) ?? new Map()).set(login.username, login));
+    for (const node of parts.nodes.nodes)
+      serverOf(node)?.acl.expectLogin(toByteString(login.username), toByteString(login.password));
+  }
+
+  /** A restarted or added node needs the logins of the others before any client connects, or it cannot replicate. */
+  #watchStarts(parts: Deployment['parts']): void {
+    if (this.#watched.has(parts)) return;
+    this.#watched.add(parts);
+    const share = (): void => {
+      for (const login of this.#expected.get(parts)?.values() ?? []) this.expect({ parts }, login);
+      const servers = parts.isStopped ? [] : parts.members.flatMap((node) => serverOf(node) ?? []);
+      const given = new Map(servers.flatMap((server) => [...(this.#given.get(server) ?? [])]));
+      for (const [address, logins] of given.values()) {
+        const isOfTest = this.#grants.some((grant) => isSame(grant.address, address));
+        this.#give(parts, address, logins, isOfTest);
+      }
+    };
+    // The node takes no commands while it emits the event.
+    parts.log.onEvent(({ event }) => event.kind === 'started' && Promise.resolve().then(share));
+  }
+
+  #give(parts: Deployment['parts'], address: Address, logins: readonly Wanted[], isInTest: boolean): void {
+    this.#watchStarts(parts);
+    for (const node of parts.members) {
+      const server = serverOf(node);
+      if (server === undefined) continue;
+      const added = this.#added.get(server) ?? new Map<string, Added>();
+      this.#added.set(server, added);
+      const isData = parts.nodes.nodes.includes(node);
+      const usable = logins.filter(({ username, isForSentinels }) =>
+        isForSentinels ? !isData : isData || username === 'default',
+      );
+      const commands = [...new Set(usable.map(({ username }) => username))].flatMap((name) => {
+        const own = usable.filter(({ username }) => username === name);
+        const addresses = added.get(name);
+        const found =
+          addresses === undefined
+            ? commandsFor(server.acl, name, own)
+            : furtherPasswords(server.acl, name, own, addresses, address);
+        // A password that is only accepted may still become required.
+        if (found !== null && addresses === undefined)
+          added.set(name, found.length > 0 ? new Set([keyOf(address)]) : null);
+        const passwords = own.filter(({ isRequired }) => isRequired).map(({ password }) => password);
+        if (isInTest && found?.length && passwords.length > 0)
+          this.#grants.push({ parts, node, server, address, name, passwords });
+        return found ?? [];
+      });
+      const given = this.#given.get(server) ?? new Map();
+      if (commands.length > 0 || !given.has(keyOf(address)))
+        this.#given.set(server, given.set(keyOf(address), [address, logins]));
+      // If the node refuses, the client's own login fails and shows why.
+      if (commands.length > 0) pipelineOn(node, parts.pump, commands).catch(() => undefined);
+    }
+  }
+
+  /**
+   * Stops requiring the passwords that the latest test has brought, if the environment no longer has them. They are still accepted,
+   * because a client of that test may reconnect.
+   * @param isFinal the remaining ones stay.
+   */
+  withdraw(variables: Variables, isFinal: boolean): void {
+    const named = this.#grants.length === 0 ? [] : addressesIn(variables);
+    const isPresent = ({ address, name, passwords }: Grant): boolean =>
+      named.some(
+        (one) =>
+          isSame(one, address) && one.login?.username === name && passwords.includes(one.login.password),
+      );
+    for (const grant of this.#grants) if (!isPresent(grant)) this.#revoke(grant);
+    this.#grants = isFinal ? [] : this.#grants.filter(isPresent);
+  }
+
+  #revoke({ parts, node, server: granter, address, name, passwords }: Grant): void {
+    const server = parts.isStopped ? undefined : serverOf(node);
+    const added = this.#added.get(granter);
+    const addresses = added?.get(name);
+    addresses?.delete(keyOf(address));
+    this.#given.get(granter)?.delete(keyOf(address));
+    if (server !== granter || name !== 'default' || addresses?.size !== 0) return;
+    // The test has set a password of its own since then.
+    if (!passwords.map(toByteString).includes(server.config.values.requirepass)) return;
+    added?.delete(name);
+    for (const password of passwords) server.acl.optionalPasswords.add(toByteString(password));
+    pipelineOn(node, parts.pump, requiring('')).catch(() => undefined);
+  }
+
+  #warnOfPassword({ members }: Deployment['parts'], address: Address, variables: Variables): void {
+    const server = members.find(({ state }) => state === 'running')?.instance.builtIn?.node;
+    const addresses = server?.acl.authRequired ? this.#added.get(server)?.get('default') : undefined;
+    const [other] = addresses ?? [];
+    if (other === undefined || addresses?.has(keyOf(address))) return;
+    const isNamed = addressesIn(variables).some((named) => named.isCertain && isSame(named, address));
+    if (isNamed || isSame(address, { host: 'localhost', port: REDIS_PORT }))
+      warnOnce(
+        `The environment has a password for ${other} and none for ${textOf(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json, or a higher number if there are more addresses.`,
+      );
+  }
+}
+
+function usersOfSentinelsIn(all: Variables): Wanted[] {
+  const variables = Object.fromEntries(Object.entries(all).filter(([name]) => meaningOf(name)?.isOfSentinel));
+  return [...addressesIn(variables).flatMap(({ login }) => login ?? []), ...separateLoginsIn(variables)]
+    .filter(({ username }) => username !== 'default')
+    .map((login) => ({ ...login, isRequired: false, isForSentinels: true }));
+}
+
+function serverOf(node: TestNode): Node | undefined {
+  return node.state === 'running' ? node.instance.builtIn?.node : undefined;
+}
+
+/** Two servers of the application may be one node here. Another password for a known address stays wrong. */
+function furtherPasswords(
+  acl: AccessControl,
+  name: string,
+  logins: readonly Wanted[],
+  addresses: Added,
+  address: Address,
+): string[][] {
+  const passwords = logins.filter(({ isRequired }) => isRequired).map(({ password }) => `>${password}`);
+  const isOpen = name === 'default' ? !acl.authRequired : !acl.userOf(toByteString(name));
+  if (passwords.length === 0 || isOpen || addresses === null || addresses.has(keyOf(address))) return [];
+  addresses.add(keyOf(address));
+  return [['ACL', 'SETUSER', name, ...passwords]];
+}
+
+function commandsFor(acl: AccessControl, name: string, logins: readonly Wanted[]): string[][] | null {
+  const passwords = logins.map(({ password }) => `>${password}`);
+  if (name !== 'default') {
+    const user = toByteString(name);
+    // One that reset() has kept for its clients gets only the passwords, because the test may have changed its rights.
+    if (acl.userOf(user)) return acl.providedUsers.has(user) ? [['ACL', 'SETUSER', name, ...passwords]] : [];
+    const rules = ['on', ...passwords, '~*', '&*', '+@all'];
+    acl.providedUsers.set(user, rules.map(toByteString));
+    return [['ACL', 'SETUSER', name, ...rules]];
+  }
+  if (acl.authRequired) return [];
+  const required = logins.find(({ isRequired }) => isRequired)?.password;
+  if (required === undefined) {
+    for (const { password } of logins) acl.optionalPasswords.add(toByteString(password));
+    return null;
+  }
+  const others = passwords.filter((rule) => rule !== `>${required}`);
+  return [...requiring(required), ...(others.length === 0 ? [] : [['ACL', 'SETUSER', name, ...others]])];
+}
+
+/** @param password empty for none. */
+function requiring(password: string): string[][] {
+  return ['masterauth', 'requirepass'].map((directive) => ['CONFIG', 'SET', directive, password]);
+}

@@ -1,0 +1,64 @@
+/** Checks and merges the options of the setup entry. A project that has none does not load this. */
+import * as v from 'valibot';
+import { checkFields } from '../api/check-value.js';
+import { fileTimeOptions } from '../api/file-time-options.js';
+import { flag, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
+import { SOCKET_PATH } from '../kit/addresses/address-book.js';
+
+const MAX_SERVERS = 100;
+const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;
+
+function setupOptions() {
+  const isAddress = (given: string): boolean => {
+    const port = Number(/^(?:\*|[\w.-]+|\[[\da-f:.]+\]):(\d{1,5})$/i.exec(given)?.[1]);
+    return (port >= 1 && port <= 65_535) || SOCKET_PATH.test(given);
+  };
+  const expects =
+    "an address such as 'cache.internal:6380' or '*:7000' (a host and a port, not a URL), or the path of a Unix socket";
+  // A URL that is given by mistake may have a password.
+  const addresses = optional(list(noted(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })));
+  // The start functions check the rest.
+  const started = noted(
+    v.pipe(
+      v.custom((given) => !Array.isArray(given)),
+      v.looseObject({}),
+    ),
+    {
+      expects: 'an object with start options, such as {}',
+    },
+  );
+  return {
+    own: { addresses, replicaAddresses: addresses },
+    all: {
+      server: optional(started),
+      servers: optional(v.union([integer(1, MAX_SERVERS), nonEmpty(started)])),
+      cluster: optional(started),
+      sentinel: optional(started),
+      addresses,
+      unreachable: addresses,
+      passThrough: addresses,
+      betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
+      virtualTime: optional(flag()),
+      // `run --explore` checks the rest.
+      explore: optional(v.looseObject({})),
+      ...fileTimeOptions(),
+    },
+  };
+}
+
+/** @param sources each with its name. @throws RedisTestClusterError INVALID_ARGUMENT */
+export function mergeOptions(sources: readonly [string, unknown][]): object {
+  const { all, own } = setupOptions();
+  const options: Record<string, unknown> = {};
+  for (const [source, value = {}] of sources) {
+    checkFields(source, all, value);
+    const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
+    const deployments = fields.filter(([name]) => DEPLOYMENTS.some((one) => one === name));
+    for (const [name, started] of deployments)
+      for (const { addresses, replicaAddresses } of [started].flat() as Record<string, unknown>[])
+        checkFields(`${source} ${name}`, own, { addresses, replicaAddresses });
+    if (deployments.length > 0) for (const name of DEPLOYMENTS) delete options[name];
+    Object.assign(options, Object.fromEntries(fields));
+  }
+  return options;
+}

@@ -1,0 +1,112 @@
+/** The arguments of `redis-test-cluster run`. */
+import { unaccepted } from '../../api/hazard-report.js';
+import { duration, type Entries, flag, list, optional, text } from '../../api/schema.js';
+import { type Duration, toMilliseconds } from '../../base/duration.js';
+import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
+import { splitArguments } from '../../cli/flags.js';
+import { acceptedOf, flagValues } from '../../cli/start-arguments.js';
+
+export interface RunArguments {
+  /** The program and its arguments. */
+  readonly command: readonly [string, ...string[]];
+  readonly realTime: boolean;
+  readonly quiet: boolean;
+  readonly hazards: boolean;
+  readonly isUnaccepted: ReturnType<typeof unaccepted>;
+  readonly report: string | undefined;
+  /** Null without --explore. */
+  readonly explore: {
+    readonly timeoutMs: number;
+    readonly replay: string | undefined;
+    /** The flags that a replay has to repeat. */
+    readonly flags: readonly string[];
+  } | null;
+  readonly compose: string | undefined;
+  readonly hasStandIns: boolean;
+}
+
+export function runFlags(): Entries {
+  return {
+    realTime: optional(flag(), 'Skip no time. The nodes and the redirects stay.'),
+    hazards: optional(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
+    accept: optional(
+      list(text()),
+      'With --hazards: ignore these hazards, as kind or kind:COMMAND, separated by commas.',
+    ),
+    report: optional(text(), 'Folder for HTML reports. One is written if the command fails.'),
+    compose: optional(text(), 'Start the Redis, Valkey and Sentinel services of this Compose file.'),
+    standIns: optional(flag(), 'Leave Testcontainers, redis-memory-server and the PATH as they are.'),
+    quiet: optional(flag(), 'Print the summary only if the command fails.'),
+    explore: optional(
+      flag(),
+      'Find bugs with these tests: run the command once for each place that writes, and lose the replies there. Exits with 3 on findings.',
+    ),
+    timeout: optional(
+      duration(),
+      'With --explore: try no further place after this much real time. Default 10m.',
+    ),
+    replay: optional(text(), 'With --explore: repeat one finding, and show the whole output of the command.'),
+  };
+}
+
+/** @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT */
+export function parseRunArguments(args: readonly string[]): RunArguments {
+  const end = args.indexOf('--');
+  const [program, ...rest] = end < 0 ? [] : args.slice(end + 1);
+  const usage = new UsageError(
+    'run takes its options, then --, then a command, as in: redis-test-cluster run -- npm test',
+  );
+  if (program === undefined || program === '') throw usage;
+  const { words, flags } = splitArguments('run', args.slice(0, end), runFlags());
+  if (words.length > 0) throw usage;
+  const values = flagValues('run', runFlags(), flags);
+  const { realTime, quiet, hazards, accept, report, compose, standIns } = values;
+  const explore = exploreArgumentsOf(values, args.slice(0, end));
+  if (accept !== undefined && hazards !== true) throw new CommandLineError('--accept needs --hazards');
+  if (Number(flags.get('compose')?.length) > 1)
+    throw new CommandLineError(
+      '--compose takes one file. Merge several with "docker compose -f a.yml -f b.yml config", or list them under include in one',
+    );
+  if (compose !== undefined && standIns === false)
+    throw new CommandLineError(
+      '--compose asks for stand-ins, and --no-stand-ins for none. For the real services, list their addresses in the option passThrough',
+    );
+  return {
+    command: [program, ...rest],
+    realTime: realTime === true,
+    quiet: quiet === true,
+    hazards: hazards === true,
+    isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),
+    report: report as string | undefined,
+    compose: compose as string | undefined,
+    hasStandIns: standIns !== false,
+    explore,
+  };
+}
+
+function exploreArgumentsOf(
+  values: Record<string, unknown>,
+  args: readonly string[],
+): RunArguments['explore'] {
+  const { explore, timeout = '10m', replay } = values;
+  const misplaced = (explore === true ? ['hazards', 'accept', 'report'] : ['timeout', 'replay']).find(
+    (name) => values[name] !== undefined,
+  );
+  if (misplaced === 'accept')
+    throw new CommandLineError(
+      'With --explore, accepted findings are listed in package.json, as each finding shows',
+    );
+  if (misplaced !== undefined)
+    throw new CommandLineError(
+      `--${misplaced} ${explore === true ? 'cannot be combined with' : 'needs'} --explore`,
+    );
+  if (explore !== true) return null;
+  return {
+    timeoutMs: toMilliseconds(timeout as Duration, '--timeout'),
+    replay: replay as string | undefined,
+    flags: args.filter(
+      (arg, index) =>
+        !/^--(?:timeout|replay)\b/.test(arg) && !/^--(?:timeout|replay)$/.test(args[index - 1] ?? ''),
+    ),
+  };
+}

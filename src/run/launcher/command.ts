@@ -1,0 +1,106 @@
+/** Starts the command with the redirects and the link to the launcher. */
+import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { show } from '../../base/arguments.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import { patchChildren, type SpawnOptions } from '../../kit/processes/children.js';
+import { PRELOAD } from '../../kit/processes/preload.js';
+import { noteCodeUse } from '../../loading/code-cache.js';
+import { Patches } from '../../runtime/patches.js';
+import { type Program, programOf } from '../member/programs.js';
+import { missingVariables } from '../member/protocol.js';
+import type { RunArguments } from './arguments.js';
+import type { TreeNodes } from './tree-nodes.js';
+
+export const COMMAND_TOKEN = 'command';
+const SHELL = '/bin/sh';
+const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
+
+export interface StartedCommand {
+  readonly child: ChildProcess;
+  readonly program: Program;
+}
+
+/** @throws RedisTestClusterError START_FAILED */
+export async function startCommand(
+  [file, ...args]: RunArguments['command'],
+  { boundary, services }: TreeNodes,
+  folder: string,
+  stdio: StdioOptions,
+): Promise<StartedCommand> {
+  noteCodeUse('run');
+  const patches = new Patches();
+  let program: Program | undefined;
+  patchChildren(
+    patches,
+    () => boundary,
+    (_, environment) => ({
+      folder,
+      token: COMMAND_TOKEN,
+      usesItsNodes: true,
+      variables: missingVariables(services, environment),
+    }),
+  );
+  patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, given) => {
+    program = programOf(given[0] as SpawnOptions);
+    return real.apply(self, given);
+  });
+  // `redis-test-cluster kill` and its like are Node.js programs, and need this one variable.
+  const options = {
+    stdio,
+    env: { ...process.env, [CONTROL]: services.variables[CONTROL] },
+  } as const;
+  try {
+    // npm and the tools of a package are batch files on Windows, which only cmd.exe can start.
+    const needsShell = process.platform === 'win32' && !/\.exe$|^node$/i.test(file);
+    const child = needsShell
+      ? spawn([file, ...args].map(quoted).join(' '), { ...options, shell: true })
+      : spawn(file, args, options);
+    patches.undo();
+    if (child.pid === undefined) await once(child, 'spawn');
+    return { child, program: program as Program };
+  } catch (cause) {
+    patches.undo();
+    const { code } = Object(cause);
+    throw notStarted(`run: cannot start ${show(file)} (${code}). ${hintFor(file, code)}.`, cause);
+  }
+}
+
+function hintFor(file: string, code: unknown): string {
+  if (code === 'EACCES') return 'Make the file executable, or put its interpreter, such as node, before it';
+  if (/^\w+=/.test(file))
+    return 'Set the variable before redis-test-cluster, because no shell reads the command';
+  return /\s/.test(file)
+    ? 'Give the program and each argument as a word of its own, without quotes around all'
+    : 'Check its name and the PATH';
+}
+
+function notStarted(message: string, cause: unknown): RedisTestClusterError {
+  return new RedisTestClusterError('START_FAILED', message, { cause });
+}
+
+/** @param paths they are removed if the launcher is killed. @returns a function that dismisses it. */
+export function startWatchdog(pid: number, paths: readonly string[]): () => void {
+  const program = join(dirname(PRELOAD as string), 'thread', 'watchdog.cjs');
+  const args = [program, String(pid), ...paths];
+  // A shell can wait in its place, which saves the start of a Node.js process in every run that ends normally.
+  const hasShell = process.platform !== 'win32' && existsSync(SHELL);
+  if (hasShell) args.unshift('-c', 'read line; exec "$0" "$@"', process.execPath);
+  // In a process group of its own, it survives a signal to that of the launcher.
+  const watchdog = spawn(hasShell ? SHELL : process.execPath, args, {
+    detached: true,
+    windowsHide: true,
+    // Preloads and certificates would only compete with the start of the command.
+    env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  // Without it, the members still end themselves.
+  watchdog.on('error', () => undefined);
+  return () => void watchdog.kill('SIGKILL');
+}
+
+function quoted(word: string): string {
+  return /^[\w./:\\=@,+-]+$/.test(word) ? word : `"${word.replaceAll('"', '""').replace(/\\+$/, '$&$&')}"`;
+}

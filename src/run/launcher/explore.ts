@@ -1,0 +1,173 @@
+/** `redis-test-cluster run --explore -- npm test`: the command runs many times, each time in a tree of its own. */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { join } from 'node:path';
+import { RedisTestClusterError } from '../../base/error.js';
+import { Endings } from '../../cli/ends.js';
+import { HAZARDS_FOUND } from '../../cli/start.js';
+import { signalTree } from '../../cli/starters.js';
+import { engineOf } from '../../kit/backends/process/engine.js';
+import { Progress } from '../../kit/explore/report/progress.js';
+import { Secrets } from '../../kit/explore/secrets.js';
+import { acceptedIn } from '../../kit/explore/suite/accepted.js';
+import { reportOf } from '../../kit/explore/suite/report.js';
+import { SuiteSearch } from '../../kit/explore/suite/search.js';
+import { Senders } from '../../kit/explore/suite/senders.js';
+import type { CommandRun, RunOutcome } from '../../kit/explore/suite/trials.js';
+import { startRealTimer } from '../../runtime/natives.js';
+import { type Entry, SENDERS_FILE } from '../member/protocol.js';
+import type { RunArguments } from './arguments.js';
+import { Summary } from './summary.js';
+import { Tree } from './tree.js';
+
+/** Of the output of one run, this many characters are kept from its beginning, and as many from its end. */
+const KEPT_CHARACTERS = 2 ** 20;
+/** A background process that the command left behind can keep its output open. */
+const OUTPUT_GRACE_MS = 500;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** Prints each notice once for all runs. */
+class Notices extends Summary {
+  override onEntry(entry: Entry): void {
+    super.onEntry(entry);
+    if (entry.kind === 'own-nodes')
+      this.notice(
+        '--explore leaves out the test files that start nodes of their own, as the setup entry does. Run those files without the entry.',
+      );
+  }
+}
+
+/** @returns the exit code. */
+export async function exploreRuns(
+  given: RunArguments,
+  { timeoutMs, replay, flags }: NonNullable<RunArguments['explore']>,
+  options: ConstructorParameters<typeof Tree>[0],
+  maySkip: boolean,
+): Promise<number> {
+  const started = [options.server, options.servers, options.cluster, options.sentinel]
+    .flat()
+    .filter((one) => typeof one === 'object');
+  if (started.some(({ engine }) => engineOf(engine) !== null))
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      'run --explore: it has to see what the nodes execute, so it needs the built-in ones. Remove the option engine.',
+    );
+  const secrets = new Secrets(...started.map(({ config }) => config ?? {}));
+  const accept = acceptedIn(options.explore);
+  const progress = new Progress(!given.quiet, process.stderr);
+  const notices = new Notices((text) => {
+    progress.clear();
+    process.stderr.write(text);
+  });
+  const interruption = new AbortController();
+  const { signal } = interruption;
+  const search = new SuiteSearch({
+    timeoutMs,
+    replay,
+    accept,
+    secrets,
+    signal,
+    progress,
+    run: (run) => runOnce(new Tree(options, notices), given, maySkip, run, signal),
+  });
+  // It keeps the process alive, so nothing may throw between this and the try.
+  const endings = new Endings(true);
+  endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
+  try {
+    const result = await search.run();
+    const text = reportOf(result, secrets, (id) =>
+      ['npx', 'redis-test-cluster', 'run', ...flags, '--replay', id, '--', ...given.command]
+        .map(quoted)
+        .join(' '),
+    );
+    progress.clear();
+    process.stdout.write(`${text}\n`);
+    if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];
+    return result.findings.length > 0 ? HAZARDS_FOUND : 0;
+  } catch (error) {
+    progress.clear();
+    if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];
+    throw error;
+  } finally {
+    endings.forget();
+  }
+}
+
+async function runOnce(
+  tree: Tree,
+  { command }: RunArguments,
+  maySkip: boolean,
+  { wire, limitMs, isShown }: CommandRun,
+  signal: AbortSignal,
+): Promise<RunOutcome> {
+  const endings = new Endings(false);
+  const file = join(tree.folder, SENDERS_FILE);
+  let watched: Watched | undefined;
+  try {
+    await tree.start(maySkip);
+    writeFileSync(file, '');
+    const senders = new Senders(file);
+    for (const handle of tree.nodes.handles) wire.attach(handle, senders);
+    signal.throwIfAborted();
+    const { code, realMs } = await tree.run(command, endings, (child) => {
+      watched = new Watched(child, limitMs, isShown, signal);
+    });
+    const { output, hasHung } = await (watched as Watched).end();
+    signal.throwIfAborted();
+    senders.catchUp();
+    return { code, realMs, output, hasHung };
+  } finally {
+    endings.forget();
+    await tree.close();
+  }
+}
+
+/** Keeps the output of the command, and ends the command when its time is up. */
+class Watched {
+  readonly #child: ChildProcess;
+  readonly #closed: Promise<unknown>;
+  #start = '';
+  #rest = '';
+  #hasHung = false;
+
+  constructor(child: ChildProcess, limitMs: number, isShown: boolean, signal: AbortSignal) {
+    this.#child = child;
+    this.#closed = once(child, 'close').catch(() => undefined);
+    for (const stream of [child.stdout, child.stderr])
+      stream?.setEncoding('utf8').on('data', (text: string) => {
+        if (isShown) process.stdout.write(text);
+        if (this.#start.length < KEPT_CHARACTERS) this.#start += text;
+        else this.#rest += text;
+        if (this.#rest.length > 2 * KEPT_CHARACTERS) this.#rest = this.#rest.slice(-KEPT_CHARACTERS);
+      });
+    const kill = (): void => signalTree(child.pid as number, 'SIGKILL');
+    const timer = startRealTimer(Math.min(limitMs, LONGEST_TIMER_MS), () => {
+      this.#hasHung = true;
+      kill();
+    });
+    signal.addEventListener('abort', kill);
+    child.once('exit', () => {
+      timer.cancel();
+      signal.removeEventListener('abort', kill);
+    });
+  }
+
+  /** Call it when the command has exited. */
+  async end(): Promise<Pick<RunOutcome, 'output' | 'hasHung'>> {
+    const timer = startRealTimer(OUTPUT_GRACE_MS, () => {
+      for (const stream of [this.#child.stdout, this.#child.stderr]) stream?.destroy();
+    });
+    await this.#closed;
+    timer.cancel();
+    return { output: this.#start + this.#rest, hasHung: this.#hasHung };
+  }
+}
+
+function quoted(word: string): string {
+  if (/^[\w./:=@,+-]+$/.test(word)) return word;
+  return process.platform === 'win32'
+    ? `"${word.replaceAll('"', '""')}"`
+    : `'${word.replaceAll("'", "'\\''")}'`;
+}

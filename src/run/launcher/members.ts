@@ -1,0 +1,155 @@
+/** The launcher's side of the lines to all processes and threads of the tree. */
+import { once } from 'node:events';
+import { writeSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { identityOf } from '../../runtime/internals/callbacks.js';
+import { type Answer, type Hello, type Message, socketIn } from '../member/protocol.js';
+
+const QUESTION = Buffer.from('?');
+
+export interface Member extends Hello {
+  /** Null until it has been asked once. */
+  answer: Answer | null;
+}
+
+interface Line {
+  readonly socket: Socket;
+  /** -1 on Windows. */
+  readonly fd: number;
+  /** Null until its hello. */
+  member: Member | null;
+  isAsked: boolean;
+}
+
+export interface MemberListener {
+  onJoin?(member: Member): void;
+  /** `member.answer` is still the one before. */
+  onAnswer?(member: Member, answer: Answer): void;
+  onConnecting?(key: string): void;
+  onLeave?(member: Member): void;
+}
+
+export class Members {
+  /** Grows when one joins, leaves, blocks or goes on. */
+  changes = 0;
+  /** Those that have said hello, and have not left. */
+  all: readonly Member[] = [];
+  readonly listeners: MemberListener[] = [];
+  readonly #lines = new Set<Line>();
+  readonly #server = createServer((socket) => this.#accept(socket));
+  #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
+  #lastGone: Member | null = null;
+
+  /** The newest one that owes an answer, or else the one that has left last. */
+  get lastBusy(): Member | null {
+    return [...this.#lines].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
+  }
+
+  async listen(folder: string): Promise<void> {
+    await once(this.#server.listen(socketIn(folder)), 'listening');
+  }
+
+  /** Resolves when all have ended, or after that much real time. */
+  whenGone(limitMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const limit = setTimeout(resolve, limitMs);
+      const onLeave = (): void => {
+        if (this.all.length > 0) return;
+        clearTimeout(limit);
+        resolve();
+      };
+      this.listeners.push({ onLeave });
+      onLeave();
+    });
+  }
+
+  /** Members that are still running end themselves when their line closes. */
+  close(): void {
+    this.#server.close();
+    for (const { socket } of this.#lines) socket.destroy();
+  }
+
+  /** Asks all that can answer, or those of them that `isMeant` picks, and waits for them. @returns the one that answered last. */
+  ask(isMeant?: (answer: Answer) => boolean): Promise<Member | null> {
+    this.tell(isMeant);
+    return new Promise((end) => {
+      this.#round = { slowest: null, end };
+      this.#checkRound();
+    });
+  }
+
+  /** Adds members to the round. The question also makes them look at the offset. */
+  tell(isMeant: (answer: Answer) => boolean = () => true): void {
+    for (const line of this.#lines) {
+      const answer = line.member?.answer;
+      if (line.isAsked || (answer && (answer.isBlocked || !isMeant(answer)))) continue;
+      line.isAsked = true;
+      sendQuestion(line);
+    }
+  }
+
+  #checkRound(): void {
+    const round = this.#round;
+    if (round === null) return;
+    for (const { isAsked, member } of this.#lines) if (isAsked && member?.answer?.isBlocked !== true) return;
+    this.#round = null;
+    round.end(round.slowest);
+  }
+
+  #accept(socket: Socket): void {
+    const line: Line = { socket, fd: identityOf(socket).fd, member: null, isAsked: false };
+    let rest = '';
+    this.#lines.add(line);
+    this.changes++;
+    socket.setEncoding('utf8').on('error', () => undefined);
+    socket.on('data', (text: string) => {
+      const texts = (rest + text).split('\n');
+      rest = texts.pop() as string;
+      for (const one of texts) this.#onMessage(line, JSON.parse(one) as Message);
+    });
+    socket.once('close', () => {
+      const { member } = line;
+      this.#lines.delete(line);
+      this.#lastGone = member;
+      this.all = this.all.filter((other) => other !== member);
+      this.changes++;
+      if (member !== null) for (const listener of this.listeners) listener.onLeave?.(member);
+      if (this.#round !== null && line.isAsked) this.#round.slowest = member;
+      this.#checkRound();
+    });
+  }
+
+  #onMessage(line: Line, message: Message): void {
+    if (message.kind === 'connecting') {
+      for (const listener of this.listeners) listener.onConnecting?.(message.key);
+      return;
+    }
+    if (message.kind === 'hello') {
+      line.member = { ...message, answer: null };
+      this.all = [...this.all, line.member];
+    }
+    const member = line.member as Member;
+    if (message.kind !== 'answer' || message.isBlocked) this.changes++;
+    if (message.kind === 'hello') for (const listener of this.listeners) listener.onJoin?.(member);
+    else if (message.kind === 'unblocked')
+      member.answer &&= { ...member.answer, isBlocked: false, isActive: true };
+    else {
+      for (const listener of this.listeners) listener.onAnswer?.(member, message);
+      member.answer = message;
+      if (!message.isBlocked) line.isAsked = false;
+      if (this.#round !== null) this.#round.slowest = member;
+      this.#checkRound();
+    }
+  }
+}
+
+/** A member has at most one question to read, so the byte always fits, and the stream's bookkeeping can be left out. */
+function sendQuestion({ socket, fd }: Line): void {
+  if (socket.destroyed) return;
+  try {
+    if (fd < 0) socket.write(QUESTION);
+    else writeSync(fd, QUESTION);
+  } catch {
+    // The member has ended, and its line closes.
+  }
+}

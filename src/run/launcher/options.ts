@@ -1,0 +1,81 @@
+/** The options of the setup entry, as the launcher applies them. */
+import { invalid, show } from '../../base/arguments.js';
+import { engineOf } from '../../kit/backends/process/engine.js';
+import { warnOnce } from '../../kit/guard/warnings.js';
+import type { ClusterOptions } from '../../kit/start/cluster-options.js';
+import { readOptions, type SetupOptions } from '../../project/options.js';
+import { REDIS_VERSIONS, RELEASES } from '../../server/releases/releases.js';
+import type { Composition } from '../stand-ins/compose/compose.js';
+import type { RunArguments } from './arguments.js';
+
+type Started = Pick<
+  ClusterOptions,
+  'version' | 'modules' | 'engine' | 'clock' | 'startTime' | 'hazards' | 'report'
+>;
+
+export interface RunOptions extends SetupOptions {
+  readonly hasStandIns: boolean;
+  /** Null without --compose. */
+  readonly seats: Composition['seats'] | null;
+}
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT */
+export function optionsOf(
+  { hazards, report, hasStandIns }: RunArguments,
+  composition?: Composition,
+): RunOptions {
+  const own = readOptions(undefined, [process.cwd()]);
+  const options = composition === undefined ? own : composed(own, composition);
+  const completed = <Given extends Started>(given: Given): Given => {
+    const { version, engine, clock = 'flowing', startTime } = given;
+    if (clock !== 'flowing' || startTime !== undefined)
+      invalid(
+        'run',
+        `the nodes share one clock with all processes, which starts at the real date and never stands still. Remove the option ${startTime === undefined ? `clock: ${show(clock)}` : 'startTime'}`,
+      );
+    const newest = REDIS_VERSIONS.findLast((one) => RELEASES[one].family === 'redis');
+    const defaults =
+      version === undefined && engineOf(engine) === null ? { version: newest, modules: true } : {};
+    return { ...defaults, ...given, ...(hazards && { hazards }), ...(report !== undefined && { report }) };
+  };
+  const { servers = [], cluster, sentinel, passThrough = [], unreachable = [] } = options;
+  // The options overrule the file.
+  const isOfFile = (address: string): boolean => !isListed(address, [...passThrough, ...unreachable]);
+  const list = typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers;
+  const server =
+    options.server ?? (list.length === 0 && cluster === undefined && sentinel === undefined ? {} : undefined);
+  return {
+    ...options,
+    hasStandIns,
+    seats:
+      composition?.seats.map((seat) => ({ ...seat, addresses: seat.addresses.filter(isOfFile) })) ?? null,
+    servers: list.map(completed),
+    ...(server && { server: completed(server) }),
+    ...(cluster && { cluster: completed(cluster) }),
+    ...(sentinel && { sentinel: completed(sentinel) }),
+  };
+}
+
+function isListed(address: string, list: readonly string[]): boolean {
+  const listed = list.map((one) => one.replace(/^127\.0\.0\.1:/, 'localhost:'));
+  return listed.includes(address) || listed.includes(address.replace(/.*:/, '*:'));
+}
+
+/** The services of the file replace all deployments. */
+function composed(own: SetupOptions, { options }: Composition): SetupOptions {
+  if (engineOf(undefined) !== null)
+    invalid(
+      'run --compose',
+      'its services are built-in nodes, but REDIS_TEST_CLUSTER_ENGINE asks for real servers. Remove one of the two',
+    );
+  const { server: _server, servers: _servers, cluster: _cluster, sentinel: _sentinel, ...rest } = own;
+  const replaced = Object.keys(own).filter((name) => !Object.hasOwn(rest, name));
+  if (replaced.length > 0)
+    warnOnce(
+      `run --compose: the services of the file are the only nodes, so these options are not applied: ${replaced.join(', ')}. To use them, leave out --compose.`,
+    );
+  const unreachable = (options.unreachable ?? []).filter(
+    (address) => !isListed(address, [...(own.addresses ?? []), ...(own.passThrough ?? [])]),
+  );
+  return { ...rest, ...options, unreachable: [...(own.unreachable ?? []), ...unreachable] };
+}

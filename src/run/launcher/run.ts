@@ -1,0 +1,109 @@
+/** `redis-test-cluster run -- npm test`: the real run of any suite on built-in nodes, with its idle gaps cut out. */
+import { launchers } from '../../api/launcher.js';
+import { RedisTestClusterError } from '../../base/error.js';
+import { Endings } from '../../cli/ends.js';
+import { HAZARDS_FOUND, reportHazards } from '../../cli/start.js';
+import { PRELOAD } from '../../kit/processes/preload.js';
+import { writeReport } from '../../kit/report/reported.js';
+import type { SetupOptions } from '../../project/options.js';
+import { parseRunArguments, type RunArguments, runFlags } from './arguments.js';
+import { optionsOf } from './options.js';
+import { Summary } from './summary.js';
+import { Tree } from './tree.js';
+import type { TreeNodes } from './tree-nodes.js';
+
+/** @returns the exit code. */
+export async function runCommand(args: readonly string[]): Promise<number> {
+  const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  if (own.includes('--help') || own.includes('-h')) return await help();
+  const given = parseRunArguments(args);
+  assertCanLaunch();
+  const composition =
+    given.compose === undefined
+      ? undefined
+      : await (await import('../stand-ins/compose/compose.js')).readCompose(given.compose);
+  const options = optionsOf(given, composition);
+  // A reader that has gone, as after `| head`, must not end the nodes or change the exit code.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  const summary = new Summary((text) => process.stderr.write(text));
+  const maySkip =
+    !given.realTime && options.virtualTime !== false && options.outsidePeers !== 'always-real-time';
+  if (composition !== undefined && !given.quiet) summary.notice(composition.report);
+  if (given.explore !== null)
+    return await (await import('./explore.js')).exploreRuns(given, given.explore, options, maySkip);
+  const tree = new Tree(options, summary);
+  const endings = new Endings(true);
+  try {
+    await tree.start(maySkip);
+    noteOptions(summary, options, maySkip && !tree.nodes.services.skips);
+    const { code, realMs } = await tree.run(given.command, endings);
+    if (!given.quiet || code !== 0) {
+      summary.print(realMs, code !== 0);
+      if (code !== 0 && composition === undefined) summary.noteUnannouncedSeed(options);
+      for (const text of [tree.standIns.usage, composition?.usage, given.quiet && composition?.report])
+        if (text) summary.notice(text);
+    }
+    return await conclude(tree.nodes, given, code, summary);
+  } finally {
+    endings.forget();
+    await tree.close();
+  }
+}
+
+function assertCanLaunch(): void {
+  if (launchers.length > 0)
+    throw new RedisTestClusterError(
+      'IN_USE',
+      'run: this process is part of another redis-test-cluster run, which has the nodes and the clock already. Use only one of the two.',
+    );
+  if (PRELOAD === null || process.versions['bun'] !== undefined || process.versions['deno'] !== undefined)
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      'run: it needs Node.js and the installed package, because every process loads a file of it. Start it with npx redis-test-cluster run.',
+    );
+}
+
+function noteOptions(summary: Summary, { betweenTests }: SetupOptions, hasEngine: boolean): void {
+  if (hasEngine)
+    summary.notice('No time is skipped, because the nodes are real servers (the option engine).');
+  if (betweenTests === 'flush' || betweenTests === 'reset')
+    summary.notice(
+      `betweenTests: '${betweenTests}' applies only to files that use the setup entry. The launcher knows no tests, so its data stays.`,
+    );
+}
+
+/** Writes the reports and lists the hazards. @returns the launcher's exit code. */
+async function conclude(
+  nodes: TreeNodes,
+  { hazards, isUnaccepted }: RunArguments,
+  code: number,
+  summary: Summary,
+): Promise<number> {
+  let hasHazards = false;
+  for (const handle of nodes.handles) {
+    const hasOwn = reportHazards(handle, { cluster: nodes.optionsOf(handle), isUnaccepted });
+    hasHazards ||= hasOwn;
+    if ((code === 0 && !hasOwn) || handle.parts.isStopped) continue;
+    const failure =
+      code === 0 ? 'Clients have caused cluster hazards.' : `The command has exited with ${code}.`;
+    const text = await writeReport(handle, failure).then(
+      (file) => file && `report: ${file}`,
+      (error: Error) => error.message,
+    );
+    if (text) summary.notice(text);
+  }
+  if (hazards) summary.noteUncheckedNodes();
+  return hasHazards && code === 0 ? HAZARDS_FOUND : code;
+}
+
+async function help(): Promise<number> {
+  const { table } = await import('../../cli/usage.js');
+  process.stdout.write(`Usage: redis-test-cluster run [options] -- <command> [arguments]
+
+Runs a command, such as npm test, with built-in nodes at the usual addresses of Redis. Whenever all its Node.js processes
+are idle, the clock skips to the next timer. The nodes and further addresses are set in "redisTestCluster" in package.json.
+
+${table(runFlags(), false)}
+`);
+  return 0;
+}

@@ -1,0 +1,172 @@
+/** What the launcher prints: notices at once, and at the end where the time went. */
+
+import type { SetupOptions } from '../../project/options.js';
+import type { Entry } from '../member/protocol.js';
+import type { Hold } from './hold.js';
+import type { Member, MemberListener } from './members.js';
+
+const PREFIX = 'redis-test-cluster:';
+/** A cause is listed from this much real time on, and only this many are. */
+const MIN_LISTED_MS = 300;
+const MAX_LISTED = 5;
+const MAX_NAMES = 4;
+/** A smaller gap to the real date is not worth a line. */
+const MIN_GAP_MS = 1000;
+
+const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
+  computing: () => 'computing, or talking to Redis or to other processes',
+  short: () => 'jumps, and gaps under 3 ms',
+  starting: () => 'the start or end of a process or thread',
+  work: (what) => `waiting for ${what}`,
+  child: (what) =>
+    /^(redis|valkey)-(server|sentinel)/.test(what)
+      ? `${what} was running, and has a clock of its own. To get a stand-in that skips time, spawn it by name, with a PATH that lacks the real program. With redis-memory-server, leave systemBinary unset`
+      : `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
+  unseen: (what) =>
+    `${what} may have left a program in the background, whose end cannot be seen on this system. Start that program outside the command`,
+  peer: (what) =>
+    `contact with ${what}, outside the command. Start that program within the command if it is Node.js, or set outsidePeers: 'replies-only'`,
+  redis: (what) => `the server at ${what} has a clock of its own. Use the launcher's nodes in its place`,
+  database: (what) => `waiting for ${what}. The manual's page on databases has the rules`,
+  call: () =>
+    "the start of a stand-in, a delay with clock: 'real', or a call to the launcher's nodes such as when(). waitFor() skips time",
+  hang: () =>
+    'no timer was awaited, or the run made no progress. Close what keeps the command alive, or fix the tests that wait until they time out',
+  timers: () => 'its timers cannot be moved',
+};
+
+const DOUBTS = {
+  unknown:
+    'has timers that are not recognised, so no time is skipped while it runs. Use Node.js 20, 22, 24 or 26.',
+  earlier:
+    'has started timers before the launcher could join it, so no time is skipped while it runs. Move the --require flags from NODE_OPTIONS into the command.',
+};
+
+export class Summary implements MemberListener {
+  /** The member that was computing when the command ended. */
+  lastBusy: string | undefined;
+  readonly #print: (text: string) => void;
+  readonly #said = new Set<string>();
+  readonly #spent = new Map<string, number>();
+  readonly #names = {
+    'own-nodes': new Set<string>(),
+    'shared-nodes': new Set<string>(),
+    database: new Set<string>(),
+    redirected: new Set<string>(),
+  };
+  #skippedMs = 0;
+  #jumps = 0;
+  #hasHadMember = false;
+
+  constructor(print: (text: string) => void) {
+    this.#print = print;
+  }
+
+  /** Prints it once. @param topic default: the text. */
+  notice(text: string, topic = text): void {
+    if (!this.#said.has(topic)) this.#print(`${PREFIX} ${text}\n`);
+    this.#said.add(topic);
+  }
+
+  onJoin({ doubt, name }: Member): void {
+    if (doubt !== null) this.notice(`${name} ${DOUBTS[doubt]}`, doubt);
+  }
+
+  onEntry(entry: Entry): void {
+    if (entry.kind === 'notice') this.notice(entry.text);
+    else if (entry.kind === 'joined') this.#hasHadMember = true;
+    else if (entry.kind === 'uncovered' && /^docker(-compose)?$/.test(entry.name))
+      this.notice(
+        `${entry.name} is not covered: it still needs Docker, and a Redis that it starts is real. To do without it, give the file to run --compose, and leave that step out. npm test --ignore-scripts skips pretest and posttest.`,
+      );
+    else if (entry.kind === 'uncovered')
+      this.notice(
+        `${entry.name} is not covered, because it is not Node.js or drops NODE_OPTIONS. It gets the nodes in REDIS_URL and in its URLs, but a fixed address such as localhost:6379 leads to whatever really listens there. Its Node.js children are covered if they inherit NODE_OPTIONS. A redis-cli that it finds on the PATH is redirected too. If it starts an installed redis-server, list that address in the option passThrough.`,
+      );
+    else if (
+      entry.kind === 'own-nodes' ||
+      entry.kind === 'shared-nodes' ||
+      entry.kind === 'database' ||
+      entry.kind === 'redirected'
+    )
+      this.#names[entry.kind].add(entry.name);
+  }
+
+  /** Call it after the list of hazards, which covers only the launcher's nodes. */
+  noteUncheckedNodes(): void {
+    const own = this.#names['own-nodes'];
+    if (own.size > 0)
+      this.notice(
+        `--hazards has not checked the test files in ${listOf(own)} that have started nodes of their own. Give those nodes the option hazards, or run the files without the setup entry.`,
+      );
+  }
+
+  /** Call it after a failure. Announcing the seed by default would lead clients that are not redirected to a real server. */
+  noteUnannouncedSeed({ cluster, server, servers, addresses }: SetupOptions): void {
+    if (cluster === undefined || cluster.port || cluster.mapAddresses) return;
+    const hasServers = Array.isArray(servers) ? servers.length > 0 : Boolean(servers);
+    const seeds = cluster.addresses ?? (server || hasServers ? undefined : addresses) ?? [];
+    const port = seeds.map((seed) => /^(?:\*|localhost|127\.0\.0\.1):(\d+)$/.exec(seed)?.[1]).find(Boolean);
+    if (port !== undefined)
+      this.notice(
+        `The cluster announces free ports instead of ${port}. If a test expects that port, or ioredis has failed with "Connection is closed.", add "port": ${port} to the option cluster.`,
+      );
+  }
+
+  addJump(byMs: number): void {
+    this.#skippedMs += byMs;
+    this.#jumps++;
+  }
+
+  addRealTime({ kind, what, who }: Hold, ms: number): void {
+    const text = `${who === undefined ? '' : `${who}: `}${CAUSES[kind](what)}`;
+    this.#spent.set(text, (this.#spent.get(text) ?? 0) + ms);
+  }
+
+  /** @param realMs how long the command ran. */
+  print(realMs: number, hasFailed: boolean): void {
+    // If the command ends while it is busy, the driver is still waiting, and has not counted that time.
+    const restMs = [...this.#spent.values()].reduce((rest, ms) => rest - ms, realMs);
+    if (this.#spent.size > 0 && restMs > 0)
+      this.addRealTime({ kind: 'computing', what: '', who: this.lastBusy }, restMs);
+    const skipped = textOfDuration(this.#skippedMs);
+    const jumps = this.#jumps === 1 ? '1 jump' : `${this.#jumps} jumps`;
+    const causes = [...this.#spent]
+      .filter(([, ms]) => ms >= MIN_LISTED_MS)
+      .sort(([, one], [, other]) => other - one);
+    const { 'own-nodes': own, 'shared-nodes': shared, database: databases, redirected } = this.#names;
+    const lines = [
+      `${PREFIX} ${this.#jumps === 0 ? 'skipped no time' : `skipped ${skipped} in ${jumps}`}, and ran ${textOfDuration(realMs)} at real speed.`,
+      ...causes.slice(0, MAX_LISTED).map(([text, ms]) => `  ${textOfDuration(ms).padStart(7)}  ${text}.`),
+    ];
+    if (!this.#hasHadMember)
+      lines.push('  No Node.js process has joined, and only those are redirected and skip time.');
+    if (own.size > 0 && shared.size > 0)
+      lines.push(
+        `  Test files in ${listOf(own)} have started nodes of their own, with other data than the launcher's nodes, which were used in ${listOf(shared)}.`,
+      );
+    if (hasFailed && redirected.size > 0)
+      lines.push(
+        `  Connections to ${listOf(redirected)} were redirected to the nodes. If a test expects an address to fail, list it in the option unreachable, as in "redisTestCluster": { "unreachable": [${JSON.stringify([...redirected][0])}] } in package.json.`,
+      );
+    if (hasFailed && this.#jumps > 0) {
+      const outside =
+        databases.size === 0 ? 'File times are' : `File times and the clock of ${listOf(databases)} are`;
+      if (this.#skippedMs >= MIN_GAP_MS)
+        lines.push(`  ${outside} real, so at the end they were ${skipped} behind Date.now().`);
+      lines.push(
+        '  The command has failed. To see whether skipping is the cause, repeat it with run --real-time.',
+      );
+    }
+    this.#print(`${lines.join('\n')}\n`);
+  }
+}
+
+function textOfDuration(ms: number): string {
+  if (ms < 600_000) return `${(ms / 1000).toFixed(1)} s`;
+  return ms < 36_000_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`;
+}
+
+function listOf(names: ReadonlySet<string>): string {
+  return [...names].slice(0, MAX_NAMES).join(', ') + (names.size > MAX_NAMES ? ' and others' : '');
+}

@@ -1,0 +1,124 @@
+/** The launcher's nodes: the deployments of the setup entry, offered to the whole tree through the journal. */
+
+import { environmentOf, writeCaFile } from '../../cli/exec.js';
+import { announceRunning } from '../../cli/running-clusters.js';
+import { warmUp } from '../../cli/start.js';
+import { type Announced, variablesOf } from '../../cli/variables.js';
+import { shareCluster } from '../../kit/control/rpc/control-server.js';
+import { Boundary } from '../../kit/guard/boundary.js';
+import { shareBook } from '../../kit/processes/shared-book.js';
+import { acceptLogins } from '../../kit/processes/shared-logins.js';
+import type { ClusterOptions } from '../../kit/start/cluster-options.js';
+import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { Deployment } from '../../kit/topologies/deployment.js';
+import { Deployments } from '../../project/deployments.js';
+import type { Journal } from '../member/journal.js';
+import type { Services } from '../member/protocol.js';
+import type { RunOptions } from './options.js';
+import { rehearseClients } from './warm-up.js';
+
+const FORWARDS = 'forwards';
+/** Each child gets them in a variable, so only those of the newest containers are kept. */
+const MAX_FORWARDS = 100;
+
+export class TreeNodes {
+  readonly boundary = new Boundary(process);
+  readonly #journal: Journal;
+  readonly #options: RunOptions;
+  readonly #deployments: Deployments;
+  /** Ports of this machine, by the made-up addresses that lead to them. */
+  readonly #forwards = new Map<string, number>();
+  #services: Services | undefined;
+  #published = '';
+
+  constructor(journal: Journal, options: RunOptions) {
+    this.#journal = journal;
+    this.#options = options;
+    shareBook(this.boundary.book, journal);
+    this.boundary.onNames = (names) => journal.append({ kind: 'names', names });
+    this.#deployments = new Deployments(this.boundary, options);
+  }
+
+  /** If start() fails, those that did start. */
+  get handles(): readonly Deployment[] {
+    return this.#deployments.handles;
+  }
+
+  /** Only after start(). */
+  get services(): Services {
+    return this.#services as Services;
+  }
+
+  optionsOf(handle: Deployment): ClusterOptions {
+    return this.#deployments.startOptions.get(handle) ?? {};
+  }
+
+  /** @param maySkip false if the user has asked for real time. */
+  async start(maySkip: boolean, defer: (cleanup: () => void) => void): Promise<void> {
+    const [deployments, journal, { handles }] = [this.#deployments, this.#journal, this];
+    await deployments.start();
+    for (const { deployment, member, addresses } of this.#options.seats ?? []) {
+      const { nodes, parts } = handles[deployment] as Deployment;
+      deployments.assign(addresses, [...new Set([...nodes, ...parts.members])][member] as TestNode);
+    }
+    for (const handle of handles) warmUp(handle);
+    const builtIn = handles[0]?.nodes[0]?.instance.builtIn?.node;
+    if (builtIn !== undefined) await rehearseClients(builtIn.version);
+    this.boundary.serve(deployments);
+    const shared: Services['shared'][number][] = [];
+    const announced: Announced[] = [];
+    for (const [index, handle] of handles.entries()) {
+      const { address } = await shareCluster(handle);
+      const { address: control } = await handle.openControl({ port: 0 });
+      defer(announceRunning(control, index));
+      shared.push([handle.parts.topology.kind, address]);
+      this.boundary.book.data.own[`localhost:${new URL(address).port}`] = 'open';
+      const standard = environmentOf(handle, control, this.optionsOf(handle).config);
+      announced.push({ standard: { ...standard, REDIS_CA_FILE: writeCaFile(handle, defer) }, own: [] });
+      handle.parts.log.onEvent(() => queueMicrotask(() => this.publish()));
+    }
+    this.#services = {
+      nodes: deployments.describe(process.env),
+      hasSentinels: this.boundary.book.data.hasSentinels,
+      shared,
+      variables: variablesOf(announced),
+      skips: maySkip && handles.every(({ hasVirtualTime }) => hasVirtualTime),
+      outsidePeers: this.#options.outsidePeers ?? 'databases',
+      hasStandIns: this.#options.hasStandIns,
+    };
+    this.publish();
+    defer(acceptLogins(journal, () => deployments));
+  }
+
+  /** Notes a server of the launcher that is no node. Its address is not redirected, not even after it has stopped. */
+  own(address: string, isOpen: boolean): void {
+    this.boundary.book.data.own[address] = isOpen ? 'open' : 'server';
+    if (isOpen) this.#journal.append({ kind: 'taken', address });
+  }
+
+  /** Leads a made-up address to a port of this machine. */
+  forward(address: string, port: number): void {
+    this.#forwards.set(address, port);
+    this.publish();
+  }
+
+  /** Tells the tree where the nodes are, if roles, members or ports have changed. */
+  publish(): void {
+    if (this.#services === undefined || this.handles.some(({ parts }) => parts.isStopped)) return;
+    const described = this.#deployments.describe();
+    const forwards = [...this.#forwards].slice(-MAX_FORWARDS);
+    const places = forwards.map(([address], index) => [address, [FORWARDS, index, 'option']]);
+    const nodes = {
+      ...described,
+      lists: { ...described.lists, [FORWARDS]: forwards.map(([, port]) => ({ host: '127.0.0.1', port })) },
+      announced: { ...described.announced, ...Object.fromEntries(places) },
+    };
+    const text = JSON.stringify(nodes);
+    if (text === this.#published) return;
+    this.#published = text;
+    this.#services = { ...this.#services, nodes };
+    const { own } = this.boundary.book.data;
+    for (const { ports } of nodes.deployments) for (const port of ports) own[`localhost:${port}`] ??= 'open';
+    this.#journal.append({ kind: 'services', services: this.#services });
+  }
+}

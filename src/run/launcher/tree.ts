@@ -1,0 +1,173 @@
+/** One run of a command as a process tree with common nodes and a common clock. */
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { Endings } from '../../cli/ends.js';
+import { exitCodeOf } from '../../cli/exec.js';
+import { REDIS_PORT } from '../../kit/addresses/urls.js';
+import type { Kit } from '../../kit/testkit/kit.js';
+import { Journal } from '../member/journal.js';
+import { OffsetFile } from '../member/offset-file.js';
+import { noteProgram } from '../member/programs.js';
+import { machineMs } from '../member/protocol.js';
+import { StandIns } from '../stand-ins/launcher/stand-ins.js';
+import type { RunArguments } from './arguments.js';
+import { Children } from './children.js';
+import { COMMAND_TOKEN, startCommand, startWatchdog } from './command.js';
+import { Connections } from './connections.js';
+import { Driver } from './driver.js';
+import { Members } from './members.js';
+import { NodeTime } from './node-time.js';
+import type { RunOptions } from './options.js';
+import type { Summary } from './summary.js';
+import { TreeNodes } from './tree-nodes.js';
+
+/** The path of a Unix socket has at most 103 bytes on macOS. */
+const LONGEST_TEMPORARY_FOLDER = 60;
+/** How often notices are looked for while no round does it. */
+const NOTICE_MS = 250;
+/** Real time for which processes may go on handling a signal that has ended the command. */
+const CLEANUP_MS = 3000;
+
+export class Tree {
+  readonly nodes: TreeNodes;
+  readonly standIns: StandIns;
+  readonly #folder: string;
+  readonly #journal: Journal;
+  readonly #summary: Summary;
+  readonly #members = new Members();
+  /** From the Compose files of the project, by port. They are read when the first connection fails. */
+  #hints: Promise<ReadonlyMap<number, string>> | undefined;
+  readonly #cleanups: (() => void)[] = [];
+
+  constructor(options: RunOptions, summary: Summary) {
+    const isTooLong = process.platform !== 'win32' && Buffer.byteLength(tmpdir()) > LONGEST_TEMPORARY_FOLDER;
+    this.#folder = mkdtempSync(join(isTooLong ? '/tmp' : tmpdir(), 'redis-test-cluster-run-'));
+    this.#journal = new Journal(this.#folder);
+    this.#summary = summary;
+    this.#journal.onEntry((entry) => summary.onEntry(entry));
+    this.#members.listeners.push(summary);
+    this.nodes = new TreeNodes(this.#journal, options);
+    this.standIns = new StandIns(this.#folder, this.nodes, (text) => summary.notice(text));
+    if (options.seats === null && options.hasStandIns)
+      this.#journal.onEntry((entry) => entry.kind === 'refused' && this.#hintAt(entry.port));
+  }
+
+  /** It is shared with the members, and removed by close(). */
+  get folder(): string {
+    return this.#folder;
+  }
+
+  /** @param maySkip false if the user has asked for real time. */
+  async start(maySkip: boolean): Promise<void> {
+    await this.nodes.start(maySkip, (cleanup) => this.#cleanups.push(cleanup));
+    if (this.nodes.services.hasStandIns) await this.standIns.start();
+    await this.#members.listen(this.#folder);
+  }
+
+  /**
+   * Call it once, after start().
+   * @param capture gets the command, which then has pipes in place of the terminal.
+   * @returns the command's exit code, and the real time for which it ran.
+   */
+  async run(
+    command: RunArguments['command'],
+    endings: Endings,
+    capture?: (child: ChildProcess) => void,
+  ): Promise<{ code: number; realMs: number }> {
+    const { nodes } = this;
+    const journal = this.#journal;
+    const children = new Children(journal, this.#folder);
+    const driver = nodes.services.skips ? this.#createDriver(children) : null;
+    const startMs = machineMs();
+    const { child, program } = await this.standIns.withPrograms(() =>
+      startCommand(command, nodes, this.#folder, capture ? ['ignore', 'pipe', 'pipe'] : 'inherit'),
+    );
+    capture?.(child);
+    const pid = child.pid as number;
+    const exited = exitCodeOf(child, endings);
+    let isInterrupted = false;
+    endings.onEnding(() => {
+      isInterrupted = true;
+    });
+    const caFolders = Object.entries(nodes.services.variables).flatMap(([name, file]) =>
+      name.startsWith('REDIS_CA_FILE') && file !== undefined ? dirname(file) : [],
+    );
+    this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
+    children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
+    noteProgram(journal, program);
+    const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
+    try {
+      // The driver ends first only by an error.
+      const code = await (driver === null ? exited : Promise.race([exited, driver.run().then(() => exited)]));
+      const realMs = machineMs() - startMs;
+      driver?.stop();
+      // After a signal to the group, the end of the command can be reported before the launcher's own signal.
+      isInterrupted ||= /^SIG(INT|TERM|HUP)$/.test(child.signalCode ?? '');
+      // A shell ends at once, while the runner below it still needs the nodes, and must not get a second signal.
+      if (isInterrupted) await this.#members.whenGone(CLEANUP_MS);
+      return { code, realMs };
+    } catch (error) {
+      child.kill();
+      throw error;
+    } finally {
+      driver?.stop();
+      clearInterval(timer);
+      journal.catchUp();
+      await this.#hints;
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#members.close();
+    for (const { parts } of this.nodes.handles) parts.calls.cancelAll('the command has ended');
+    for (const cleanup of this.#cleanups.splice(0)) cleanup();
+    try {
+      // The stop() of a handle would first finish the commands of its clients, such as an endless script.
+      await Promise.all([this.standIns.close(), ...this.nodes.handles.map(({ parts }) => parts.life.stop())]);
+    } finally {
+      this.#journal.close();
+      removeFolder(this.#folder);
+    }
+  }
+
+  #hintAt(port: number): void {
+    // These have a server, so a test has stopped it.
+    if (port === REDIS_PORT || `localhost:${port}` in this.nodes.boundary.book.data.own) return;
+    this.#hints ??= import('../stand-ins/compose/hint.js').then(({ composeHints }) =>
+      composeHints(process.cwd()),
+    );
+    void this.#hints.then((hints) => {
+      const hint = hints.get(port);
+      if (hint !== undefined) this.#summary.notice(hint, 'compose');
+    });
+  }
+
+  #createDriver(children: Children): Driver {
+    const nodes = new NodeTime(
+      this.nodes.handles.map(({ parts }) => parts) as [Kit, ...Kit[]],
+      this.standIns,
+    );
+    this.#cleanups.push(() => nodes.release());
+    const connections = new Connections(this.nodes.services.outsidePeers);
+    this.#cleanups.push(() => connections.close());
+    return new Driver({
+      members: this.#members,
+      connections,
+      children,
+      nodes,
+      journal: this.#journal,
+      file: new OffsetFile(this.#folder, 'launcher'),
+      summary: this.#summary,
+    });
+  }
+}
+
+function removeFolder(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  } catch {
+    // On Windows, a process that is still ending keeps its files. That must not change the exit code.
+  }
+}

@@ -1,0 +1,160 @@
+/** Knows whether a thread has run any code, and whether other threads are working for it. */
+import { AsyncResource } from 'node:async_hooks';
+import { patchDatagrams } from '../../kit/virtual-time/datagrams.js';
+import { isOfAddon, mayBeWork, RealWork } from '../../kit/virtual-time/real-work.js';
+import { WatchedFiles } from '../../kit/virtual-time/watched-files.js';
+import { awaitsFirstTick } from '../../runtime/clocks/loop-delay.js';
+import type { WorkHolder } from '../../runtime/hidden-work.js';
+import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/internals/callbacks.js';
+import { isPipeOpen } from '../../runtime/internals/handles.js';
+import { outsideVirtualTime } from '../../runtime/natives.js';
+import type { Patches } from '../../runtime/patches.js';
+import { machineMs } from './protocol.js';
+
+/** Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing. */
+const NO_WORK =
+  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
+/** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
+const ADDON_PATIENCE_MS = 5000;
+const COMPUTING_SHARE = 0.2;
+
+export class Activity implements WorkHolder {
+  /** The line to the launcher, which is no activity of the user's code. */
+  line = { asyncId: -1, isConnecting: false };
+  /** The process has had a listener for a signal. */
+  hearsSignals = false;
+  readonly #work = new RealWork(null);
+  readonly #patches: Patches;
+  readonly #files: WatchedFiles;
+  readonly #onWake: () => void;
+  readonly #kinds = new Map<string, 'none' | 'work' | 'addon'>();
+  /** The types of our own timers and immediates, by id. */
+  readonly #own = new Map<number, string>();
+  readonly #pipes = new Set<WeakRef<object>>();
+  #hasDatagrams = false;
+  #isOwn = false;
+  #isLoadingAddon = false;
+  #isActive = true;
+  #addonWatch: { readonly sinceMs: number; readonly usage: NodeJS.CpuUsage } | null = null;
+
+  /** @param onWake is called before the first code that runs after take(). */
+  constructor(patches: Patches, onWake: () => void) {
+    this.#patches = patches;
+    this.#files = new WatchedFiles(patches, machineMs);
+    this.#onWake = onWake;
+    const channel = channelHandle();
+    if (channel !== undefined) this.#pipes.add(new WeakRef(channel));
+    watchCallbacks({
+      init: (id, type, _trigger, resource) => {
+        if (this.#isOwn) this.#own.set(id, type);
+        else if (type !== 'PROMISE') this.#onResource(id, type, resource);
+      },
+      before: (id) => {
+        if (id === this.line.asyncId || (this.#own.size > 0 && this.#own.delete(id))) return;
+        this.note();
+        this.#work.onCallback(id);
+      },
+    });
+    patches.intercept('process.getActiveResourcesInfo', (real, self, args) => {
+      let own = [...this.#own.values()].filter((type) => type === 'Immediate').length;
+      let connecting = Number(this.line.isConnecting);
+      return (real.apply(self, args) as string[])
+        .filter((type) => type !== 'Immediate' || own-- <= 0)
+        .filter((type) => type !== 'ConnectWrap' || connecting-- <= 0);
+    });
+    // What an addon creates while it is loaded is a callback for later.
+    patches.intercept('process.dlopen', (real, self, args) => {
+      this.#isLoadingAddon = true;
+      try {
+        return real.apply(self, args);
+      } finally {
+        this.#isLoadingAddon = false;
+      }
+    });
+  }
+
+  /** Code is about to run. */
+  note(): void {
+    if (this.#isActive) return;
+    this.#isActive = true;
+    this.#onWake();
+  }
+
+  /** @returns whether code has run since the last call. */
+  take(): boolean {
+    const isActive = this.#isActive;
+    this.#isActive = false;
+    return isActive;
+  }
+
+  /** The callbacks that `run` schedules do not count. */
+  unnoticed(run: () => void): void {
+    outsideVirtualTime(() => {
+      const wasOwn = this.#isOwn;
+      this.#isOwn = true;
+      try {
+        run();
+      } finally {
+        this.#isOwn = wasOwn;
+      }
+    });
+  }
+
+  hold(promise: unknown, what: string): Promise<unknown> {
+    const wake = (): void => this.note();
+    // V8 continues without a callback that a hook could see.
+    void Promise.resolve(promise).then(wake, wake);
+    return this.#work.hold(promise, what);
+  }
+
+  /** Such as "a file operation"; null if no other thread works for this one. */
+  get pendingWork(): string | null {
+    if (awaitsFirstTick()) return 'the first sample of monitorEventLoopDelay()';
+    const [work] = this.#work.pending;
+    const isWriting = this.#isWriting();
+    // No jump follows an answer that reports activity, so the files need no look then.
+    if (work === undefined)
+      return isWriting ? 'the reader of a pipe' : this.#isActive ? null : this.#files.pending;
+    const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
+    const elapsedMs = machineMs() - watch.sinceMs;
+    this.#addonWatch = elapsedMs < ADDON_PATIENCE_MS ? watch : null;
+    if (this.#addonWatch === null) {
+      const { user, system } = process.cpuUsage(watch.usage);
+      if ((user + system) / 1000 < COMPUTING_SHARE * elapsedMs) this.#work.forgetAddons();
+    }
+    return work.what;
+  }
+
+  /** A large message passes a pipe in pieces, between which both sides can look idle. */
+  #isWriting(): boolean {
+    let isWriting = false;
+    for (const reference of this.#pipes) {
+      const pipe = reference.deref();
+      if (pipe === undefined || !isPipeOpen(pipe)) this.#pipes.delete(reference);
+      else isWriting ||= hasQueuedBytes(pipe);
+    }
+    return isWriting;
+  }
+
+  #onResource(id: number, type: string, resource: object): void {
+    this.note();
+    if (type === 'PIPEWRAP') this.#pipes.add(new WeakRef(resource));
+    else if (type === 'SIGNALWRAP') this.hearsSignals = true;
+    else if (type === 'FSEVENTWRAP') this.#files.onWatch(resource);
+    else if (type === 'UDPWRAP' && !this.#hasDatagrams) {
+      // Loading node:dgram would slow down the start of every process.
+      this.#hasDatagrams = true;
+      const sender = { activity: 0, work: this.#work };
+      patchDatagrams(this.#patches, () => sender);
+    }
+    let kind = this.#kinds.get(type);
+    if (kind === undefined) {
+      kind = NO_WORK.test(type) || !mayBeWork(type) ? 'none' : isOfAddon(type) ? 'addon' : 'work';
+      this.#kinds.set(type, kind);
+    }
+    if (kind === 'none' || resource instanceof AsyncResource || (kind === 'addon' && this.#isLoadingAddon))
+      return;
+    if (kind === 'addon') this.#addonWatch = null;
+    this.#work.add(id, type, resource);
+  }
+}

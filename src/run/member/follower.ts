@@ -1,0 +1,215 @@
+/** Keeps a thread on the common clock, and tells the launcher whether it is idle. */
+import type { Socket } from 'node:net';
+import { Databases } from '../../kit/virtual-time/databases/databases.js';
+import { Offset } from '../../runtime/clocks/offset.js';
+import { shiftClocks, shiftRealm } from '../../runtime/clocks/shifted-clocks.js';
+import { patchCompilation, patchHiddenWork } from '../../runtime/hidden-work.js';
+import { isStdio, localPortOf } from '../../runtime/internals/callbacks.js';
+import { TimerLists } from '../../runtime/internals/timer-lists.js';
+import { nextTurn } from '../../runtime/natives.js';
+import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
+import { Patches } from '../../runtime/patches.js';
+import { Activity } from './activity.js';
+import { patchNotifications, patchWait, type Waiter } from './atomics.js';
+import type { Journal } from './journal.js';
+import type { Line } from './line.js';
+import { OffsetFile } from './offset-file.js';
+import type { Offspring } from './offspring.js';
+import { type Answer, type Cause, machineMs, type Services } from './protocol.js';
+import { SocketEnds } from './socket-ends.js';
+
+/** A timer that is due this soon after a jump may have become due through it. */
+const DUE_MS = 2;
+
+export interface FollowerParts {
+  readonly id: string;
+  readonly folder: string;
+  readonly line: Line;
+  readonly journal: Journal;
+  readonly offspring: Offspring;
+  readonly services: Services;
+}
+
+export class Follower implements Waiter {
+  readonly sockets: SocketEnds;
+  readonly #parts: FollowerParts;
+  readonly #file: OffsetFile;
+  readonly #offset: Offset;
+  readonly #timers: TimerLists;
+  readonly #activity: Activity;
+  readonly #databases: Databases | null;
+  /** The timers have been aged, and libuv does not know yet. */
+  #needsRearming = false;
+  #isAsked = false;
+  #answers = 0;
+  #hasPrinted = false;
+  #wasHeld = false;
+
+  constructor(patches: Patches, parts: FollowerParts) {
+    this.#parts = parts;
+    this.#file = new OffsetFile(parts.folder, 'member');
+    this.#offset = new Offset(this.#file.read());
+    this.#timers = new TimerLists(patches, machineMs);
+    shiftClocks(patches, this.#offset);
+    const activity = new Activity(patches, () => this.#catchUp());
+    activity.line = parts.line;
+    this.#activity = activity;
+    const { now } = Date;
+    const clock = {
+      get dateMs() {
+        return now();
+      },
+    };
+    const hasDatabases = parts.services.outsidePeers === 'databases';
+    this.#databases = hasDatabases ? new Databases({ activity: 0, clock, isActive: true }) : null;
+    this.sockets = new SocketEnds(parts.id, this.#databases);
+    for (const method of ['connect', 'connect6'] as const)
+      patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
+        const result = real.apply(self, args);
+        const key = `${localPortOf(self as object)}>${args[2]}`;
+        activity.unnoticed(() => parts.line.send({ kind: 'connecting', key }));
+        return result;
+      });
+    patchTlsUpgrades(patches);
+    patchHiddenWork(patches, () => activity);
+    patchNotifications(patches, () => activity.note(), Atomics);
+    if (parts.line.worksWhileBlocked) patchWait(patches, this);
+    patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+      this.#hasPrinted ||= isStdio(self as Socket);
+      return real.apply(self, args);
+    });
+  }
+
+  get doubt(): TimerLists['doubt'] {
+    return this.#timers.doubt;
+  }
+
+  /** @param realm the globals of a new context of node:vm. */
+  onSandbox(realm: typeof globalThis): void {
+    // Nothing undoes these, so nothing keeps the sandbox in memory.
+    const patches = new Patches();
+    shiftRealm(realm, this.#offset);
+    patchCompilation(patches, () => this.#activity, realm);
+    patchNotifications(patches, () => this.#activity.note(), realm.Atomics ?? {});
+  }
+
+  /** Answers after the event loop has read whatever was sent to this thread before the question, and has run the timers that are due. */
+  onQuestion(): void {
+    this.#isAsked = true;
+    this.#catchUp();
+    // A stand-in may have taken the address of one of its connections.
+    this.#parts.journal.catchUp();
+    const turn = this.#answers;
+    const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => nextTurn(run));
+    const answer = (): void => {
+      if (turn === this.#answers) this.#answer();
+    };
+    // A signal that arrives together with the question reaches its listeners only in the following turn.
+    const answerSoon = (): void => afterTurn(this.#activity.hearsSignals ? () => afterTurn(answer) : answer);
+    const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
+    const isDue = nextMs < machineMs() + DUE_MS;
+    // Without a timer nothing can be late, since Node.js schedules a new one by itself.
+    this.#needsRearming = Number.isFinite(nextMs);
+    this.#rearm(isDue ? answerSoon : null);
+    if (!isDue) answerSoon();
+  }
+
+  /** The clock may jump while the child waits, although this thread does not answer. */
+  whileBlocked<Result>(wait: () => Result): Result {
+    const { line } = this.#parts;
+    if (!line.worksWhileBlocked) return wait();
+    this.#answer(Number.POSITIVE_INFINITY, true);
+    try {
+      return wait();
+    } finally {
+      line.send({ kind: 'unblocked' });
+      this.onWake();
+    }
+  }
+
+  /** Runs `wait`, which blocks the thread. The real time that it takes does not count for the thread's timers. */
+  withTimersHeld<Result>(wait: () => Result): Result {
+    const startMs = machineMs();
+    try {
+      return wait();
+    } finally {
+      // No rearming is needed: if libuv wakes too early, Node.js schedules the timers again.
+      if (this.doubt === null) this.#timers.age(-Math.floor(machineMs() - startMs));
+    }
+  }
+
+  // Waiter
+
+  get nowMs(): number {
+    return machineMs() + this.#offset.ms;
+  }
+
+  isAsked(): boolean {
+    this.#isAsked ||= this.#parts.line.takeQuestion();
+    if (this.#isAsked) this.#catchUp();
+    return this.#isAsked;
+  }
+
+  answerWhileWaiting(untilMs: number): void {
+    this.#answer(untilMs);
+  }
+
+  onWake(): void {
+    this.#activity.note();
+    if (this.#isAsked) this.onQuestion();
+    else this.#rearm(null);
+  }
+
+  #catchUp(): void {
+    const byMs = this.#file.read() - this.#offset.ms;
+    if (byMs <= 0) return;
+    this.#offset.add(byMs);
+    this.#timers.age(byMs);
+    this.#needsRearming = true;
+  }
+
+  #rearm(then: (() => void) | null): void {
+    if (this.#needsRearming) this.#activity.unnoticed(() => this.#timers.rearm(then));
+    this.#needsRearming = false;
+  }
+
+  /** @param untilMs the end of a wait that blocks the thread, so that its timers do not count. */
+  #answer(untilMs?: number, isBlocked = false): void {
+    const { line, offspring } = this.#parts;
+    if (!isBlocked) this.#isAsked = false;
+    this.#answers++;
+    const sockets = this.sockets.changes(untilMs !== undefined);
+    const hold = this.#hold();
+    const { nextMs, goalMs, isAwaited } = this.#timers.outlook;
+    const finite = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
+    const answer: Answer = {
+      kind: 'answer',
+      // Work can end without a callback that the hook sees.
+      isActive: this.#activity.take() || (this.#wasHeld && hold === null),
+      hold,
+      nextMs: finite(untilMs ?? nextMs + this.#offset.ms),
+      goalMs: finite(untilMs ?? goalMs + this.#offset.ms),
+      isAwaited: untilMs === undefined ? isAwaited : Number.isFinite(untilMs),
+      hasPrinted: this.#hasPrinted,
+      sockets,
+      offspring: offspring.tokens,
+      isBlocked,
+    };
+    this.#activity.unnoticed(() => line.send(answer));
+    this.#wasHeld = hold !== null;
+    this.#hasPrinted = false;
+  }
+
+  #hold(): Cause | null {
+    const { journal, offspring } = this.#parts;
+    const { clockInUse = null, lastUsed = null } = this.#databases ?? {};
+    if (lastUsed !== null) journal.appendOnce({ kind: 'database', name: lastUsed });
+    const database = clockInUse ?? this.#databases?.abandonedStatement() ?? this.sockets.activeDatabase;
+    const work =
+      this.#activity.pendingWork ??
+      (offspring.isImporting ? 'an import()' : null) ??
+      (this.sockets.isReceivingRequest ? 'the rest of an HTTP request' : null);
+    if (database !== null) return { kind: 'database', what: database };
+    return work === null ? null : { kind: 'work', what: work };
+  }
+}

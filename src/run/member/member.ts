@@ -1,0 +1,154 @@
+/** Joins a process or thread to the tree of `redis-test-cluster run`, before its own code runs. The package loads it outside all sandboxes. */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, join } from 'node:path';
+import { getEnvironmentData, isMainThread, setEnvironmentData, threadId } from 'node:worker_threads';
+import { launchers } from '../../api/launcher.js';
+import { type AddressBook, keyOf } from '../../kit/addresses/address-book.js';
+import { noteListeners } from '../../kit/addresses/own-servers.js';
+import { guardThread } from '../../kit/guard/guard.js';
+import type { LauncherLink } from '../../kit/processes/inheritance.js';
+import { addressIn } from '../../kit/routing/connect.js';
+import { type Address, textOf } from '../../kit/routing/hosts.js';
+import { joinRouter } from '../../kit/routing/router.js';
+import { watchModules } from '../../runtime/module-loads.js';
+import { startRealTimer } from '../../runtime/natives.js';
+import type { Patches } from '../../runtime/patches.js';
+import { watchRealms } from '../../runtime/sandboxes.js';
+import { joinStandIns } from '../stand-ins/member/join-stand-ins.js';
+import { Follower } from './follower.js';
+import { Journal } from './journal.js';
+import { Line } from './line.js';
+import { Offspring } from './offspring.js';
+import { missingVariables, SENDERS_FILE, type SocketEnd } from './protocol.js';
+import { Redirects } from './redirects.js';
+
+/** Real time for which a process that has outlived the run may handle SIGTERM. */
+const GRACE_MS = 2000;
+/** A thread has no script in its arguments yet, so it inherits the name of its process under this key. */
+const PROCESS_NAME = 'redis-test-cluster.process-name';
+
+export function joinLauncher({ folder, token }: LauncherLink): void {
+  if (!existsSync(folder)) {
+    process.stderr.write(
+      'redis-test-cluster run has ended, so this process of its command is not started.\n',
+    );
+    process.exit(1);
+  }
+  const { pid, ppid: parentPid } = process;
+  const [id, name] = [`${pid}-${threadId}`, nameOfThread()];
+  if (isMainThread) setEnvironmentData(PROCESS_NAME, name);
+  const journal = new Journal(folder);
+  journal.append({ kind: 'joined' });
+  const redirects = new Redirects(journal, name);
+  const { services } = redirects;
+  // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.
+  const line =
+    token === null
+      ? null
+      : new Line(
+          folder,
+          () => follower?.onQuestion(),
+          () => leave(offspring),
+        );
+  const patches = guardThread({
+    get boundary() {
+      return redirects.boundary;
+    },
+    linkOf(boundary, environment) {
+      const usesItsNodes = boundary === redirects.boundary;
+      return {
+        folder,
+        token: offspring.token,
+        usesItsNodes,
+        variables: usesItsNodes ? missingVariables(redirects.services, environment) : {},
+      };
+    },
+    refusalOf: (address) => redirects.refusalOf(address),
+  });
+  noteListeners(patches, () => redirects.boundary.book);
+  const offspring: Offspring = new Offspring(patches, journal, id, {
+    onOtherProgram: (variables) => redirects.shareLogins(null, variables),
+    whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
+  });
+  const follower: Follower | null =
+    services.skips && line !== null
+      ? new Follower(patches, { id, folder, line, journal, offspring, services })
+      : null;
+  patches.apply(() => {
+    watchSandboxes(patches, redirects, follower);
+    joinStandIns(patches, folder, journal, redirects, (wait) =>
+      follower === null ? wait() : follower.withTimersHeld(wait),
+    );
+  });
+  if (follower !== null)
+    joinRouter({
+      isLast: true,
+      rulesFor: () => [],
+      onRealConnection(socket, options, isRouted) {
+        const address = addressIn(options);
+        follower.sockets.onConnect(
+          socket,
+          isRouted ? 'inside' : peerAt(address, redirects.boundary.book),
+          textOf(address),
+        );
+      },
+    });
+  const senders = join(folder, SENDERS_FILE);
+  if (existsSync(senders))
+    createRequire(__filename)('./note-senders.cjs').noteSenders(
+      senders,
+      joinRouter,
+      (files: RegExp, listener: () => void) => patches.apply(() => watchModules(patches, files, listener)),
+    );
+  launchers.push({
+    addressOf: (kind) => (services.shared.find(([other]) => other === kind) ?? services.shared[0])?.[1],
+    noteOwnNodes: () => journal.appendOnce({ kind: 'own-nodes', name }),
+  });
+  line?.send({
+    kind: 'hello',
+    id,
+    token: token as string,
+    pid,
+    parentPid,
+    name,
+    doubt: follower?.doubt ?? null,
+  });
+}
+
+/** Such as "vitest" for a file of that package, or else the name of the script. */
+function nameOfThread(): string {
+  if (!isMainThread) return `a thread of ${getEnvironmentData(PROCESS_NAME) ?? 'node'}`;
+  // The runner's first argument is one of its test files, or a pattern. Its children do not get this flag.
+  if (process.execArgv.includes('--test')) return 'node --test';
+  // With code on the command line, the first argument is no script.
+  const hasCode = process.execArgv.some((flag) => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(flag));
+  const script = (hasCode ? undefined : process.argv[1]) ?? 'node';
+  return (
+    /.*node_modules[\\/](?:\.bin[\\/])?((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(script)?.[1] ?? basename(script)
+  );
+}
+
+function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
+  const ownership = book.data.own[keyOf(address)];
+  if (ownership === 'open') return 'inside';
+  // A port that the suite has only found to be free may now be that of anything.
+  return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
+}
+
+function watchSandboxes(patches: Patches, redirects: Redirects, follower: Follower | null): void {
+  patches.intercept('vm.createContext', (real, self, args) => {
+    const context = real.apply(self, args) as object;
+    redirects.onSandbox(context);
+    return context;
+  });
+  watchRealms(patches, (realm) => follower?.onSandbox(realm));
+}
+
+/** The nodes and the clock have gone with the launcher, so no process of the tree stays. */
+function leave(offspring: Offspring): void {
+  offspring.endAll();
+  if (!isMainThread) return;
+  startRealTimer(GRACE_MS, () => process.kill(process.pid, 'SIGKILL'));
+  process.kill(process.pid, 'SIGTERM');
+}

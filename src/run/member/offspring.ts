@@ -1,0 +1,118 @@
+/** The processes and threads that a member starts. Each holds the clock until it has joined the tree. */
+import type { ChildProcess } from 'node:child_process';
+import { subscribe } from 'node:diagnostics_channel';
+import type { Worker } from 'node:worker_threads';
+import type { Variables } from '../../kit/addresses/environment.js';
+import { type SpawnOptions, variablesOf } from '../../kit/processes/children.js';
+import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
+import type { Patches } from '../../runtime/patches.js';
+import type { Journal } from './journal.js';
+import { noteProgram, noteServers, type Program, programOf, SERVICE } from './programs.js';
+import type { Child } from './protocol.js';
+
+export interface OffspringOwner {
+  /** A program without redirects is about to start with these variables. */
+  onOtherProgram(variables: Variables): void;
+  /** Runs `wait`, during which this thread can do nothing. */
+  whileBlocked<Result>(wait: () => Result): Result;
+}
+
+export class Offspring {
+  readonly #id: string;
+  readonly #journal: Journal;
+  /** By token: whether it may be working, or null once it has ended. */
+  readonly #alive = new Map<string, () => boolean | null>();
+  readonly #processes = new Set<ChildProcess>();
+  readonly #loaders: Worker[] = [];
+  #count = 0;
+
+  /** Call it after the guard is in place. @param id is unique in the tree. */
+  constructor(patches: Patches, journal: Journal, id: string, owner: OffspringOwner) {
+    this.#id = id;
+    this.#journal = journal;
+    const inspect = (given: unknown): Program | null => {
+      const options = Object(given) as SpawnOptions;
+      if (!Array.isArray(options.args) || !Array.isArray(options.envPairs)) return null;
+      const program = programOf(options);
+      // Already now, so that the script's own environment keeps the addresses.
+      noteServers(journal, program);
+      if (!program.isNode) owner.onOtherProgram(variablesOf(options));
+      return { ...program, servers: [], possibleServers: [] };
+    };
+
+    patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {
+      const [child, program] = [self as ChildProcess, inspect(args[0])];
+      const result = real.apply(self, args);
+      if (program === null || child.pid === undefined) return result;
+      noteProgram(journal, program);
+      this.#processes.add(child);
+      this.#add({ pid: child.pid, name: program.name, waitsFor: program.waitsFor }, () => {
+        if (child.exitCode === null && child.signalCode === null)
+          return !SERVICE.test(program.name) || keepsProcessAlive(handleOf(child));
+        this.#processes.delete(child);
+        return null;
+      });
+      this.#count++;
+      return result;
+    });
+
+    patches.intercept('spawn_sync.spawn', (real, self, args) => {
+      const program = inspect(args[0]);
+      const wait = (): unknown => real.apply(self, args);
+      // Its timeout is a timer of libuv, which no jump reaches.
+      const isSkippable = program?.waitsFor === 'any' && !(Object(args[0]).timeout > 0);
+      const token = isSkippable
+        ? this.#add({ pid: null, name: program.name, waitsFor: 'any' }, () => true)
+        : '';
+      try {
+        const result = isSkippable ? owner.whileBlocked(wait) : wait();
+        if (program !== null && Object(result).pid > 0) noteProgram(journal, program);
+        return result;
+      } finally {
+        this.#alive.delete(token);
+        this.#count++;
+      }
+    });
+
+    subscribe('worker_threads', (message) => {
+      const { worker } = message as { readonly worker: Worker };
+      if (isLoaderThread(worker)) this.#loaders.push(worker);
+      else
+        this.#add({ pid: null, name: 'a worker thread', waitsFor: 'any' }, () => worker.threadId > 0 || null);
+      this.#count++;
+    });
+  }
+
+  /** That of the process or thread that is being started. */
+  get token(): string {
+    return `${this.#id}.${this.#count}`;
+  }
+
+  /** Those that are alive and may be working. */
+  get tokens(): string[] {
+    const tokens: string[] = [];
+    for (const [token, isWorking] of this.#alive) {
+      const state = isWorking();
+      if (state === null) this.#alive.delete(token);
+      else if (state) tokens.push(token);
+    }
+    return tokens;
+  }
+
+  /** The thread of module hooks is no member. Node.js ref()s it while it has a request. */
+  get isImporting(): boolean {
+    return this.#loaders.some((worker) => worker.threadId > 0 && keepsProcessAlive(handleOf(worker)));
+  }
+
+  endAll(): void {
+    for (const child of this.#processes) child.kill();
+  }
+
+  /** The launcher learns of it through the journal, because this member may end before it is asked again. */
+  #add(child: Omit<Child, 'token'>, isWorking: () => boolean | null): string {
+    const { token } = this;
+    this.#journal.append({ kind: 'child', parent: this.#id, child: { ...child, token } });
+    this.#alive.set(token, isWorking);
+    return token;
+  }
+}

@@ -1,0 +1,162 @@
+/** Describes this thread's ends of its connections, so that the launcher can match them with the other ends. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
+import type { Databases } from '../../kit/virtual-time/databases/databases.js';
+import { isTimingRequest } from '../../runtime/internals/http.js';
+import { isMocked, readerOf, wireStateOf } from '../../runtime/internals/sockets.js';
+import type { SocketEnd } from './protocol.js';
+
+interface Tracked {
+  readonly socket: Socket;
+  readonly isClient: boolean;
+  /** Undefined for a Unix socket. */
+  readonly localPort: number | undefined;
+  end: SocketEnd;
+  isReported: boolean;
+}
+
+/** A thread that is not asked for a long time forgets closed connections beyond this many. */
+const MAX_TRACKED = 10_000;
+/** The default of `headersTimeout`. HTTP clients open connections in reserve, which must not hold the clock for so long. */
+const HEADERS_TIMEOUT_MS = 60_000;
+
+export class SocketEnds {
+  /** Why a database may send something, as of the last call of changes(). */
+  activeDatabase: string | null = null;
+  readonly #tracked = new Set<Tracked>();
+  readonly #databases: Databases | null;
+  readonly #id: string;
+  #count = 0;
+
+  /** Follows every socket that a server of this thread accepts. @param id is unique in the tree. */
+  constructor(id: string, databases: Databases | null) {
+    this.#id = id;
+    this.#databases = databases;
+    subscribe('net.server.socket', this.#onAccepted);
+  }
+
+  readonly #onAccepted = (message: unknown): void => {
+    const { socket } = message as { socket: Socket };
+    // The bytes of a Unix socket can be read as soon as they are written.
+    if (socket.remotePort !== undefined)
+      this.#add(socket, false, 'unknown', `a client of port ${socket.localPort}`);
+  };
+
+  close(): void {
+    unsubscribe('net.server.socket', this.#onAccepted);
+  }
+
+  /** Call it before the socket connects. */
+  onConnect(socket: Socket, peer: SocketEnd['peer'], name: string): void {
+    if (peer === 'unknown') this.#databases?.follow(socket);
+    socket.prependOnceListener('connect', () => {
+      // A mock that lets a request through opens a second socket for it.
+      if (isMocked(socket)) return;
+      if (peer !== 'inside' || socket.remotePort !== undefined) this.#add(socket, true, peer, name);
+    });
+  }
+
+  /** Whether an HTTP server is in the middle of a request, which it times on the real clock. */
+  get isReceivingRequest(): boolean {
+    const servers = new Set<object | undefined>();
+    for (const { socket, isClient } of this.#tracked)
+      if (!isClient) servers.add(Reflect.get(socket, 'server'));
+    for (const server of servers) if (server && isTimingRequest(server, HEADERS_TIMEOUT_MS)) return true;
+    return false;
+  }
+
+  /** The ends that have changed since the last call. @param isBlocked the thread reads nothing until its wait is over. */
+  changes(isBlocked = false): SocketEnd[] {
+    const changes: SocketEnd[] = [];
+    this.activeDatabase = null;
+    for (const tracked of this.#tracked) {
+      const end = this.#look(tracked, isBlocked);
+      if (end.isClosed) this.#tracked.delete(tracked);
+      const isNews = tracked.isReported ? !isSame(end, tracked.end) : !wasRefused(tracked.socket);
+      if (isNews) changes.push(end);
+      tracked.end = end;
+      tracked.isReported = true;
+    }
+    return changes;
+  }
+
+  #add(socket: Socket, isClient: boolean, peer: SocketEnd['peer'], name: string): void {
+    const { localPort, remotePort } = socket;
+    const key = remotePort === undefined ? `${this.#id}.${this.#count++}` : `${localPort}>${remotePort}`;
+    const flags = {
+      isReading: false,
+      awaitsEnd: false,
+      hasEnded: false,
+      isClosed: false,
+      hasRef: false,
+      isOwed: false,
+    };
+    if (this.#tracked.size >= MAX_TRACKED)
+      for (const old of this.#tracked) if (old.socket.destroyed) this.#tracked.delete(old);
+    this.#tracked.add({
+      socket,
+      isClient,
+      localPort,
+      isReported: false,
+      end: { key, written: 0, read: 0, peer, name, ...flags },
+    });
+  }
+
+  #look({ socket, isClient, localPort, end }: Tracked, isBlocked: boolean): SocketEnd {
+    // A client may use its socket again for another connection.
+    const isReused = socket.connecting || (isClient && !socket.destroyed && socket.localPort !== localPort);
+    const state = isReused ? null : wireStateOf(socket);
+    const why = isReused ? undefined : this.#databases?.whyActive(socket);
+    const peer = why === undefined ? end.peer : 'database';
+    if (state === null)
+      return {
+        ...end,
+        peer,
+        isReading: false,
+        awaitsEnd: false,
+        hasEnded: true,
+        isClosed: true,
+        hasRef: false,
+        isOwed: false,
+      };
+    const { bytesRead: read, bytesWritten: written, hasRef } = state;
+    const isReading = state.isReading && !isBlocked;
+    if (why !== undefined)
+      this.activeDatabase ??= why ?? (socket.writableEnded ? `a closing connection to ${end.name}` : null);
+    const reader = readerOf(socket);
+    // Every answer looks at every socket, and a spread takes several times as long.
+    return {
+      key: end.key,
+      name: end.name,
+      isClosed: false,
+      peer,
+      written,
+      read,
+      isReading,
+      hasRef,
+      awaitsEnd: isReading && !reader.readableEnded && reader.readableLength === 0,
+      hasEnded: socket.writableFinished,
+      isOwed: isClient && read === end.read && (written > end.written || end.isOwed),
+    };
+  }
+}
+
+/** The guard has refused its first write, so the peer has got nothing to work on. The system never gives this error. */
+function wasRefused({ errored }: Socket): boolean {
+  const { syscall, code } = Object(errored) as NodeJS.ErrnoException;
+  return syscall === 'write' && code === 'ECONNREFUSED';
+}
+
+function isSame(one: SocketEnd, other: SocketEnd): boolean {
+  return (
+    one.written === other.written &&
+    one.read === other.read &&
+    one.isReading === other.isReading &&
+    one.awaitsEnd === other.awaitsEnd &&
+    one.hasEnded === other.hasEnded &&
+    one.isClosed === other.isClosed &&
+    one.hasRef === other.hasRef &&
+    one.isOwed === other.isOwed &&
+    one.peer === other.peer
+  );
+}

@@ -1,0 +1,303 @@
+/** `run --compose FILE`: the launcher's nodes and their addresses, from the Redis services of a Compose file. */
+
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { escaped, invalid, show } from '../../../base/arguments.js';
+import { RedisTestClusterError } from '../../../base/error.js';
+import { SENTINEL_PORT } from '../../../kit/addresses/urls.js';
+import type { SetupOptions } from '../../../project/options.js';
+import { imageOf, titleOf } from '../images/image.js';
+import { Lacking } from '../images/lacking.js';
+import { type Creation, creationIn } from './cluster-creation.js';
+import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
+import { differencesIn, type Group, groupsOf } from './groups.js';
+import { assertSpelling, SERVICE_KEYS } from './keys.js';
+import { accepts, loginOf } from './links.js';
+import { type ComposedServer, serversOf } from './servers.js';
+import { Service } from './service.js';
+import type { Lookup } from './variables.js';
+
+/** The addresses of one member of a deployment. */
+export interface Seat {
+  /** The index of its handle. */
+  readonly deployment: number;
+  /** Among the data nodes, and then the Sentinels. */
+  readonly member: number;
+  readonly addresses: readonly string[];
+}
+
+export interface Composition {
+  readonly options: Pick<SetupOptions, 'servers' | 'cluster' | 'sentinel' | 'unreachable'>;
+  readonly seats: readonly Seat[];
+  /** What was taken and skipped. */
+  readonly report: string;
+  /** For the summary. */
+  readonly usage: string;
+}
+
+const USUAL_PORT = 6379;
+const USUAL_ADDRESS = `localhost:${USUAL_PORT}`;
+const ANNOUNCES = /announce-(ip|port|tls-port|hostnames?)$|^cluster-preferred-endpoint-type$/;
+/** The order in which the launcher starts them. */
+const KINDS = ['server', 'cluster', 'sentinel'];
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT */
+export async function readCompose(file: string, environment = process.env): Promise<Composition> {
+  const call = `run --compose ${escaped(file)}`;
+  const reading = new Reading();
+  try {
+    const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
+    const lookUp = withEnvFiles(own, dirname(resolve(file)));
+    for (const declared of declaredIn(resolve(file), lookUp)) await reading.add(declared, lookUp);
+  } catch (error) {
+    if (!(error instanceof Lacking)) throw error;
+    invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
+  }
+  const rank = ({ kind, nodes }: Group): number =>
+    2 * KINDS.indexOf(kind) + Number(!nodes[0].published.includes(USUAL_PORT));
+  const groups = groupsOf(reading.servers, reading.creations[0], ({ service }, why) =>
+    reading.skip(service, why),
+  ).sort((one, other) => rank(one) - rank(other));
+  if (groups.length === 0)
+    throw new RedisTestClusterError(
+      'INVALID_ARGUMENT',
+      `${call}: it has no Redis service that can be started. Remove the flag, and set the nodes in "redisTestCluster" in package.json.${indented(reading.skipped)}`,
+    );
+  const seats = groups.flatMap(({ nodes, sentinels }, deployment) =>
+    [...nodes, ...sentinels].map((server, member) => ({
+      deployment,
+      member,
+      addresses: addressesOf(server),
+    })),
+  );
+  const names = groups.flatMap(({ nodes, sentinels }) =>
+    [...nodes, ...sentinels].map(({ service }) => service.name),
+  );
+  const taken = new Set(seats.flatMap(({ addresses }) => addresses));
+  // With addresses of its own, only the first server also gets the usual ones.
+  const ofKind = (kind: Group['kind']) =>
+    groups.flatMap((one) => (one.kind === kind ? { ...one.options, addresses: [] } : []));
+  const [[cluster], [sentinel]] = [ofKind('cluster'), ofKind('sentinel')];
+  const unreachable = reading.unreachable.filter((address) => !taken.has(address));
+  const notes = [...notesOf(groups, reading.creations.length > 0), ...overrideNotesOf(file)];
+  if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
+    // A file that publishes nothing is meant for tests within a container, which may share the network of a service.
+    const publishes = reading.servers.some(({ service }) => service.isOnHost || service.ports.length > 0);
+    if (publishes) unreachable.push(USUAL_ADDRESS);
+    const result = publishes
+      ? 'so it refuses connections unless the option addresses lists it'
+      : `but here it leads to ${escaped(names[0] ?? '')}, unless the option unreachable or passThrough lists it`;
+    notes.push(`No server is published at ${USUAL_ADDRESS}, ${result}.`);
+  }
+  return {
+    options: {
+      servers: ofKind('server'),
+      ...(cluster && { cluster }),
+      ...(sentinel && { sentinel }),
+      unreachable,
+    },
+    seats,
+    usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
+    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...reading.skipped, ...notes])}`,
+  };
+}
+
+class Reading {
+  readonly servers: ComposedServer[] = [];
+  readonly unreachable: string[] = [];
+  readonly creations: Creation[] = [];
+  readonly #others: string[] = [];
+  readonly #causes = new Map<string, string>();
+
+  get skipped(): string[] {
+    const others = this.#others.map(escaped).join(', ');
+    return [
+      ...[...this.#causes].map(([name, why]) => `skipped ${escaped(name)}, because ${why}.`),
+      ...(others === ''
+        ? []
+        : [
+            `skipped ${others}, which ${this.#others.length === 1 ? 'is not a Redis server' : 'are not Redis servers'}.`,
+          ]),
+    ];
+  }
+
+  async add(declared: Declared, lookUp: Lookup): Promise<void> {
+    let service: Service | undefined;
+    try {
+      service = new Service(declared);
+      const reference = service.text('image') ?? '';
+      const image = imageOf(reference);
+      if (image === null && !mayBeRedis(service)) return void this.#others.push(service.name);
+      const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
+      const { profiles } = service;
+      if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
+        throw new Lacking(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
+      assertSpelling(service.keys, SERVICE_KEYS);
+      service.assertForms();
+      const creation = creationIn(service, image);
+      // This image joins only its own nodes, so it creates nothing if it is skipped.
+      const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
+      if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
+      if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
+      if (service.has('build')) throw new Lacking('it is built from a Dockerfile');
+      if (reference === '') throw new Lacking('it names no image');
+      if (image === null)
+        throw new Lacking(`its image ${show(reference)} is none of those that have a stand-in`);
+      const servers = await serversOf(service, image);
+      for (const port of servers.flatMap(({ published }) => published)) {
+        const other = this.servers.find(({ published }) => published.includes(port));
+        if (other !== undefined)
+          throw new Lacking(`${escaped(other.service.name)} has published port ${port} already`);
+      }
+      this.servers.push(...servers);
+      if (joinsOwnNodes) this.creations.push(creation);
+    } catch (error) {
+      if (!(error instanceof Lacking)) throw error;
+      this.skip(service ?? declared, error.message);
+    }
+  }
+
+  /** Its addresses must not lead to another server in its place. */
+  skip(service: Service | Declared, why: string): void {
+    const unset = service instanceof Service ? [...service.unset].join(', ') : '';
+    this.#causes.set(service.name, unset === '' ? why : `${why} (no value is set for ${unset})`);
+    try {
+      if (!(service instanceof Service)) return;
+      // One that only has Redis in its name may be a web server.
+      const isRedis = imageOf(service.text('image') ?? '') !== null;
+      const ports = service.ports.filter(({ container }) => isRedis || container % 10_000 === USUAL_PORT);
+      this.unreachable.push(...ports.map(({ host }) => `localhost:${host}`));
+      for (const port of [USUAL_PORT, SENTINEL_PORT])
+        this.unreachable.push(...service.hosts.map((host) => `${host}:${port}`));
+    } catch (error) {
+      if (!(error instanceof Lacking)) throw error;
+    }
+  }
+}
+
+/** For a service with another image, or with none. Tools such as RedisInsight have Redis in their names too. */
+function mayBeRedis(service: Service): boolean {
+  const names = `${service.name} ${service.text('image') ?? ''}`;
+  return (
+    (/redis|valkey|sentinel|keydb|dragonfly/i.test(names) ||
+      (service.has('build') && publishesRedisPort(service))) &&
+    !/insight|commander|exporter|admin|gui|\bui\b/i.test(names)
+  );
+}
+
+function publishesRedisPort(service: Service): boolean {
+  try {
+    return service.ports.some(({ container }) => container % 10_000 === USUAL_PORT);
+  } catch (error) {
+    if (error instanceof Lacking) return false;
+    throw error;
+  }
+}
+
+function addressesOf({ published, hosts, ports }: ComposedServer): string[] {
+  return [
+    ...published.map((port) => `localhost:${port}`),
+    ...hosts.flatMap((host) => ports.map((port) => `${host}:${port}`)),
+  ];
+}
+
+function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
+  const [first] = nodes;
+  const { name = '', masters = 1 } = options as { name?: string; masters?: number };
+  const features = [
+    first.modules.length > 0 && 'modules',
+    Boolean(options.config?.['requirepass']) && 'a password',
+  ].filter(Boolean);
+  const release =
+    titleOf(first.image.version) + (features.length > 0 ? ` with ${features.join(' and ')}` : '');
+  return [...nodes, ...sentinels].map((server, index) => {
+    const ofCluster = `a ${index < masters ? 'master' : 'replica'} of the cluster`;
+    const follower =
+      server.role === 'sentinel' ? `a Sentinel of ${show(name)}` : `a replica of ${first.service.name}`;
+    const role =
+      kind === 'cluster'
+        ? `${ofCluster}${index === 0 ? `, ${release}` : ''}`
+        : index === 0
+          ? release
+          : follower;
+    const addresses = addressesOf(server).join(', ');
+    return escaped(`took ${server.service.name}: ${role}${addresses === '' ? '' : `, at ${addresses}`}.`);
+  });
+}
+
+/** What differs from the file. */
+function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
+  const notes = groups.flatMap((group) => {
+    const members = [...group.nodes, ...group.sentinels];
+    const [first] = group.nodes;
+    const differences = differencesIn(group);
+    if (members.some(({ image }) => image.version !== first.image.version))
+      differences.unshift('the release');
+    const monitors =
+      group.sentinels[0]?.lines.filter(({ args }) => args[0]?.toLowerCase() === 'monitor') ?? [];
+    const { quorum } = group.options as { quorum?: number };
+    const isPromotable =
+      group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
+    const lockedOut = group.nodes.filter((one) => group.nodes.length > 1 && !accepts(first, ...loginOf(one)));
+    const announced = members.flatMap(({ lines }) =>
+      lines.flatMap(({ name, args }) =>
+        [name === 'sentinel' ? `${name} ${args[0]}` : name].filter((one) => ANNOUNCES.test(one)),
+      ),
+    );
+    return [
+      first.image.notice,
+      group.kind === 'cluster' &&
+        !isClusterCreated &&
+        'No service is seen to create the cluster. It is formed here, but under Docker it has no slots until something creates it.',
+      isPromotable &&
+        lockedOut.length > 0 &&
+        `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
+      announced.length > 0 &&
+        `The nodes announce addresses that clients can reach, in place of their ${[...new Set(announced)].join(', ')}.`,
+      differences.length > 0 &&
+        `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
+      monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
+      Number(monitors[0]?.args[4]) > Number(quorum) &&
+        `The quorum is lowered to ${quorum}, the number of Sentinels.`,
+      ...members.flatMap(({ service, hasTls, published, isDaemon, values, ignoredArguments }) => [
+        ignoredArguments.length > 0 &&
+          `These module arguments of ${service.name} have no effect: ${ignoredArguments.join(', ')}.`,
+        values.unixsocket !== '' &&
+          `${service.name} has no Unix socket. To lead Node.js clients from its path to the first server, list that path in the option addresses.`,
+        isDaemon && `What the script of ${service.name} does after the start of its server is not run.`,
+        hasTls &&
+          `${service.name} has no TLS. The TLS connections of Node.js clients reach it all the same, and so do plain ones.`,
+        published.length === 0 &&
+          service.ports.length > 0 &&
+          `${service.name} publishes no port at which its server listens.`,
+        ...service.warnings,
+        ...[...service.unset].map((name) => `The variable ${name} has no value, so it is empty.`),
+      ]),
+    ];
+  });
+  const ignored = new Set(
+    groups
+      .flatMap(({ nodes, sentinels }) => [...nodes, ...sentinels])
+      .flatMap(({ service }) => service.ignored),
+  );
+  if (ignored.size > 0) notes.push(`These keys have no effect: ${[...ignored].join(', ')}.`);
+  return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
+}
+
+/** Compose merges such a file unless it is given -f. */
+function overrideNotesOf(file: string): string[] {
+  return ['yml', 'yaml']
+    .map((ending) => file.replace(/(?<=compose\.)ya?ml$/, `override.${ending}`))
+    .filter((other) => other !== file && existsSync(other))
+    .map(
+      (other) => `${escaped(other)} is not read. To apply it, give the output of "docker compose config".`,
+    );
+}
+
+function namesOf(servers: readonly ComposedServer[]): string {
+  return [...new Set(servers.map(({ service }) => service.name))].join(', ');
+}
+
+function indented(lines: readonly string[]): string {
+  return lines.map((line) => `\n  ${line}`).join('');
+}

@@ -1,0 +1,202 @@
+/** Joins the servers of a Compose file to the launcher's deployments: servers with their replicas, a Sentinel group, and a cluster. */
+import { isDeepStrictEqual } from 'node:util';
+import { escaped, show } from '../../../base/arguments.js';
+import type { SetupOptions } from '../../../project/options.js';
+import type { ConfigLine, ConfigValue } from '../../../server/config/config.js';
+import { quoteArgument } from '../../../server/config/quote-argument.js';
+import { fromByteString } from '../../../server/resp/byte-string.js';
+import { settingIn } from '../images/server-mistakes.js';
+import type { Creation } from './cluster-creation.js';
+import { mistakeOfCreation, mistakeOfFollower } from './links.js';
+import { type ComposedServer, isSentinelLine } from './servers.js';
+
+export interface Group {
+  readonly kind: 'server' | 'cluster' | 'sentinel';
+  /** In the order of the handle's nodes. */
+  readonly nodes: readonly [ComposedServer, ...ComposedServer[]];
+  readonly sentinels: readonly ComposedServer[];
+  readonly options: NonNullable<SetupOptions['server' | 'cluster' | 'sentinel']>;
+}
+
+/** Where a server runs and whom it follows, which the launcher decides. */
+const OF_PLACE =
+  /^(port|bind|bind-source-addr|protected-mode|daemonize|supervised|pidfile|logfile|syslog-.*|unixsocket.*|tls-.*|aclfile|(replica|slave)(of|-announce-(ip|port))|cluster-(enabled|config-file|port|announce-.*|preferred-endpoint-type))$/;
+/** The options of a Sentinel that describe its state and the network of its containers, or that have options of their own. */
+const NOT_COPIED =
+  /^(monitor|down-after-milliseconds|failover-timeout|myid|.*-epoch|known-.*|announce-.*|resolve-hostnames|.*-script)$/i;
+/** The default of Redis. Without it, the launcher's nodes save nothing. */
+const USUAL_SAVE = '3600 1 300 100 60 10000';
+const ACL_FILE = 'users.acl';
+
+/** A server cannot be part of any group. */
+type Skip = (server: ComposedServer, why: string) => void;
+
+export function groupsOf(
+  servers: readonly ComposedServer[],
+  creation: Creation | undefined,
+  skip: Skip,
+): Group[] {
+  const mistakeOf = (server: ComposedServer): string | null => {
+    const primary = server.follows === null ? undefined : serverAt(servers, ...server.follows);
+    if (primary === undefined) return null;
+    const [own, other] = [server, primary].map(({ lines }) => settingIn(lines, 'requirepass'));
+    const differs = server.role === 'data' && own !== '' && own !== other;
+    return (
+      mistakeOfFollower(server, primary) ??
+      (differs
+        ? `its password is not that of ${escaped(primary.service.name)}, and the nodes of a group share one`
+        : null)
+    );
+  };
+  const rootOf = (server: ComposedServer, depth = 0): ComposedServer | undefined => {
+    if (server.follows === null) return server.role === 'data' ? server : undefined;
+    if (mistakeOf(server) !== null) return undefined;
+    const primary = serverAt(servers, ...server.follows);
+    return primary === undefined || depth > servers.length ? undefined : rootOf(primary, depth + 1);
+  };
+  for (const server of servers.filter((one) => one.role !== 'cluster' && rootOf(one) === undefined))
+    skip(
+      server,
+      server.follows === null
+        ? 'its configuration monitors no primary'
+        : (mistakeOf(server) ??
+            `it follows ${show(server.follows.join(':'))}, which is none of the primaries that were taken`),
+    );
+  const groups: Group[] = [];
+  for (const primary of servers.filter((one) => rootOf(one) === one)) {
+    const followers = servers.filter((one) => one !== primary && rootOf(one) === primary);
+    const nodes = [primary, ...followers.filter(({ role }) => role === 'data')] as const;
+    const sentinels = followers.filter(({ role }) => role === 'sentinel');
+    if (groups.some(({ kind }) => kind === 'sentinel'))
+      for (const one of sentinels.splice(0)) skip(one, 'the launcher has only one Sentinel group');
+    const options = { ...optionsOf(nodes), replicas: nodes.length - 1, ...sentinelOptionsOf(sentinels) };
+    groups.push({ kind: sentinels.length > 0 ? 'sentinel' : 'server', nodes, sentinels, options });
+  }
+  return [
+    ...groups,
+    ...clusterOf(
+      servers.filter(({ role }) => role === 'cluster'),
+      creation,
+      skip,
+    ),
+  ];
+}
+
+function clusterOf(all: readonly ComposedServer[], creation: Creation | undefined, skip: Skip): Group[] {
+  const { replicas = 0, addresses = [] } = creation ?? {};
+  const isAt = (
+    { hosts, ports, published }: ComposedServer,
+    [host, port]: Creation['addresses'][number],
+  ): boolean =>
+    all.some((one) => one.hosts.includes(host))
+      ? hosts.includes(host) && ports.includes(port)
+      : published.includes(port);
+  const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
+  // A script may make its list in a loop, or from addresses that it looks up.
+  const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
+  const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
+  const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
+  if (first === undefined) return [];
+  const nodes = [first, ...rest] as const;
+  for (const one of all.filter((server) => !nodes.includes(server)))
+    skip(one, 'it is not part of the first cluster that the file creates, and the launcher has only one');
+  const masters = nodes.length / (1 + replicas);
+  const mistake = creation === undefined ? null : mistakeOfCreation(creation, nodes);
+  if (mistake !== null) {
+    for (const one of nodes)
+      skip(one, `${escaped(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
+    return [];
+  }
+  if (isKnown && nodes.length < listed.length) {
+    for (const one of nodes) skip(one, '--cluster create lists a node twice, which is not supported');
+    return [];
+  }
+  if (Number.isInteger(masters))
+    return [{ kind: 'cluster', nodes, sentinels: [], options: { ...optionsOf(nodes), masters, replicas } }];
+  for (const one of nodes)
+    skip(one, `${nodes.length} nodes cannot be divided into masters with ${replicas} replicas each`);
+  return [];
+}
+
+/** The directives that the other members of a group set differently. All get those of the first. */
+export function differencesIn({ nodes, sentinels }: Group): string[] {
+  const names = [nodes, sentinels].flatMap(([first, ...rest]) => {
+    const own = configOf(first?.lines ?? []);
+    return rest.flatMap(({ lines, values }) => {
+      const other = configOf(lines);
+      // One of them may only spell out a default.
+      const hasSameValue = (name: string): boolean =>
+        name in values && isDeepStrictEqual(Object(values)[name], Object(first?.values)[name]);
+      return Object.keys({ ...own, ...other }).filter(
+        (name) =>
+          String(own[name]) !== String(other[name]) && !hasSameValue(name.replace('slave', 'replica')),
+      );
+    });
+  });
+  return [...new Set(names)].filter((name) => !/^(master|primary)(auth|user)$/.test(name));
+}
+
+/** By a name within the file, or else by a published port on any other host. */
+function serverAt(
+  servers: readonly ComposedServer[],
+  host: string,
+  port: number,
+): ComposedServer | undefined {
+  const named = servers.filter(({ hosts }) => hosts.includes(host));
+  const isOutside = named.length === 0 && /^localhost$|[.:]/.test(host);
+  const data = (isOutside ? servers : named).filter(({ role }) => role === 'data');
+  return data.find((one) => (isOutside ? one.published : one.ports).includes(port));
+}
+
+function optionsOf(nodes: Group['nodes']) {
+  const [{ image, modules, lines, values, aclFile }] = nodes;
+  const logins = nodes.flatMap((one) =>
+    one.lines.filter(({ name }) => /^(master|primary)(auth|user)$/.test(name)),
+  );
+  const config = configOf([...logins, ...lines]);
+  config['save'] ??= USUAL_SAVE;
+  config['protected-mode'] = values['protected-mode'] ? 'yes' : 'no';
+  // After a failover, the first primary has to log in too.
+  if (nodes.length > 1 && config['requirepass'] && !config['masteruser'] && !config['primaryuser']) {
+    delete config['primaryauth'];
+    config['masterauth'] = config['requirepass'];
+  }
+  const acl = aclFile !== null && {
+    config: { ...config, aclfile: ACL_FILE },
+    files: { [ACL_FILE]: aclFile },
+  };
+  return { version: image.version, modules, config, ...acl };
+}
+
+function sentinelOptionsOf(sentinels: readonly ComposedServer[]) {
+  const [first] = sentinels;
+  if (first === undefined) return {};
+  const [, name = '', , , quorum] = first.lines.find((line) => isSentinelLine(line, 'monitor'))?.args ?? [];
+  const periodOf = (option: string): number =>
+    Number(first.lines.findLast((line) => isSentinelLine(line, option) && line.args[1] === name)?.args[2]);
+  const [downAfter, failoverTimeout] = [periodOf('down-after-milliseconds'), periodOf('failover-timeout')];
+  const isOfOther = ({ name: directive, args }: ConfigLine): boolean =>
+    directive === 'sentinel' && args.length > 2 && args[1] !== name;
+  return {
+    name: fromByteString(name),
+    sentinels: sentinels.length,
+    quorum: Math.min(Number(quorum), sentinels.length),
+    ...(downAfter > 0 && { downAfter }),
+    ...(failoverTimeout > 0 && { failoverTimeout }),
+    sentinelConfig: configOf(first.lines.filter((line) => !isOfOther(line))),
+  };
+}
+
+function configOf(lines: readonly ConfigLine[]): Record<string, ConfigValue> {
+  const config: Record<string, string | string[]> = {};
+  for (const { name, args } of lines) {
+    if (OF_PLACE.test(name) || (name === 'sentinel' && NOT_COPIED.test(args[0] ?? 'myid'))) continue;
+    const [words, before] = [args.map(fromByteString), [config[name] ?? []].flat()];
+    if (/^(user|rename-command|sentinel)$/.test(name))
+      config[name] = [...before, args.map((arg) => quoteArgument(arg)).join(' ')];
+    else if (/^(save|client-output-buffer-limit)$/.test(name) && words.join('') !== '')
+      config[name] = [...before, ...words.flatMap((word) => word.split(' '))].filter(Boolean);
+    else config[name] = words.length === 1 ? (words[0] as string) : words;
+  }
+  return config;
+}

@@ -1,0 +1,85 @@
+/** Decides whether a stand-in can be what Testcontainers asks for. No option goes unnoticed: it works, is named, or means Docker. */
+import { show } from '../../../base/arguments.js';
+import { ConfigError } from '../../../server/config/config-error.js';
+import { toByteString } from '../../../server/resp/byte-string.js';
+import { CONTAINER_NAME, type Image } from '../images/image.js';
+import { Lacking } from '../images/lacking.js';
+import { ignoredModuleArguments } from '../images/module-arguments.js';
+import { type Mount, MountedFiles } from '../images/mounted-files.js';
+import { type ContainerStart, configurationOf, serverCommandOf, shellOf } from '../images/server-command.js';
+import type { ContainerRequest, CreateOptions } from '../member/calls.js';
+
+const APPLIED = new Set(
+  'Image name Hostname Entrypoint Cmd Env WorkingDir Labels Healthcheck ExposedPorts HostConfig Binds Tmpfs PortBindings AutoRemove NetworkMode LogConfig'.split(
+    ' ',
+  ),
+);
+/** They shape the container's process, and no client of the server can tell. By their fields in Docker's API. */
+const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
+  platform: 'withPlatform',
+  User: 'withUser',
+  Ulimits: 'withUlimits',
+  SecurityOpt: 'withSecurityOpt',
+  CapAdd: 'withAddedCapabilities',
+  CapDrop: 'withDroppedCapabilities',
+  Privileged: 'withPrivilegedMode',
+  IpcMode: 'withIpcMode',
+  ShmSize: 'withSharedMemorySize',
+  Memory: 'withResourcesQuota',
+  NanoCpus: 'withResourcesQuota',
+  ExtraHosts: 'withExtraHosts',
+  copyUIDGID: 'withCopyToContainerOptions',
+  noOverwriteDirNonDir: 'withCopyToContainerOptions',
+};
+
+export function startOf(image: Image, { Entrypoint, Cmd, Env, WorkingDir }: CreateOptions): ContainerStart {
+  return { image, entrypoint: Entrypoint, command: Cmd, variables: variablesIn(Env), folder: WorkingDir };
+}
+
+export function variablesIn(pairs: readonly string[] = []): [string, string][] {
+  return pairs.map((pair) => pair.split(/=(.*)/s, 2)).map(([name = '', value = '']) => [name, value]);
+}
+
+/** The program and arguments of its health check; empty without one. */
+export function healthCheckOf({ Healthcheck }: CreateOptions): readonly string[] {
+  const [kind, ...words] = Healthcheck?.Test ?? [];
+  return kind === 'CMD-SHELL' ? ['sh', '-c', words.join(' ')] : kind === 'CMD' ? words : [];
+}
+
+/** @returns the methods and the module arguments that have no effect. @throws Lacking */
+export async function checkContainer(
+  image: Image,
+  { options, copies, texts, scripts, needs }: ContainerRequest,
+  binds: readonly Mount[],
+): Promise<string[]> {
+  if (needs !== null) throw new Lacking(needs);
+  if (options.name && !CONTAINER_NAME.test(options.name))
+    throw new Lacking(`${show(options.name)} is no valid name of a container`);
+  if (image.kind === 'grokzen' || image.kind === 'bitnami-cluster')
+    throw new Lacking('its image sets up a whole cluster. The option cluster gives a built-in one');
+  const fields = Object.entries({ ...options, ...options.HostConfig })
+    .filter(([name, value]) => value !== undefined && value !== null && !APPLIED.has(name))
+    .map(([name]) => name);
+  const unknown = fields.find((name) => !Object.hasOwn(WITHOUT_EFFECT, name));
+  if (unknown !== undefined) throw new Lacking(`it sets Docker's option ${show(unknown)}`);
+
+  const files = new MountedFiles([...binds, ...copies]);
+  for (const [path, text] of Object.entries(texts)) files.write(path, toByteString(text));
+  const start = startOf(image, options);
+  const command = await serverCommandOf(start, files);
+  const shell = shellOf(start, files, { 'redis-cli': () => 0, 'valkey-cli': () => 0 });
+  const [program, flag, script] = healthCheckOf(options);
+  for (const one of [...scripts, (flag === '-c' ? script : program) ?? '']) shell.assertCanRun(one);
+  const ignored = fields.map((name) => `${WITHOUT_EFFECT[name]}()`);
+  try {
+    // A file may yet come in an archive. If none does, the server fails as a real one.
+    const lines = configurationOf(command, image, files, () => '');
+    const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
+    if (last('unixsocket') !== '') throw new Lacking('its server listens on a Unix socket');
+    if (last('daemonize').toLowerCase() === 'yes') throw new Lacking('its server daemonizes');
+    ignored.push(...ignoredModuleArguments(lines).map((name) => `the module argument ${name}`));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  return [...new Set(ignored)];
+}

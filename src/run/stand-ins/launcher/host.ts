@@ -1,0 +1,147 @@
+/** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
+
+import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
+import { realNowMs } from '../../../runtime/natives.js';
+import { parseCommandLine } from '../../../server/config/config-file.js';
+import { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { busPortOf } from '../../../server/redis-server/listeners.js';
+import { loadConfig } from '../../../server/redis-server/load-config.js';
+import {
+  announceStdin,
+  reportBadConfig,
+  Server,
+  type SharedProcess,
+} from '../../../server/redis-server/server.js';
+import { type ConfigSource, ServerConfig } from '../../../server/redis-server/server-config.js';
+import { ServerLog } from '../../../server/redis-server/server-log.js';
+import type { Terminal } from '../../../server/redis-server/terminal.js';
+import { VirtualClock } from '../../../server/time/virtual-clock.js';
+import { Network } from '../../../server/virtual-network/network.js';
+import type { Image } from '../images/image.js';
+import { moduleLoadedBy } from '../images/loaded-modules.js';
+import { moduleDirectivesOf } from '../images/module-arguments.js';
+
+export interface ServerStart
+  extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
+  readonly image: Image;
+  readonly argv: readonly string[];
+  /** Its working directory on this machine. */
+  readonly folder: string;
+  readonly source: ConfigSource;
+  readonly terminal: Omit<Terminal, 'nowMs'>;
+  /** With `daemonize yes`, nothing is started. */
+  readonly mayDetach: boolean;
+  /** The log says that the configuration is read from standard input. */
+  readonly announcesStdin: boolean;
+}
+
+export interface Hosted {
+  readonly server: Server;
+  /** The exit code. */
+  readonly ended: Promise<number>;
+}
+
+export class Host {
+  readonly pump: RealTimePump;
+  readonly network: Network;
+  readonly #servers = new Map<Server, Promise<number>>();
+  /** Of the servers that listen on this machine, and not within a container. */
+  readonly #pids = new Map<Server, number>();
+  readonly #ending = new Set<Server>();
+
+  /** @param skippedMs how far the common clock is ahead of real time. */
+  constructor(skippedMs: number) {
+    const clock = new VirtualClock(realNowMs() + skippedMs);
+    this.pump = new RealTimePump(clock, 'flowing');
+    this.pump.creditRealTime(skippedMs, 0);
+    this.network = new Network(clock);
+  }
+
+  get nowMs(): number {
+    this.pump.sync();
+    return this.pump.clock.nowMs();
+  }
+
+  /** Whether a server has ended, and its process or container does not know yet. */
+  get isEnding(): boolean {
+    return this.#ending.size > 0;
+  }
+
+  /** Whether a client waits for something that a server will do by itself, such as the timeout of BLPOP. */
+  get isAwaited(): boolean {
+    const hasBlocked = ({ process }: Server): boolean => process.isRunning && hasWaitingClient(process.node);
+    return [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.pump.clock.nextEventMs);
+  }
+
+  /** By port, the process that the suite has spawned for the server there. */
+  get holders(): Record<string, number> {
+    const holders: Record<string, number> = {};
+    for (const [{ process }, pid] of this.#pids) {
+      if (!process.isRunning) continue;
+      const { values } = process.node.config;
+      for (const port of [values.port, values['tls-port'], values['cluster-enabled'] ? busPortOf(values) : 0])
+        if (port !== 0) holders[port] ??= pid;
+    }
+    return holders;
+  }
+
+  /** Resolves when the server accepts connections. @returns the exit code if it never does. Its log says why. */
+  async start(start: ServerStart): Promise<Hosted | number | 'daemonize'> {
+    const { image, argv, source } = start;
+    const { pump, network } = this;
+    const { version } = image;
+    const sentinel = argv.includes('--sentinel')
+      ? (await import('../../../server/sentinel/index.js')).sentinelMode
+      : undefined;
+    const log = new ServerLog({ ...start.terminal, nowMs: () => pump.clock.nowMs() });
+    log.isSentinel = sentinel !== undefined;
+    const loaded = new Set(sentinel === undefined ? image.modules : []);
+    const adapt: ConfigSource['adapt'] = (lines) =>
+      source.adapt(lines).flatMap((line) => {
+        const module = moduleLoadedBy(line, version);
+        if (module !== undefined) loaded.add(module);
+        return module === undefined ? line : moduleDirectivesOf(line);
+      });
+    let server: Server;
+    const onExit = (): void => {
+      // This ends a jump of the clock, even if the server has no client and prints nothing.
+      pump.traffic++;
+      if (this.#servers.has(server)) this.#ending.add(server);
+    };
+    pump.sync();
+    if (start.announcesStdin) announceStdin(version, log);
+    try {
+      const config = new ServerConfig(parseCommandLine(argv), start.folder, version, { ...source, adapt });
+      if (sentinel !== undefined) config.requireWritableFile();
+      const lines = config.read();
+      const values = loadConfig(lines, { version, sentinel, modules: [...loaded] }, log);
+      if (values.daemonize && start.mayDetach) return 'daemonize';
+      start.onConfigured?.(values);
+      server = new Server(config, values, version, log, sentinel, [...loaded], {
+        ...start,
+        pump,
+        network,
+        onExit,
+      });
+    } catch (error) {
+      if (reportBadConfig(error, version, log)) return 1;
+      throw error;
+    }
+    return await new Promise((resolve, reject) => {
+      const ended: Promise<number> = server.run(() => resolve({ server, ended }));
+      this.#servers.set(server, ended);
+      if (start.listenersOf === undefined) this.#pids.set(server, start.terminal.pid);
+      ended.then(resolve, reject).finally(() => {
+        this.#servers.delete(server);
+        this.#pids.delete(server);
+        this.#ending.delete(server);
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    for (const server of this.#servers.keys()) server.kill();
+    await Promise.allSettled(this.#servers.values());
+    this.pump.stop();
+  }
+}

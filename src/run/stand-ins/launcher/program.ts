@@ -1,0 +1,166 @@
+/**
+ * The process that a suite sees as redis-server or redis-cli. The server itself runs in the launcher, which has its code loaded and
+ * has the common clock. This process passes on its output, its signals and its end.
+ */
+import { spawn } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { isatty } from 'node:tty';
+import { WANTS_REAL_SERVER } from '../../../kit/backends/process/real-server.js';
+import { systemWords } from '../../../server/io/system-words.js';
+import { runSpecialOption } from '../../../server/redis-server/special-options.js';
+import type { RedisVersion } from '../../../server/releases/releases.js';
+import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { type CallEvent, callLauncher } from '../member/calls.js';
+import { type ProgramIdentity, READY_FILE } from '../member/program-files.js';
+import { runPortTool } from './port-tools.js';
+import { type CliSurroundings, redisCli, UNKNOWN_HOST } from './redis-cli.js';
+
+const AS_DAEMON = 'REDIS_TEST_CLUSTER_DAEMON';
+/** The exit code of a shell for a program that it does not find. */
+const NOT_FOUND = 127;
+const COMMAND_LINE = '/proc/self/cmdline';
+/** Only this process can open such a file, which a shell makes of `<(…)`. */
+const OWN_DESCRIPTOR = /^\/dev\/stdin$|^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
+/** gai_strerror() texts. */
+const LOOKUP_WORDS: Readonly<Partial<Record<string, string>>> = {
+  ENOTFOUND: UNKNOWN_HOST,
+  EAI_AGAIN: 'Temporary failure in name resolution',
+};
+
+const print = (text: string): void => void process.stdout.write(text, 'latin1');
+const printError = (text: string): void => void process.stderr.write(text, 'latin1');
+
+export async function runProgram(identity: ProgramIdentity): Promise<void> {
+  const words = argumentsAsBytes();
+  // Scripts look for it by name. This overwrites the command line.
+  process.title = identity.program;
+  // As Redis, it goes on when nobody reads its output.
+  process.stdout.on('error', () => undefined);
+  try {
+    process.exitCode = await run(identity, process.argv.slice(2), words);
+  } catch (error) {
+    // A server that the suite has left running ends with the run, which is no error of the suite.
+    if (Object(error).code !== 'STOPPED')
+      printError(`${identity.program}: ${toByteString((error as Error).message)}\n`);
+    process.exitCode = 1;
+  }
+  sayReady();
+}
+
+/** Node.js replaces the bytes of an argument that are not UTF-8. Linux still has them. */
+function argumentsAsBytes(): ByteString[] {
+  const argv = process.argv.slice(2);
+  if (!argv.some((word) => word.includes('\ufffd')) || !existsSync(COMMAND_LINE))
+    return argv.map(toByteString);
+  return readFileSync(COMMAND_LINE, 'latin1')
+    .split('\0')
+    .slice(-argv.length - 1, -1);
+}
+
+async function run(
+  identity: ProgramIdentity,
+  argv: readonly string[],
+  words: readonly ByteString[],
+): Promise<number> {
+  const { folder, program, image, portTool } = identity;
+  if (portTool !== undefined) return await runPortTool(folder, portTool, argv);
+  if (WANTS_REAL_SERVER in process.env) {
+    printError(
+      `this machine has no ${program}, and the stand-in of redis-test-cluster run is no real server\n`,
+    );
+    return NOT_FOUND;
+  }
+  // Its parent has been counted as the use, and has handled the special options.
+  if (AS_DAEMON in process.env) return await serve(identity, argv);
+  const version = await callLauncher(folder, 'release', { program, image }).result;
+  if (program.endsWith('-cli')) return await redisCli(words, surroundings(version));
+  return runSpecialOption(argv, version) ?? (await serve(identity, argv));
+}
+
+async function serve(identity: ProgramIdentity, given: readonly string[]): Promise<number> {
+  const { folder, program, image, lacksModules = false } = identity;
+  const [isDescriptor, descriptor = 0] = OWN_DESCRIPTOR.exec(given[0] ?? '') ?? [];
+  const argv = isDescriptor ? ['-', ...given.slice(1)] : given;
+  const readsStdin = argv[0] === '-' || argv.at(-1) === '-';
+  const stdin = readsStdin ? readFileSync(Number(descriptor), 'latin1') : '';
+  // Reading it without setting it is deprecated.
+  const umask = process.umask(0);
+  process.umask(umask);
+  const request = {
+    umask,
+    announcesStdin: readsStdin && !isDescriptor,
+    ...{ image, lacksModules, stdin, folder: process.cwd(), pid: process.pid, isTty: isatty(1) },
+    argv: program.endsWith('-sentinel') ? [...argv, '--sentinel'] : argv,
+    isDaemon: AS_DAEMON in process.env,
+  };
+  const onEvent = ({ stdout, stderr, isUp, title }: CallEvent): void => {
+    if (title !== undefined) setTitle(program, title);
+    if (stdout !== undefined) print(stdout);
+    if (stderr !== undefined) printError(stderr);
+    if (isUp) sayReady();
+    if (isUp && request.isDaemon) process.disconnect?.();
+  };
+  const { line, result } = callLauncher(folder, 'serve', request, onEvent);
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGCONT'] as const)
+    process.on(signal, () => line.send({ signal }));
+  process.on('SIGHUP', () => undefined);
+  const code = await result;
+  return code === 'daemonize' ? await daemonize(argv, stdin) : code;
+}
+
+/** The pid file needs a process that can be killed. This one ends when that one's server is ready, or has failed. */
+async function daemonize(argv: readonly string[], stdin: string): Promise<number> {
+  const child = spawn(process.execPath, [process.argv[1] as string, ...argv], {
+    detached: true,
+    windowsHide: true,
+    stdio: ['pipe', 'ignore', 'ignore', 'ipc'],
+    env: { ...process.env, [AS_DAEMON]: '1' },
+  });
+  child.stdin?.on('error', () => undefined).end(stdin, 'latin1');
+  await new Promise((done) => child.once('disconnect', done).once('error', done));
+  child.unref();
+  return 0;
+}
+
+/** Scripts find a server by its port, as in `pkill -f 'redis-server.*:6380'`. */
+function setTitle(program: string, title: string): void {
+  // Node.js also changes the name by which killall finds it, and only Linux lets it restore that.
+  if (process.platform !== 'linux') return;
+  try {
+    process.title = `${program} ${title}`;
+    writeFileSync('/proc/self/comm', program);
+  } catch {
+    process.title = program;
+  }
+}
+
+function sayReady(): void {
+  const file = process.env[READY_FILE];
+  try {
+    if (file !== undefined) writeFileSync(file, '');
+  } catch {
+    // The launcher has ended, and removed its folder.
+  }
+}
+
+function surroundings(version: RedisVersion): CliSurroundings {
+  const password = process.env['REDISCLI_AUTH'] ?? process.env['VALKEYCLI_AUTH'];
+  return {
+    version,
+    password: password === undefined ? undefined : toByteString(password),
+    isTty: isatty(1),
+    readInput: () => (isatty(0) ? null : readFileSync(0, 'latin1')),
+    print,
+    printError,
+    // As in every process of the command, the usual addresses lead to the launcher's nodes.
+    connect: ({ host, port, socket: path }, onData, onClose) =>
+      new Promise((resolve) => {
+        const socket = connect(path === null ? { host, port } : { path }, () =>
+          resolve({ write: (bytes) => socket.write(bytes, 'latin1'), close: () => socket.destroy() }),
+        );
+        socket.setEncoding('latin1').on('data', onData).once('close', onClose);
+        socket.on('error', (error) => resolve(LOOKUP_WORDS[Object(error).code] ?? systemWords(error)));
+      }),
+  };
+}

@@ -1,0 +1,148 @@
+/** Runs the server of one redis-server process, for as long as that process lives. */
+import { networkInterfaces } from 'node:os';
+import { relative, resolve } from 'node:path';
+import { keyOf, REAL } from '../../../kit/addresses/address-book.js';
+import { isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
+import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
+import { isPortInUse } from '../../../runtime/internals/sockets.js';
+import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
+import { wildcard } from '../../../server/redis-server/wildcard.js';
+import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
+import type { TreeNodes } from '../../launcher/tree-nodes.js';
+import { EVERY_LOOPBACK } from '../../member/redirects.js';
+import type { Image } from '../images/image.js';
+import type { CallEvent, ServerRequest } from '../member/calls.js';
+import type { Host } from './host.js';
+import { SignalWatch } from './signal-watch.js';
+
+/** The process that has made a call. */
+export interface Caller {
+  /** Resolves when it has closed the connection, or has ended. */
+  readonly gone: Promise<void>;
+  onSignal: ((signal: string) => void) | undefined;
+  send(event: CallEvent): void;
+  /** From now on the call only waits, so the clock may jump. */
+  release(): void;
+}
+
+/** How soon other servers notice SIGSTOP and SIGCONT. A client notices SIGSTOP and SIGKILL at once. */
+const LOOK_MS = 25;
+
+/** @returns the exit code. */
+export async function serveFor(
+  caller: Caller,
+  { argv, folder, stdin, announcesStdin, pid, umask, isTty, isDaemon }: ServerRequest,
+  image: Image,
+  host: Host,
+  { nodes, notice }: { readonly nodes: TreeNodes; notice(text: string): void },
+): Promise<number | 'daemonize'> {
+  let follow = (): void => undefined;
+  let addresses: string[] = [];
+  const giveUpAddresses = (): void => {
+    for (const address of addresses) nodes.own(address, false);
+  };
+  const started = await host.start({
+    ...{ image, argv, folder, announcesStdin, ip: '127.0.0.1', mayDetach: !isDaemon },
+    source: {
+      stdin,
+      pathOf: (path) => resolve(folder, path),
+      adapt: (lines) => lines.map((line) => fromFolder(line, folder)),
+    },
+    terminal: {
+      ...{ pid, umask, isTty, hasArguments: argv.length > 0 },
+      print: (stdout) => caller.send({ stdout }),
+      printError: (stderr) => caller.send({ stderr }),
+    },
+    beforeRequest: () => follow(),
+    // A client that polls connects as soon as the port is open, and the guard must know it by then.
+    onConfigured(values) {
+      const former = addresses;
+      addresses = freeAddressesIn(values, folder, former);
+      for (const address of former) if (!addresses.includes(address)) nodes.own(address, false);
+      const { places, own } = nodes.boundary.book.data;
+      const wasRedirected = (one: string): boolean => (places[one]?.[0] ?? REAL) !== REAL && !(one in own);
+      for (const address of addresses.filter(wasRedirected))
+        notice(
+          `A server has started at ${address}, which led to the launcher's nodes until then. What clients have written earlier stays on those nodes. To avoid this, list the address in the option passThrough.`,
+        );
+      for (const address of addresses) if (!former.includes(address)) nodes.own(address, true);
+    },
+  });
+  if (typeof started !== 'object') {
+    giveUpAddresses();
+    return started;
+  }
+  const { server, ended } = started;
+  const watch = new SignalWatch(pid);
+  let wasStopped = false;
+  follow = () => {
+    const { state } = watch;
+    if (state === 'killed') server.kill();
+    else if ((state === 'stopped') !== wasStopped) {
+      wasStopped = !wasStopped;
+      server.setPaused(wasStopped);
+    }
+  };
+  const timer = setInterval(follow, LOOK_MS).unref();
+  void caller.gone.then(() => server.kill());
+  caller.onSignal = (signal) => {
+    follow();
+    if (signal === 'SIGINT' || signal === 'SIGTERM') server.onSignal(signal);
+  };
+  caller.send({ isUp: true, title: processTitleOf(server.process.node.config.values, argv) });
+  caller.release();
+  try {
+    return await ended;
+  } finally {
+    clearInterval(timer);
+    watch.close();
+    giveUpAddresses();
+  }
+}
+
+/** As with the default of proc-title-template. */
+function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
+  if (!values['set-proc-title']) return argv.join(' ');
+  const port = values.port || values['tls-port'];
+  const address =
+    port === 0 ? `unixsocket:${fromByteString(values.unixsocket)}` : `${values.bind[0] ?? '*'}:${port}`;
+  return (
+    address + (values['cluster-enabled'] ? ' [cluster]' : argv.includes('--sentinel') ? ' [sentinel]' : '')
+  );
+}
+
+/** A port that another server has is left out: the start will fail, and clients must not reach that one. */
+function freeAddressesIn(values: ConfigValues, folder: string, held: readonly string[]): string[] {
+  const { port, 'tls-port': tlsPort, unixsocket, bind } = values;
+  const ports = [port, tlsPort].filter((one) => one !== 0);
+  const bound = bind.map((word) => wildcard(word.replace(/^-/, '')));
+  const isFree = (ip: string, one: number): boolean =>
+    hostsOf(ip).some((host) => held.includes(keyOf({ host, port: one }))) ||
+    (canonicalHost(ip) === 'localhost' ? !isLocalPortInUse(one) : !isPortInUse(ip, one));
+  const path = fromByteString(unixsocket);
+  const paths = path === '' ? [] : [path, relative(folder, path), `./${relative(folder, path)}`];
+  return [
+    ...ports.flatMap((one) =>
+      bound.flatMap((ip) => (isFree(ip, one) ? hostsOf(ip) : [])).map((host) => ({ host, port: one })),
+    ),
+    ...paths.map((one) => ({ host: UNIX + one, port: 0 })),
+  ].map(keyOf);
+}
+
+/** The hosts at which clients reach a server that is bound to this address. */
+function hostsOf(ip: string): string[] {
+  if (ip !== '0.0.0.0' && ip !== '::') return [canonicalHost(ip)];
+  const isV4 = ip === '0.0.0.0';
+  const ofMachine = Object.values(networkInterfaces())
+    .flatMap((list) => list ?? [])
+    .filter(({ family, internal }) => !internal && (family === 'IPv4') === isV4)
+    .map(({ address }) => canonicalHost(address));
+  return ['localhost', ...ofMachine, ...(isV4 ? [EVERY_LOOPBACK] : [])];
+}
+
+/** The launcher has another working directory than the process. */
+function fromFolder(line: ConfigLine, folder: string): ConfigLine {
+  const [path = '', more] = line.args;
+  const isPath = /^(unixsocket|tls-.*-(file|dir))$/.test(line.name) && path !== '' && more === undefined;
+  return isPath ? { ...line, args: [toByteString(resolve(folder, fromByteString(path)))] } : line;
+}

@@ -1,0 +1,174 @@
+/** The launcher's offer of stand-ins: the programs on the PATH, and the socket at which the command's processes ask for servers. */
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { delimiter, dirname, join } from 'node:path';
+import { variable } from '../../../base/environment.js';
+import { RedisTestClusterError } from '../../../base/error.js';
+import { keyOf } from '../../../kit/addresses/address-book.js';
+import { UNIX } from '../../../kit/routing/hosts.js';
+import { JsonLines } from '../../../server/io/json-lines.js';
+import { readVersion } from '../../../server/releases/read-version.js';
+import { releaseOf } from '../../../server/releases/releases.js';
+import type { Guests } from '../../launcher/node-time.js';
+import type { TreeNodes } from '../../launcher/tree-nodes.js';
+import { type Answer, type Calls, standInSocketIn } from '../member/calls.js';
+import { findProgram, programsIn, writePortTools, writeProgram } from '../member/program-files.js';
+import type { Answers } from './answers.js';
+import type { Caller } from './spawned.js';
+
+const PROGRAMS = ['server', 'sentinel', 'cli'];
+
+interface Request {
+  readonly name: keyof Calls;
+  readonly request: never;
+}
+
+export class StandIns implements Guests {
+  skippedMs = 0;
+  readonly #folder: string;
+  readonly #nodes: TreeNodes;
+  readonly #notice: (text: string) => void;
+  readonly #server = createServer((socket) => this.#accept(socket));
+  readonly #sockets = new Set<Socket>();
+  /** The calls that are doing anything but wait. */
+  readonly #working = new Set<Socket>();
+  readonly #uses = new Map<string, number>();
+  #answers: Answers | undefined;
+  /** The folder of those that this machine lacks. */
+  #programs: string | null = null;
+  /** The folder of the wrappers for lsof and its like. */
+  #portTools: string | null = null;
+  #messages = 0;
+
+  constructor(folder: string, nodes: TreeNodes, notice: (text: string) => void) {
+    this.#folder = folder;
+    this.#nodes = nodes;
+    this.#notice = notice;
+  }
+
+  /** For the summary; null if none was used. */
+  get usage(): string | null {
+    const uses = [...this.#uses].map(([name, count]) => (count === 1 ? name : `${name} ${count} times`));
+    return uses.length === 0
+      ? null
+      : `stand-ins were used for ${uses.join(', ')}. run --no-stand-ins switches them off.`;
+  }
+
+  /** Call it after the nodes have started, and before the command does. */
+  async start(): Promise<void> {
+    const path = standInSocketIn(this.#folder);
+    await once(this.#server.listen(path), 'listening');
+    this.#nodes.own(keyOf({ host: UNIX + path, port: 0 }), true);
+    mkdirSync(programsIn(this.#folder));
+    // The temporary folder may lie within a package of ES modules.
+    writeFileSync(join(programsIn(this.#folder), 'package.json'), '{"type":"commonjs"}');
+    const [written] = this.#writePrograms(process.env['PATH'] ?? '');
+    this.#programs = written === undefined ? null : dirname(written);
+    this.#portTools = writePortTools(this.#folder, process.env['PATH'] ?? '');
+  }
+
+  /** Only the command gets the programs. The launcher's own children would count as part of it with that PATH. */
+  async withPrograms<Result>(start: () => Promise<Result>): Promise<Result> {
+    const list = process.env['PATH'];
+    if (list === undefined) return await start();
+    // The stand-ins come last, so that a real program which a script puts on the PATH is preferred too.
+    process.env['PATH'] = [this.#portTools ?? [], list, this.#programs ?? []].flat().join(delimiter);
+    try {
+      return await start();
+    } finally {
+      process.env['PATH'] = list;
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#server.close();
+    for (const socket of this.#sockets) socket.destroy();
+    await this.#answers?.host.close();
+  }
+
+  // Guests
+
+  get pump(): Guests['pump'] {
+    return this.#answers?.host.pump;
+  }
+
+  get traffic(): number {
+    return this.#messages + (this.pump?.traffic ?? 0);
+  }
+
+  get isCalled(): boolean {
+    return this.#working.size > 0 || this.#answers?.host.isEnding === true;
+  }
+
+  get isAwaited(): boolean {
+    return this.#answers?.host.isAwaited === true;
+  }
+
+  /** Each family has the release of the variable, or else that of the launcher's nodes, or else its newest. */
+  #writePrograms(list: string): string[] {
+    const ofNodes = this.#nodes.handles.map((handle) => this.#nodes.optionsOf(handle).version);
+    const releases = [variable('REDIS_TEST_CLUSTER_VERSION'), ...ofNodes].flatMap(
+      (one) => readVersion(one) ?? [],
+    );
+    return ['redis', 'valkey'].flatMap((family) => {
+      const tag = releases.map(releaseOf).find((release) => release.family === family)?.number ?? 'latest';
+      return PROGRAMS.map((name) => `${family}-${name}`)
+        .filter((program) => findProgram(program, list, process.cwd()) === null)
+        .map((program) => writeProgram('bin', { folder: this.#folder, program, image: `${family}:${tag}` }));
+    });
+  }
+
+  #accept(socket: Socket): void {
+    const line = new JsonLines(socket);
+    const send = (answer: Answer): void => {
+      this.#messages++;
+      line.send(answer);
+    };
+    const caller: Caller = {
+      gone: new Promise((resolve) => socket.once('close', resolve)),
+      onSignal: undefined,
+      send: (event) => send({ event }),
+      release: () => {
+        this.#working.delete(socket);
+        for (const signal of early.splice(0)) caller.onSignal?.(signal);
+      },
+    };
+    /** Signals that have come before the server was up. */
+    const early: string[] = [];
+    const onMessage = (message: unknown): void => {
+      this.#messages++;
+      const { signal } = Object(message) as { signal?: string };
+      if (signal === undefined)
+        void this.#answer(message as Request, caller)
+          .then(send)
+          .then(() => line.close());
+      else if (this.#working.has(socket)) early.push(signal);
+      else caller.onSignal?.(signal);
+    };
+    for (const set of [this.#sockets, this.#working]) set.add(socket);
+    line.listen(onMessage, () => {
+      this.#messages++;
+      for (const set of [this.#sockets, this.#working]) set.delete(socket);
+    });
+  }
+
+  async #answer(message: Request, caller: Caller): Promise<Answer> {
+    try {
+      const { Answers } = await import('./answers.js');
+      this.#answers ??= new Answers({
+        ...{ folder: this.#folder, nodes: this.#nodes, skippedMs: this.skippedMs, notice: this.#notice },
+        onUse: (name) => this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1),
+      });
+      return { result: (await this.#answers.handlers[message.name](message.request, caller)) ?? null };
+    } catch (error) {
+      if (error instanceof RedisTestClusterError)
+        return { error: { code: error.code, message: error.message } };
+      return {
+        error: { code: 'START_FAILED', message: `A stand-in has failed: ${(error as Error).message}` },
+      };
+    } finally {
+      caller.release();
+    }
+  }
+}

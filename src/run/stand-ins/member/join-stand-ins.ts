@@ -1,0 +1,182 @@
+/** A member's part in the stand-ins. The code for a library loads when that library first starts a server. */
+import type { ChildProcess } from 'node:child_process';
+import { type EventEmitter, errorMonitor } from 'node:events';
+import { existsSync } from 'node:fs';
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { threadId } from 'node:worker_threads';
+import { type SpawnOptions, variablesOf } from '../../../kit/processes/children.js';
+import { commandOf } from '../../../kit/processes/commands.js';
+import { PRELOAD } from '../../../kit/processes/preload.js';
+import { addressIn } from '../../../kit/routing/connect.js';
+import type { Target } from '../../../runtime/catalogue.js';
+import { connectArguments } from '../../../runtime/internals/sockets.js';
+import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
+import { Patches } from '../../../runtime/patches.js';
+import { withRealFiles } from '../../../runtime/real-files.js';
+import type { Handler } from '../../../runtime/registry.js';
+import { closeEarlyClients } from '../../member/early-clients.js';
+import type { Journal } from '../../member/journal.js';
+import { machineMs } from '../../member/protocol.js';
+import type { Redirects } from '../../member/redirects.js';
+import { findProgram, programsIn, READY_FILE, writeProgram } from './program-files.js';
+import type { Builder, Library } from './testcontainers.js';
+
+/** Without the names of the packages, which an alias of npm changes. Before release 10, Testcontainers has its code in dist. */
+const LIBRARIES =
+  /[\\/](build|dist|dist[\\/]src)[\\/](generic-container[\\/])?generic-container\.js$|[\\/]lib[\\/]util[\\/]RedisBinary\.js$/;
+const SERVER = /(redis|valkey)-(server|sentinel)/;
+/** Real time after which spawn() returns although the server is not ready. */
+const LONGEST_START_MS = 5000;
+// By value, since the common clock replaces it.
+const { wait } = Atomics;
+
+type HoldTimers = <Result>(wait: () => Result) => Result;
+
+/** Call it within patches.apply(). */
+export function joinStandIns(
+  patches: Patches,
+  folder: string,
+  journal: Journal,
+  redirects: Redirects,
+  holdTimers: HoldTimers,
+): void {
+  const { hasStandIns } = redirects.services;
+  watchModules(patches, LIBRARIES, (path, module) => {
+    if (path.endsWith('container.js')) hookTestcontainers(module, { folder, journal, redirects });
+    else if (hasStandIns) hookMemoryServer(module, folder);
+  });
+  if (hasStandIns) awaitSpawnedServers(patches, folder, journal, holdTimers);
+  closeEarlyClients(journal, redirects);
+  redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
+  noteRefusals(patches, journal);
+}
+
+/** Whether this process is a wrapper whose program, its first argument, is a stand-in. A wrapper cannot tell that a port is closed. */
+function wrapsStandIn(folder: string): boolean {
+  if (
+    PRELOAD === null ||
+    resolve(process.argv[1] ?? '') !== join(dirname(PRELOAD), 'thread', 'cli-address.cjs')
+  )
+    return false;
+  const places = (process.env['PATH'] ?? '').split(delimiter);
+  const list = places
+    .filter((one) => !one.startsWith(join(dirname(PRELOAD as string), 'wrappers')))
+    .join(delimiter);
+  return findProgram(process.argv[2] ?? '', list, '')?.startsWith(programsIn(folder)) === true;
+}
+
+function hookTestcontainers(module: LoadedModule, member: Library['member']): void {
+  const { GenericContainer } = Object(module.exports);
+  if (typeof GenericContainer?.prototype?.start !== 'function') return;
+  let library: Library;
+  try {
+    // Now, since Jest can reset its modules. They import this one in turn, so the reaper's exports may still be empty.
+    const client = module.require('../container-runtime/clients/client') as Record<
+      string,
+      Library['findClient']
+    >;
+    library = {
+      member,
+      findClient: (client['getContainerRuntimeClient'] as Library['findClient']).bind(client),
+      containerClient: module.require('../container-runtime/clients/container/docker-container-client'),
+      reaper: module.require('../reaper/reaper'),
+      tar: () => module.require('tar-fs'),
+    } as Library;
+    // The suite may import this function by name before its first stand-in starts.
+    hook('testcontainers.getContainerRuntimeClient', () => library.findClient(), client);
+  } catch {
+    const text = 'This release of Testcontainers is not recognised, so all its containers go to Docker.';
+    member.journal.appendOnce({ kind: 'notice', text: `${text} Stand-ins need release 10, 11 or 12.` });
+    return;
+  }
+  const startOrStandIn: Handler = async (real, self) => {
+    const { startContainer } = await import('./testcontainers.js');
+    return await startContainer(library, self as Builder, () =>
+      (real as Builder['start']).call(self as Builder),
+    );
+  };
+  hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
+}
+
+/** The library calls this method only if no `systemBinary` is set. */
+function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
+  const pathOfStandIn: Handler = (_real, _self, [options]) => {
+    const { version } = Object(options) as { version?: unknown };
+    const tag = /^\d[\w.-]*$/.test(String(version)) ? version : 'latest';
+    const identity = { folder, program: 'redis-server', image: `redis:${tag}`, lacksModules: true };
+    return Promise.resolve(writeProgram(`memory-server-${tag}`, identity));
+  };
+  hook('RedisBinary.getDownloadPath', pathOfStandIn, Object(Object(exports).default));
+}
+
+/** It lasts as long as that copy of the library. The member's own patches would keep each sandbox of Jest in memory. */
+function hook(target: Target, handler: Handler, root: object): void {
+  new Patches().intercept(target, handler, root);
+}
+
+/**
+ * A real server is ready within milliseconds, so suites sleep only briefly. Node.js starts more slowly, so spawn() waits for it,
+ * and so do the timers that are running.
+ */
+function awaitSpawnedServers(
+  patches: Patches,
+  folder: string,
+  journal: Journal,
+  holdTimers: HoldTimers,
+): void {
+  let count = 0;
+  patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {
+    const options = Object(args[0]) as SpawnOptions;
+    const argv = withRealFiles(() => argumentsOfStandIn(options, folder));
+    if (argv === null) return real.apply(self, args);
+    const file = join(programsIn(folder), `ready-${process.pid}-${threadId}-${count++}`);
+    const result = holdTimers(() =>
+      real.call(self, { ...options, envPairs: [...options.envPairs, `${READY_FILE}=${file}`] }),
+    );
+    const { pid, stdin } = self as ChildProcess;
+    if (pid === undefined) return result;
+    const awaitReady = (): void => {
+      const [cell, endMs] = [new Int32Array(new SharedArrayBuffer(4)), machineMs() + LONGEST_START_MS];
+      while (!withRealFiles(() => existsSync(file)) && machineMs() < endMs) wait(cell, 0, 0, 2);
+      journal.catchUp();
+    };
+    // Its configuration may be yet to be written to its standard input.
+    if (argv.includes('-') || argv[0] === '/dev/stdin') stdin?.once('finish', () => holdTimers(awaitReady));
+    else holdTimers(awaitReady);
+    return result;
+  });
+  patches.intercept('spawn_sync.spawn', (real, self, args) => {
+    const options = Object(args[0]) as SpawnOptions;
+    const run = (): unknown => real.apply(self, args);
+    if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
+    // The time of other commands, such as sleep, does count.
+    const { steps } = commandOf(options.file, options.args, options.cwd ?? '');
+    return steps.filter(([one]) => one !== 'cd').length === 1 ? holdTimers(run) : run();
+  });
+}
+
+/** @returns null if it does not start the stand-in for a server. */
+function argumentsOfStandIn(options: SpawnOptions, folder: string): readonly string[] | null {
+  const { file, args, envPairs, cwd = '' } = options;
+  if (!Array.isArray(args) || !Array.isArray(envPairs) || !SERVER.test(args.join(' '))) return null;
+  const [program = '', ...rest] = commandOf(file, args, cwd ?? '').steps.find(([one]) => one !== 'cd') ?? [];
+  if (!SERVER.test(program)) return null;
+  const { PATH: list = '' } = variablesOf(options);
+  return findProgram(program, list, cwd ?? '')?.startsWith(programsIn(folder)) ? rest : null;
+}
+
+/** The launcher looks for a Compose file that has the port. */
+function noteRefusals(patches: Patches, journal: Journal): void {
+  const ports = new WeakMap<object, number>();
+  function onError(this: object, { code }: NodeJS.ErrnoException): void {
+    const port = ports.get(this) ?? 0;
+    if (port > 0 && ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'].includes(code ?? ''))
+      journal.appendOnce({ kind: 'refused', port });
+  }
+  patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
+    const socket = self as EventEmitter;
+    if (!ports.has(socket)) socket.on(errorMonitor, onError);
+    ports.set(socket, addressIn(connectArguments(args)[0]).port);
+    return real.apply(self, args);
+  });
+}
