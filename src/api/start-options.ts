@@ -69,6 +69,7 @@ export const startOptions = () => ({
   ),
   startTime: optional(time(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
   seed: nullish(integer(0), 'Seed of all randomness.'),
+  strict: nullish(flag(), 'Turn off the defaults that are kinder than production.'),
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
   formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),
   tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
@@ -139,7 +140,7 @@ export const sentinelAddressOptions = () => ({
 });
 
 export function attachOptions() {
-  const { host, onLog, hazards } = startOptions();
+  const { host, onLog, hazards, strict } = startOptions();
   const secret = nullish(noted(text(), { isSecret: true }));
   return {
     username: secret,
@@ -150,5 +151,6 @@ export function attachOptions() {
     host,
     onLog,
     hazards,
+    strict,
   };
 }

@@ -38,6 +38,7 @@ function setupOptions() {
       unreachable: addresses,
       passThrough: addresses,
       betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
+      strict: optional(flag()),
       virtualTime: optional(flag()),
       // `run --explore` checks the rest.
       explore: optional(v.looseObject({})),

@@ -59,6 +59,12 @@ export interface SetupOptions extends FileTimeOptions {
    * `'flush'` also deletes the data before each test but the first, and `'reset'` calls reset() then. `'nothing'` does none of it.
    */
   readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'nothing';
+  /**
+   * Turns off the defaults that are kinder than production, also for nodes that the tests start themselves. Default: the
+   * environment variable REDIS_TEST_CLUSTER_STRICT, else false.
+   * @since 0.5.0
+   */
+  readonly strict?: boolean;
   /** With false, timers and clocks stay real, and only the addresses are redirected. Default true, and false on an engine. */
   readonly virtualTime?: boolean;
   /**

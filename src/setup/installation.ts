@@ -1,4 +1,5 @@
 /** What the setup entry puts in place for a file: the guard, the deployments behind it, and the session. */
+import { suiteOptions } from '../base/strict.js';
 import { within } from '../kit/backends/process/real-time.js';
 import type { Boundary } from '../kit/guard/boundary.js';
 import { guardFile } from '../kit/guard/guard.js';
@@ -43,6 +44,7 @@ export class Installation {
   /** From now on, connections to the addresses of Redis wait for start(). */
   constructor(options: SetupOptions) {
     this.options = options;
+    suiteOptions.strict = options.strict;
     this.boundary = guardFile(globalThis);
     this.#time = new FileTime(options);
     this.#deployments = new Deployments(this.boundary, options);

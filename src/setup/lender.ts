@@ -10,6 +10,7 @@ import type { FileTime } from '../session/file-time.js';
 const INHERITED = new Set([
   ...['masters', 'replicas', 'nodeTimeout', 'tls', 'version', 'modules', 'zones', 'config', 'mapAddresses'],
   ...['sentinels', 'quorum', 'name', 'downAfter', 'failoverTimeout', 'sentinelConfig'],
+  'strict',
 ]);
 
 export class AddressLender implements Lender {

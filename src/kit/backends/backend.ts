@@ -70,6 +70,7 @@ export interface BackendOptions {
   /** Of the first node; null: free ports. */
   readonly port: number | null;
   readonly seed: number;
+  readonly strict?: boolean;
   readonly tls: boolean;
   readonly version: RedisVersion;
   readonly modules?: readonly ModuleName[];

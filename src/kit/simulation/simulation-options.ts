@@ -17,6 +17,7 @@ import { startOptions } from '../../api/start-options.js';
 import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { variable } from '../../base/environment.js';
+import { isStrict } from '../../base/strict.js';
 import { Random } from '../../server/time/random.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import { hasSecrets } from '../start/repeat-line.js';
@@ -78,7 +79,7 @@ export interface SimulateOptions {
   /** Virtual time within which the cluster must converge after the last fault. Default '120s'. */
   readonly bound?: Duration;
   /** Further cluster options. `bus: 'tcp'` opens sockets, so a seed no longer repeats a run exactly. */
-  readonly cluster?: Pick<ClusterOptions, 'version' | 'modules' | 'config' | 'bus'>;
+  readonly cluster?: Pick<ClusterOptions, 'version' | 'modules' | 'config' | 'bus' | 'strict'>;
   /** A directory for HTML reports of failed runs. */
   readonly report?: string;
   /** Called after each run that passed. */
@@ -147,7 +148,7 @@ export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan
     faults: options.faults?.map((kind) => (kind === 'migration' ? 'migrate' : kind)) ?? USUAL_FAULTS,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
     boundMs: toMilliseconds(options.bound ?? '120s', 'bound'),
-    cluster: options.cluster ?? {},
+    cluster: { ...options.cluster, ...(isStrict(options.cluster?.strict) && { strict: true }) },
     ...(options.report === undefined ? {} : { report: options.report }),
   };
   return seedsOf(options.seeds).map((seed) => {

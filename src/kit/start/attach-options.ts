@@ -53,6 +53,11 @@ export interface AttachOptions {
   readonly onLog?: LogListener;
   /** Records what clients do for `clusterHazards()`. Default false. */
   readonly hazards?: boolean;
+  /**
+   * Accepted as in startCluster(), so that one set of options serves both.
+   * @since 0.5.0
+   */
+  readonly strict?: boolean;
 }
 
 export interface ResolvedAttachOptions extends AttachSettings {

@@ -8,6 +8,7 @@ import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { isStrict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { type ClockMode, EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
@@ -45,6 +46,12 @@ export interface ClusterOptions {
   readonly startTime?: number | Date;
   /** The seed of all randomness, an integer. With `clock: 'manual'` it repeats a run exactly. Default: random, see `cluster.seed`. */
   readonly seed?: number;
+  /**
+   * Turns off the defaults that are kinder than production, such as KEYS in insertion order and a heal() that delivers at once.
+   * Default: `strict` in the options of the setup entry, else the environment variable REDIS_TEST_CLUSTER_STRICT, else false.
+   * @since 0.5.0
+   */
+  readonly strict?: boolean;
   /** How nodes of this cluster talk to each other: in memory (default), or over TCP on their bus ports. */
   readonly bus?: 'memory' | 'tcp';
   /** False: nodes are started empty and do not know each other, for CLUSTER MEET or redis-cli --cluster create. Default true. */
@@ -130,6 +137,7 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly given: ClusterOptions;
   readonly clock: ClockMode | 'skipping';
   readonly startTimeMs: number | null;
+  readonly strict: boolean;
   readonly hazards: boolean;
   readonly ownAddresses: boolean;
   readonly addressBlock: number;
@@ -227,6 +235,7 @@ export function resolveClusterOptions(
     clock: options.clock ?? 'flowing',
     startTimeMs: options.startTime === undefined ? null : startTimeOf(call, options.startTime),
     seed: options.seed ?? randomSeed(),
+    strict: isStrict(options.strict),
     bus: options.bus ?? 'memory',
     formed,
     tls: options.tls ?? false,

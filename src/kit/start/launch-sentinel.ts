@@ -19,6 +19,7 @@ const SHARED_OPTIONS = [
   'clock',
   'startTime',
   'seed',
+  'strict',
   'tls',
   'engine',
   'version',

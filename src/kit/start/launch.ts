@@ -96,6 +96,7 @@ export function foundationOf(
 ): Foundation {
   return {
     seed: options.seed,
+    strict: options.strict,
     isSeedGiven: options.given.seed !== undefined,
     startTimeMs: options.startTimeMs,
     ownAddresses: options.ownAddresses,

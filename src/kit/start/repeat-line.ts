@@ -9,9 +9,14 @@ const LONGEST_VALUE = 500;
 
 /** Options with secrets, files or functions cannot be printed: `...options` stands for them. */
 export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptions): string {
-  const { given, seed, startTimeMs, clock, engine, bus } = options;
+  const { given, seed, startTimeMs, clock, engine, bus, strict } = options;
   const { hasClusterMode, startFunction } = TOPOLOGIES[topology];
-  const entries = Object.entries({ ...given, startTime: startTimeMs ?? undefined, seed }).filter(
+  const entries = Object.entries({
+    ...given,
+    ...(strict && { strict }),
+    startTime: startTimeMs ?? undefined,
+    seed,
+  }).filter(
     ([name, value]) => value !== undefined && !IRRELEVANT.has(name) && (hasClusterMode || name !== 'masters'),
   );
   const printed = entries.flatMap(([name, value]) => {

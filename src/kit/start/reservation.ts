@@ -4,6 +4,7 @@
  */
 import { launchers } from '../../api/launcher.js';
 import { variable } from '../../base/environment.js';
+import { isStrict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
 import { readVersion } from '../../server/releases/read-version.js';
@@ -13,6 +14,7 @@ import type { ServerOptions } from './start-server.js';
 export interface Reservation {
   readonly port: ReservedPort;
   readonly seed: number;
+  readonly strict: boolean;
   readonly options: Pick<ServerOptions, 'version'>;
 }
 
@@ -24,5 +26,6 @@ export async function reserveServer(options: ServerOptions): Promise<Reservation
   if (!isPlain || variable('REDIS_TEST_CLUSTER_ENGINE') !== undefined) return null;
   assertSocketsCanWork('startServer()');
   launchers[0]?.noteOwnNodes();
-  return { port: await reservePort('127.0.0.1'), seed: randomSeed(), options };
+  const strict = isStrict();
+  return { strict, port: await reservePort('127.0.0.1'), seed: randomSeed(), options };
 }

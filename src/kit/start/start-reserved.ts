@@ -10,10 +10,10 @@ import { foundationOf, keepCompiledCode, observerOf, SERVICES } from './launch.j
 import type { Reservation } from './reservation.js';
 
 /** @param clock that of a file in virtual time, which stays in charge of it. Without one, the server's clock flows. */
-export function startReserved({ port, seed, options }: Reservation, clock?: VirtualClock): Server {
+export function startReserved({ port, seed, strict, options }: Reservation, clock?: VirtualClock): Server {
   // A test may have named an engine in the environment since the port was reserved.
   const given = { ...options, masters: 1, replicas: 0 };
-  const resolved = { ...resolveClusterOptions({ ...given, engine: 'built-in' }, () => seed), given };
+  const resolved = { ...resolveClusterOptions({ ...given, strict, engine: 'built-in' }, () => seed), given };
   const log = new EventLog();
   const backend = new BuiltInBackend(
     {

@@ -13,6 +13,7 @@ const SHARED_OPTIONS = [
   'clock',
   'startTime',
   'seed',
+  'strict',
   'tls',
   'engine',
   'version',

@@ -15,6 +15,8 @@ import type { Topology } from './topology.js';
 
 export interface Foundation {
   readonly seed: number;
+  /** The option `strict`, or its default. */
+  readonly strict?: boolean;
   /** The option `seed` was set, so the user expects the same run each time. */
   readonly isSeedGiven?: boolean;
   /** The call that starts the same nodes again; absent for nodes that we did not start. */

@@ -10,6 +10,7 @@ export interface RunArguments {
   /** The program and its arguments. */
   readonly command: readonly [string, ...string[]];
   readonly realTime: boolean;
+  readonly strict: boolean | undefined;
   readonly quiet: boolean;
   readonly hazards: boolean;
   readonly isUnaccepted: ReturnType<typeof unaccepted>;
@@ -28,6 +29,7 @@ export interface RunArguments {
 export function runFlags(): Entries {
   return {
     realTime: optional(flag(), 'Skip no time. The nodes and the redirects stay.'),
+    strict: optional(flag(), 'Turn off the defaults that are kinder than production.'),
     hazards: optional(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
     accept: optional(
       list(text()),
@@ -60,7 +62,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   const { words, flags } = splitArguments('run', args.slice(0, end), runFlags());
   if (words.length > 0) throw usage;
   const values = flagValues('run', runFlags(), flags);
-  const { realTime, quiet, hazards, accept, report, compose, standIns } = values;
+  const { realTime, strict, quiet, hazards, accept, report, compose, standIns } = values;
   const explore = exploreArgumentsOf(values, args.slice(0, end));
   if (accept !== undefined && hazards !== true) throw new CommandLineError('--accept needs --hazards');
   if (Number(flags.get('compose')?.length) > 1)
@@ -74,6 +76,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   return {
     command: [program, ...rest],
     realTime: realTime === true,
+    strict: strict as boolean | undefined,
     quiet: quiet === true,
     hazards: hazards === true,
     isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),

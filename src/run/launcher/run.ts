@@ -1,6 +1,7 @@
 /** `redis-test-cluster run -- npm test`: the real run of any suite on built-in nodes, with its idle gaps cut out. */
 import { launchers } from '../../api/launcher.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { STRICT_VARIABLE } from '../../base/strict.js';
 import { Endings } from '../../cli/ends.js';
 import { HAZARDS_FOUND, reportHazards } from '../../cli/start.js';
 import { PRELOAD } from '../../kit/processes/preload.js';
@@ -23,6 +24,9 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       ? undefined
       : await (await import('../stand-ins/compose/compose.js')).readCompose(given.compose);
   const options = optionsOf(given, composition);
+  const strict = given.strict ?? options.strict;
+  // The variable reaches the nodes of the launcher, and those that the command starts itself.
+  if (strict !== undefined) process.env[STRICT_VARIABLE] = strict ? '1' : '0';
   // A reader that has gone, as after `| head`, must not end the nodes or change the exit code.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const summary = new Summary((text) => process.stderr.write(text));

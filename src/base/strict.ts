@@ -1,0 +1,47 @@
+/** The option `strict`, which turns off the defaults that are kinder than production. */
+import { invalid, show } from './arguments.js';
+import { readSwitch, variable } from './environment.js';
+
+export const STRICT_VARIABLE = 'REDIS_TEST_CLUSTER_STRICT';
+
+/** Everything that `strict` changes, in Markdown. The table in the manual is generated from this one. */
+export const STRICT_EFFECTS: readonly { subject: string; byDefault: string; withStrict: string }[] = [
+  {
+    subject: 'Order of `KEYS`, and of sets and hashes in a hash table',
+    byDefault: 'Insertion order',
+    withStrict: 'Scrambled by the seed',
+  },
+  {
+    subject: 'Short durations in virtual time',
+    byDefault: 'A round trip takes 0 or 1 ms, and a measured duration can be 0',
+    withStrict:
+      'A round trip takes a fraction of 1 ms, and `hrtime()` and `performance.now()` always advance',
+  },
+  {
+    subject: 'A real Redis at an unlisted address, under the setup entry',
+    byDefault: 'A warning',
+    withStrict: 'The connection is refused, as under `run`',
+  },
+  {
+    subject: "A client's data after `heal()`",
+    byDefault: 'Arrives at once',
+    withStrict: "Waits for TCP's next retransmission",
+  },
+];
+
+/** `strict` among the options of the setup entry. It also applies to the nodes that the file's own code starts. */
+export const suiteOptions: { strict: boolean | undefined } = { strict: undefined };
+
+/**
+ * @param given the option of one call. It overrides that of the setup entry, which overrides the variable.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
+export function isStrict(given?: boolean): boolean {
+  const text = variable(STRICT_VARIABLE) ?? '0';
+  return (
+    given ??
+    suiteOptions.strict ??
+    readSwitch(text) ??
+    invalid(STRICT_VARIABLE, `must be 1 or 0, got ${show(text)}`)
+  );
+}
