@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { countedTests, defineLastInBun, isInBun } from './bun.js';
 import { followJest, followJest29, onConcurrentJestTest, runLastInJest } from './jest.js';
+import { isInJest } from './jest-state.js';
 import { isMochaContext, runLastInMocha, timeRunnablesOfMocha } from './mocha.js';
 import { endAfterNodeTests, holdingNodeTestHooks, isInNodeTestHook } from './node-test.js';
 import { testOf } from './runners.js';
@@ -73,8 +74,8 @@ function registerAround(
   timeoutMs: number | undefined,
 ): () => void {
   const { before, after, isLikeJest } = hooks;
-  // node:test adds a hook to the suite of the async resource that defines it.
-  const suite = new AsyncResource('redis-test-cluster');
+  // node:test adds a hook to the suite of the async resource that defines it. Jest would list that resource as an open handle.
+  const suite = isInJest() ? undefined : new AsyncResource('redis-test-cluster');
   let latestHook = 0;
   const defineAfterHook = (): void => {
     const own = ++latestHook;
@@ -85,7 +86,8 @@ function registerAround(
       else if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
     };
     runLastInJest(hook);
-    suite.runInAsyncScope(() => after(hook));
+    if (suite === undefined) after(hook);
+    else suite.runInAsyncScope(() => after(hook));
   };
   const beforeHook = async function (
     this: { timeout?(ms: number): unknown } | undefined,
