@@ -60,7 +60,7 @@ export class DeploymentPool<Handle extends Deployment> {
     const used = await place.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
-        await used.reset({ rewind: true, cancel: true });
+        await used.reset({ rewind: true, cancel: true, waitForClients: true });
         return used;
       } catch (error) {
         // An earlier test stopped it, and perhaps another program has taken its port.

@@ -7,8 +7,9 @@ import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment
 
 export interface UseClusterOptions extends ClusterOptions, UseOptions {
   /**
-   * What to do before each test: `'reset'` (default) calls `reset({ rewind: true })`, `'flush'` only deletes the data, and
-   * `'nothing'` lets tests build on each other. A snapshot is restored after a reset. Nothing is done while another test is running.
+   * What to do before each test: `'reset'` (default) calls `reset({ rewind: true, waitForClients: true })`, `'flush'` only deletes
+   * the data, and `'nothing'` lets tests build on each other. A snapshot is restored after a reset.
+   * Nothing is done while another test is running.
    */
   readonly betweenTests?: BetweenTests;
 }

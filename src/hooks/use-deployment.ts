@@ -69,7 +69,9 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     if (beginning !== own) return await end(handle);
     current = handle;
     const prepare = async (): Promise<void> => {
-      await (betweenTests === 'flush' ? handle.flush() : handle.reset({ rewind: true }));
+      await (betweenTests === 'flush'
+        ? handle.flush()
+        : handle.reset({ rewind: true, waitForClients: true }));
       if (typeof betweenTests === 'object') await handle.restore(betweenTests);
     };
     session = await Session.open([handle], {
@@ -79,7 +81,9 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     });
     // Another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests))
-      await session.resetGuard.cleanUpAfterEarlier(() => handle.reset({ rewind: true }));
+      await session.resetGuard.cleanUpAfterEarlier(() =>
+        handle.reset({ rewind: true, waitForClients: true }),
+      );
   };
   const stop = async (): Promise<void> => {
     beginning = null;

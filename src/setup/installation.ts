@@ -184,7 +184,9 @@ export class Installation {
 
   /** The first test keeps what the import and the hooks have stored. The date never goes back, as the application lives on. */
   async #prepare(how: 'flush' | 'reset'): Promise<void> {
-    if (this.#hasHadTests) for (const handle of this.#running) await handle[how]();
+    if (this.#hasHadTests)
+      for (const handle of this.#running)
+        await (how === 'flush' ? handle.flush() : handle.reset({ waitForClients: true }));
     this.#hasHadTests = true;
   }
 

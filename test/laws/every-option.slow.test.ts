@@ -289,7 +289,7 @@ async function members(call, cluster, local) {
   expect([nameOf(demoted), partition.description]).toEqual([a.name, expect.stringContaining(a.name)]);
   const waiting = expect(call('whenCommand', { command: 'PEXPIRE' })).rejects.toThrow('cancelled');
   await call('advance', { duration: 0 });
-  await call('reset', { rewind: true, cancel: true });
+  await call('reset', { rewind: true, cancel: true, waitForClients: true });
   await waiting;
   expect(await call('rollingReplace', local({ onStep: () => undefined }))).toHaveLength(6);
 }

@@ -1,11 +1,12 @@
 /** Clients that outlive a reset with something that the last test gave them: the end of a stream, or the address of a node. */
 
+import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, startServer } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { retry } from '../virtual-time/helpers.js';
+import { retry, timed } from '../virtual-time/helpers.js';
 import { freePorts, isListening, startStill } from './testkit.js';
 
 const ignore = (): void => undefined;
@@ -68,5 +69,39 @@ describe('the port of a node that reset() has removed', () => {
     const { port } = await cluster.addNode();
     await cluster.reset();
     expect(await isListening(port)).toBe(false);
+  });
+});
+
+describe('reset({ waitForClients: true })', () => {
+  const reset = (deployment: Pick<Cluster, 'reset'>) => deployment.reset({ waitForClients: true });
+
+  it.each<[string, (cluster: Cluster) => Promise<unknown>]>([
+    ['a failover', (cluster) => cluster.failover(cluster.nodeForKey('cart'))],
+    ['a crash', (cluster) => cluster.nodeForKey('cart').kill()],
+    ['a full outage', ({ nodes }) => Promise.all(nodes.map((node) => node.kill()))],
+  ])('leaves a client without an offline queue ready after %s', async (_name, disturb) => {
+    const cluster = await startStill({ masters: 3, replicas: 1 });
+    await cluster.inVirtualTime(async () => {
+      const redis = new Redis.Cluster(cluster.seeds, { enableOfflineQueue: false }).on('error', ignore);
+      onTestFinished(() => redis.disconnect());
+      await once(redis, 'ready');
+      await reset(cluster);
+      await disturb(cluster);
+      await reset(cluster);
+      expect(cluster.counters.connections.opened).toBe(0);
+      expect(await redis.set('cart', 'pen')).toBe('OK');
+    });
+  });
+
+  it('waits only for clients that it has disconnected, and gives up after a second', async () => {
+    await using server = await startServer({ replicas: 1 });
+    await server.inVirtualTime(async () => {
+      await new Redis(server.url, { retryStrategy: null }).on('error', ignore).ping();
+      expect(await timed(() => reset(server))).toBe(0);
+      await server.replicas[0]!.kill();
+      const withClient = await timed(() => reset(server));
+      await server.replicas[0]!.kill();
+      expect(withClient - (await timed(() => reset(server)))).toBe(1000);
+    });
   });
 });

@@ -182,6 +182,10 @@ export const NODE_METHODS = {
         'Also set the clock back to the start time, or to the present if there is none.',
       ),
       cancel: optional(flag(), 'First end all pending calls, such as waits and armed failovers.'),
+      waitForClients: optional(
+        flag(),
+        'Wait up to a second for the clients that it disconnects to reconnect.',
+      ),
     }),
     allow: ['flush'],
   },

@@ -101,6 +101,11 @@ export interface ResetOptions {
    * beforeEach(() => cluster.reset({ rewind: true, cancel: true }));
    */
   readonly cancel?: boolean;
+  /**
+   * If the reset has to disconnect the clients, as after a failover, it waits up to a second for them to reconnect. The hooks and
+   * fixtures set this. Default false. Since 0.5.0.
+   */
+  readonly waitForClients?: boolean;
 }
 
 /** Options of `when()`, which waits in real time. */

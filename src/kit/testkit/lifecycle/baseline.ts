@@ -30,7 +30,7 @@ export class BuiltInBaseline implements Baseline {
     this.#takeCheckpoints();
   }
 
-  async restore(): Promise<void> {
+  async restore(beforeDisconnect: () => void): Promise<void> {
     const { pump, log } = this.#kit;
     // What clients have sent already belongs to the previous test.
     if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#kit.time.settle();
@@ -41,16 +41,17 @@ export class BuiltInBaseline implements Baseline {
       });
       return;
     }
-    await this.#replaceNodes();
+    await this.#replaceNodes(beforeDisconnect);
     this.#takeCheckpoints();
   }
 
-  async #replaceNodes(): Promise<void> {
+  async #replaceNodes(beforeDisconnect: () => void): Promise<void> {
     const { pump, members: nodes, topology } = this.#kit;
     // After a topology change, a closed connection is what makes a client refresh its slot map.
     const keepsClients = this.#nodes.every(
       ({ node, position }) => isServing(node) && positionOf(node) === position,
     );
+    if (!keepsClients) beforeDisconnect();
     pump.input(() => {
       for (const { process } of nodes) process.discard(keepsClients);
     });

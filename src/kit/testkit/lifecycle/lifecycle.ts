@@ -15,6 +15,7 @@ import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
 import { FormerPorts } from './former-ports.js';
 import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kept-clients.js';
+import { Reconnects } from './reconnects.js';
 
 type Parts = Core & {
   readonly time: Time;
@@ -29,10 +30,13 @@ const CLOSE_TURNS = 3;
 export class Lifecycle {
   readonly formerPorts: FormerPorts;
   readonly #kit: Parts;
+  readonly #reconnects: Reconnects;
   #stopping: Promise<void> | null = null;
   #resetting: Promise<void> | null = null;
   /** Some call that shares the running reset has asked for `rewind`. */
   #rewinds = false;
+  /** The same for `waitForClients`. */
+  #waitsForClients = false;
   #resets = 0;
   #baseline: Baseline | null = null;
   readonly #afterUse: (() => void)[] = [];
@@ -41,6 +45,7 @@ export class Lifecycle {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.formerPorts = new FormerPorts(kit);
+    this.#reconnects = new Reconnects(kit);
   }
 
   /** Records what reset() returns to. Called when the cluster is ready. For built-in nodes it is done when the call returns. */
@@ -76,9 +81,10 @@ export class Lifecycle {
   }
 
   /** Calls that overlap share one reset. */
-  reset({ rewind = false, cancel = false }: ResetOptions = {}): Promise<void> {
+  reset({ rewind = false, cancel = false, waitForClients = false }: ResetOptions = {}): Promise<void> {
     if (cancel) this.#kit.calls.cancelAll(BY_RESET);
     this.#rewinds = rewind || (this.#rewinds && this.#resetting !== null);
+    this.#waitsForClients = waitForClients || (this.#waitsForClients && this.#resetting !== null);
     this.#resetting ??= uninterrupted(() => this.#reset()).finally(() => {
       this.#resetting = null;
     });
@@ -106,12 +112,18 @@ export class Lifecycle {
     await this.#kit.backend.retainOnly?.(this.#kit.members.map(({ instance }) => instance));
     // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
     if (this.#rewinds) this.#kit.time.rewind();
-    await baseline.restore();
+    await baseline.restore(() => this.#reconnects.beforeDisconnect());
     await forwardFormerPorts();
     markScriptsLost(this.#kit);
     // Clients have then seen the invalidation of their caches, or the close of their connections.
     await this.#kit.time.settle();
     this.#kit.clearHistory(this.#rewinds);
+    if (this.#waitsForClients && this.#reconnects.areExpected) {
+      await this.#reconnects.wait();
+      // Their handshakes, and the time that they took, are no part of the next test.
+      this.#kit.clearHistory(this.#rewinds);
+    }
+    this.#reconnects.afterReset();
   }
 
   async flush(): Promise<void> {
