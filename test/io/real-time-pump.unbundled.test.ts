@@ -320,3 +320,13 @@ describe('a pump that was stopped', () => {
     expect(real.timers.size).toBe(0);
   });
 });
+
+it('counts a flowing clock as running between inputs, and not after a gap', () => {
+  const { pump, clock } = newPump('flowing');
+  const seen: boolean[] = [];
+  for (const gapMs of [50, 0, 1, 0, 1, 2]) {
+    real.nowMs += gapMs;
+    pump.input(() => seen.push(clock.isRunning));
+  }
+  expect(seen).toEqual([false, false, true, true, true, false]);
+});

@@ -49,6 +49,40 @@ it.for([0, 0.1, 1])(
   },
 );
 
+it.for([0, 0.1, 1])('expires keys with one deadline together, with a round trip of %d', async (roundTrip) => {
+  const redis = await server();
+  await redis.inVirtualTime(
+    async () => {
+      const app = client(redis);
+      await app.multi().set('marker', 1, 'PX', 5).set('data', 1, 'PX', 5).exec();
+      const readAtDeadline = `if redis.call('PTTL', 'marker') <= 0 then return redis.call('MGET', 'marker', 'data') end`;
+      let values: unknown = null;
+      while (values === null) values = await app.eval(readAtDeadline, 0);
+      expect(values).toEqual(['1', '1']);
+      await sleep(1);
+      expect(await app.mget('marker', 'data')).toEqual([null, null]);
+    },
+    { roundTrip },
+  );
+});
+
+it.for([0, 0.1, 1])(
+  'expires a key by a sleep until its deadline, with a round trip of %d',
+  async (roundTrip) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        const deadlineMs = Date.now() + 50;
+        await app.set('lock', 1, 'PXAT', deadlineMs);
+        await sleep(deadlineMs - Date.now());
+        expect(await app.get('lock')).toBeNull();
+      },
+      { roundTrip },
+    );
+  },
+);
+
 it('expires a key at its deadline when a test steps there', async () => {
   const redis = await server({ clock: 'manual' });
   await redis.primary.command('SET', 'lock', 1, 'PX', 3);

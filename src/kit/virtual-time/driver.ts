@@ -577,6 +577,13 @@ export class Driver {
     return Math.max(0, Math.min(allowedMs, this.#flow.steadyMs + realMs - this.#nodes.steadyMs));
   }
 
+  /** Whether a step is one of a busy application, and ends no sleep. Only then do keys live through their last millisecond. */
+  #isBetweenCommands(durationMs: number): boolean {
+    if (durationMs === 0) return this.#nodes.clock.isRunning;
+    const isShort = durationMs <= Math.max(1, this.#host.options.roundTripMs);
+    return this.#rounds > 0 && isShort && durationMs < this.#msToNextWakeUp();
+  }
+
   /** Runs the nodes until something happens that the application could notice. @returns whether all of the time has passed. */
   #advance(durationMs: number): boolean {
     const startMs = this.#nodes.steadyMs;
@@ -584,13 +591,11 @@ export class Driver {
     const wasSilent = !connections.hasPending;
     this.#application.requestTimeouts.look();
     const toExpiryMs = this.#flowsForChild || !this.#slowExpiries.isEmpty ? this.#nodes.msToNextExpiry : null;
-    // After a round trip of a whole millisecond, a sleep for the TTL ends beyond the deadline anyway.
-    const endsExactSleep = connections.transit.roundTripMs < 1 && durationMs >= this.#msToNextWakeUp();
     const { aheadMs } = this.#application.clock;
     // A wait that ends at traffic is gone after the step.
     const isAsked = this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
     this.#application.renewDate();
-    this.#nodes.advance(durationMs, this.#application, endsExactSleep);
+    this.#nodes.advance(durationMs, this.#application, this.#isBetweenCommands(durationMs));
     const passedMs = this.#nodes.steadyMs - startMs;
     this.#application.clock.onMoved(this.#flow === null ? passedMs : 0, aheadMs);
     if (wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);

@@ -147,10 +147,9 @@ export class NodeClocks {
   /**
    * Runs the nodes until the time has passed, or something happens that the application could notice.
    * @param application its activity grows when a listener of the nodes wakes it.
-   * @param endsExactSleep a sleep ends with this time, and must find a key with that TTL expired.
+   * @param isRunning as in `Clock`: keys live through the millisecond of their deadline.
    */
-  advance(durationMs: number, application: { readonly activity: number }, endsExactSleep = false): void {
-    const isRunning = !endsExactSleep && durationMs < this.msToNextWait;
+  advance(durationMs: number, application: { readonly activity: number }, isRunning = false): void {
     const noticed = (): number => {
       let count = application.activity;
       for (const { kit } of this.#parts) count += kit.pump.traffic + kit.log.total;

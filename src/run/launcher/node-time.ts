@@ -138,7 +138,7 @@ export class NodeTime {
     if (this.#advances > 0 || this.#clocks.msToNextExpiry > -CRON_PERIOD_MS) return;
     for (const { pump, time } of this.#kits) {
       time.idle.expireOnTime(true);
-      pump.jump(() => pump.clock.runDue(), true);
+      pump.jump(() => pump.clock.runDue());
       time.idle.expireOnTime(false);
     }
   }

@@ -66,6 +66,8 @@ export class RealTimePump {
   #dateOffsetMs = 0;
   /** Skipped time that counts as real time. */
   #creditMs = 0;
+  /** The virtual time of the latest input. */
+  #inputMs = 0;
 
   constructor(clock: VirtualClock, mode: ClockMode) {
     this.clock = clock;
@@ -161,6 +163,7 @@ export class RealTimePump {
   input(run: () => void): void {
     this.traffic++;
     this.#handle(run);
+    this.#inputMs = this.clock.nowMs();
   }
 
   #handle(run: () => void): void {
@@ -219,7 +222,7 @@ export class RealTimePump {
     this.clock.clear();
   }
 
-  /** Runs a function that moves the clock. @param isRunning the move stands for time that passes by itself. */
+  /** Runs a function that moves the clock. @param isRunning the time passes while clients are sending commands. */
   jump(move: () => void, isRunning = false): void {
     if (this.#stopped) return;
     this.clock.isRunning = isRunning;
@@ -239,7 +242,9 @@ export class RealTimePump {
   #catchUp(): void {
     if (this.#mode === 'manual') return;
     const nowMs = Math.floor(this.#sourceMs() + this.#offsetMs);
-    if (nowMs > this.clock.nowMs()) this.clock.isRunning = this.#mode === 'flowing';
+    // A sleep in real time shows only as a gap in the input.
+    if (nowMs > this.clock.nowMs())
+      this.clock.isRunning = this.#mode === 'flowing' && nowMs === this.#inputMs + 1;
     if (this.#mode === 'follow') {
       const targetMs = Math.max(nowMs, EARLIEST_START_MS);
       if (targetMs > this.clock.nowMs()) this.rush(targetMs);

@@ -20,7 +20,6 @@ import { KeySizes, NO_BIN, sizeBinOf } from './key-sizes.js';
 import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
-import { PolledKeys } from './polled-keys.js';
 import type { SlotPlace, SlotScan } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
@@ -61,7 +60,6 @@ const RANDOM_KEY_TRIES = 100;
 export class Database implements WatchedData {
   readonly index: number;
   keySizes = new KeySizes();
-  readonly #polled = new PolledKeys();
   readonly #owner: DatabaseOwner;
   #keys = new KeyTable();
   #expiry: ExpiryTable;
@@ -168,8 +166,8 @@ export class Database implements WatchedData {
   }
 
   /**
-   * Redis keeps a key through its last millisecond. Here that holds for a key that is polled on a running clock. Any other
-   * key expires at the start of it, so that a sleep or an advance of exactly the TTL expires the key.
+   * Redis keeps a key through its last millisecond. Here that holds while the clock is running. Otherwise all keys expire at
+   * the start of it, so that a sleep or an advance of exactly the TTL expires them.
    */
   isExpired(key: ByteString): boolean {
     const atMs = this.#expiry.get(key);
@@ -185,8 +183,7 @@ export class Database implements WatchedData {
   }
 
   #isKept(key: ByteString, nowMs: number): boolean {
-    if (this.#expiry.get(key) !== nowMs || this.#owner.host.isClockRunning?.() !== true) return false;
-    return this.#polled.has(this.#keys.get(key) as KeyEntry, nowMs);
+    return this.#expiry.get(key) === nowMs && this.#owner.host.isClockRunning?.() === true;
   }
 
   /** Stores a value and removes the old TTL, unless `keepTtl`. The caller signals the change. */
@@ -515,7 +512,6 @@ export class Database implements WatchedData {
     if (atMs === undefined) return false;
     const { host } = this.#owner;
     const nowMs = host.nowMs();
-    if (nowMs < atMs) this.#polled.onLookup(this.#keys.get(key) as KeyEntry, atMs, nowMs);
     if (nowMs < atMs || this.#isKept(key, nowMs)) return false;
     if (host.isReplica()) {
       if (host.isMasterLink()) return false;

@@ -14,7 +14,7 @@ export interface Clock {
   readonly cronsSleep: boolean;
   /** True while a test moves time: keys expire at their deadline, not on the next cron tick. */
   readonly expiresOnTime: boolean;
-  /** True if this millisecond came by itself, as with real time or a round trip, and not because a test asked for it. */
+  /** True if this millisecond came while clients were sending commands, and not at the end of a sleep or an advance. */
   readonly isRunning: boolean;
   /** Current time in whole milliseconds since the Unix epoch. */
   nowMs(): number;
