@@ -123,6 +123,13 @@ export const CATALOGUE = [
   },
   {
     purpose:
+      'The standalone and Cluster clients of valkey-glide get the real addresses of the nodes in place of the Redis addresses in their options.',
+    periods: ['guard'],
+    targets: ['GlideClient.createClient', 'module.prototype._compile', 'vm.compileFunction', 'vm.Script'],
+    only: 'in child processes and worker threads that load valkey-glide',
+  },
+  {
+    purpose:
       'The package notices which sockets your code reads, so that the clock can wait for their data. It also keeps watching a database connection that switches to TLS.',
     periods: ['connections'],
     targets: ['net.Socket.prototype.on', 'tls.TLSSocket.prototype._init'],

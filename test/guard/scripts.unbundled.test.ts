@@ -18,6 +18,6 @@ it.for([
   'A="$(NODE_OPTIONS= SHOW)" printenv A',
   'env "NODE_OPTIONS=" SHOW',
 ])('keeps a preload whose path has a space in: %s', needs(program('sh')), (script) => {
-  const guarded = withGuardInScript(script.replace('SHOW', 'printenv NODE_OPTIONS'), '{}');
+  const guarded = withGuardInScript(script.replace('SHOW', 'printenv NODE_OPTIONS'), {}, '{}');
   expect(execSync(guarded, { encoding: 'utf8' }).trim()).toBe('--require="/my app/child.cjs"');
 });

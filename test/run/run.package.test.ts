@@ -1,10 +1,12 @@
 /** `redis-test-cluster run`, as a user starts it. The programs are in ./programs. */
+import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle, PACKAGES } from '../../scripts/build/bundle.js';
 import { isRunning } from '../../src/cli/starters.js';
@@ -62,7 +64,11 @@ describe('the nodes', LONG, () => {
 
   it('are one server of the newest Redis with modules for all processes and threads, which see no added address', async () => {
     const { result } = await project.run('nodes.cjs', 'shared');
-    expect(result).toEqual({ visits: '4', version: '8.8', variables: ['REDIS_TEST_CLUSTER_CONTROL'] });
+    expect(result).toEqual({
+      visits: '4',
+      version: '8.8',
+      variables: ['NODE_OPTIONS', 'REDIS_TEST_CLUSTER_CONTROL'],
+    });
   });
 
   it(
@@ -153,6 +159,34 @@ describe('the nodes', LONG, () => {
   it('answer for any host, so the summary of a failure names the option unreachable', async () => {
     const { stderr } = await project.run('nodes.cjs', 'wrongHost');
     expect(stderr).toContain('"unreachable": ["wrong-host.invalid:6379"]');
+  });
+});
+
+describe('behind a task runner', LONG, () => {
+  it('a task reaches the nodes with a copy of process.env as in Nx, or with only NODE_OPTIONS as in Turborepo', async () => {
+    const program = project.path('nodes.cjs');
+    const all = JSON.parse(await firstOutput(project.start([node, program, 'awaitsTask'])));
+    const visit = async (env: NodeJS.ProcessEnv) => (await promisify(execFile)(node, [program, 'visit'], { env })).stdout;
+    expect([await visit(all), await visit({ NODE_OPTIONS: all.NODE_OPTIONS })]).toEqual(['[1]\n', '[2]\n']);
+  });
+
+  it('a process that cannot reach its launcher runs, and sends no command to Redis', async () => {
+    await using other = await startServer();
+    const { stdout } = await project.start([node, '-p', 'process.env.NODE_OPTIONS']).outcome;
+    for (const named of [{}, { REDIS_URL: other.url }]) {
+      const env = { NODE_OPTIONS: stdout.trim(), OTHER: String(other.port), ...named };
+      const late = await promisify(execFile)(node, [project.path('nodes.cjs'), 'writesOutside'], { env });
+      expect(late).toEqual({
+        stdout: '["ECONNREFUSED"]\n',
+        stderr: expect.stringContaining('cannot reach the launcher'),
+      });
+    }
+    expect(await other.primary.command('DBSIZE')).toBe(0);
+  });
+
+  it('the summary says that no client has used the nodes, also with --quiet', async () => {
+    const { stderr } = await project.start([node, '-e', ''], { flags: ['--quiet'] }).outcome;
+    expect(stderr).toMatch(/^redis-test-cluster: No client has used the nodes\..*\n$/);
   });
 });
 
@@ -445,7 +479,8 @@ describe('the launcher', LONG, () => {
   });
 
   it('keeps the NODE_OPTIONS of an --env-file, or warns', needs(program('sh')), async () => {
-    const show = '[process.noDeprecation, process.env.NODE_OPTIONS].join()';
+    const show =
+      '[process.noDeprecation, process.env.NODE_OPTIONS.replace(/--require=[^ ]+ ?/, String())].join()';
     const call = `"${node}" --env-file .env -p "${show}"`;
     const files = { '.env': 'NODE_OPTIONS="--no-deprecation"', 'job.sh': call };
     const direct = await project.start([node, '--env-file=.env', '-p', show], { files }).outcome;

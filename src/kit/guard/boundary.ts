@@ -2,6 +2,7 @@
  * The redirects of one test file, or of a child. A connection to an address of Redis waits while the nodes start, goes to them while
  * they run, and is refused afterwards. At no time does it reach the real network.
  */
+
 import type { Socket } from 'node:net';
 import { withRealFiles } from '../../runtime/real-files.js';
 import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from '../addresses/address-book.js';
@@ -14,6 +15,7 @@ import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
 import { RedirectedSockets } from './redirected-sockets.js';
+import { refuseWithoutNodes } from './unlisted.js';
 import { warnOnce } from './warnings.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';
 
@@ -67,6 +69,10 @@ export class Boundary implements Rule {
 
   get isInherited(): boolean {
     return this.#inherited !== null;
+  }
+
+  get isCutOff(): boolean {
+    return this.#inherited?.isCutOff === true;
   }
 
   /** Whether a connection is on its way to the nodes, which have yet to notice it. */
@@ -174,6 +180,7 @@ export class Boundary implements Rule {
       family: (this.#head ?? this.#member)?.path,
       announcements: this.#head?.announcements ?? this.#announcements,
       isBlocked,
+      isCutOff: this.#inherited?.isCutOff,
     };
     this.announceNames();
     if (!this.#isStarting || isBlocked) return inheritance;
@@ -202,6 +209,7 @@ export class Boundary implements Rule {
         : this.#nodes.routeOf({ host, port }, book.relocationOf(given));
     if (found === undefined) return this.lookUp(host, false) && { realHost: host };
     if ('route' in found && found.route !== 'refused') this.#member?.shareLogins({ host, port });
+    else if (this.isCutOff) refuseWithoutNodes({ host, port });
     else if (
       this.#nodes !== null &&
       !book.data.hasSentinels &&

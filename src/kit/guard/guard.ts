@@ -2,34 +2,36 @@
  * Stands between a thread and the addresses of Redis, from the first load of the setup entry until the thread ends. The package loads
  * this file outside the sandboxes of test runners, so it outlives their files and keeps none of them in memory.
  */
+
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { keyOf } from '../addresses/address-book.js';
-import { withAddressesReplaced } from '../addresses/environment.js';
-import { isFree, noteListeners } from '../addresses/own-servers.js';
+import { noteListeners } from '../addresses/own-servers.js';
+import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
-import { removeCliWrappers } from '../processes/cli-wrappers.js';
+import { NODE, removeCliWrappers } from '../processes/cli-wrappers.js';
 import { warnOfIgnoredOptions } from '../processes/env-files.js';
 import {
   INHERITED,
   type Inheritance,
+  inheritanceOf,
   type LauncherLink,
   type LinkSource,
   parseInheritance,
-  replacementOf,
 } from '../processes/inheritance.js';
 import { patchModuleHooks } from '../processes/module-hooks.js';
-import { PRELOAD, withoutPreload, withPreload } from '../processes/preload.js';
+import { PRELOAD, ticketIn, withoutPreload } from '../processes/preload.js';
 import { patchWorkers } from '../processes/workers.js';
 import { addressIn } from '../routing/connect.js';
-import { type Address, UNIX } from '../routing/hosts.js';
+import type { Address } from '../routing/hosts.js';
 import { joinRouter } from '../routing/router.js';
 import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
+import { nativeReplacement, patchGlide } from './native-clients.js';
 import { warnOfOpenSockets } from './too-late.js';
-import { type RefusalSource, refuseOrWarn, UnlistedConnections, warnOfFailure } from './unlisted.js';
+import { type RefusalSource, refuseWithoutNodes, UnlistedConnections } from './unlisted.js';
 
 interface Guard {
   readonly files: TestFiles<Boundary>;
@@ -71,15 +73,16 @@ export function guardFile(globals: typeof globalThis): Boundary {
 
 /**
  * In a Node.js child of a test, or in its worker thread: leads the addresses of Redis to the nodes of the parent.
- * @param join joins the launcher, if there is one. A process that only a launcher has started is no child of a test.
+ * @param join the preload gives it, to join a launcher. A process that only a launcher has started is no child of a test.
  * @returns false if no test has started this process or thread, and 'missed' if one has, but could not pass the redirects on.
  */
 export function followParent(join?: (link: LauncherLink) => void): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
   if (state.membership !== null) return false;
   const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
-  if (!text) return text === '' && !isMainThread ? 'missed' : false;
-  const inheritance = parseInheritance(text);
+  const isPreloaded = isMainThread && join !== undefined;
+  if (!text && !isPreloaded) return text === '' && !isMainThread ? 'missed' : false;
+  const inheritance = text ? parseInheritance(text) : inheritanceOf(ticketIn(process.env['NODE_OPTIONS']));
   hideTraces(inheritance);
   if (inheritance.launcher !== undefined) join?.(inheritance.launcher);
   const { files, patches } = installed();
@@ -92,52 +95,46 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   warnOfOpenSockets(boundary.book);
   // The thread of module.register() is started without the class Worker, and runs the preload too.
   const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
-  setEnvironmentData(INHERITED, launcher === undefined ? text : JSON.stringify({ ...inheritance, launcher }));
-  patches.intercept('process.dlopen', (real, self, args) => {
-    // valkey-glide connects in native code. An application reads its variables after it has imported the client.
-    if (/valkey-glide/.test(String(args[1])) && (files.latest ?? shared) === boundary) {
-      const replace = replacementOf(boundary.book, boundary.handOver(process.env, false));
-      Object.assign(process.env, withAddressesReplaced(process.env, replace));
-    }
-    return real.apply(self, args);
-  });
+  const nodeOptions = process.env['NODE_OPTIONS'] ?? null;
+  setEnvironmentData(INHERITED, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
+  patchGlide(patches, () => ((files.latest ?? shared) === boundary ? boundary : undefined), refusalOf);
   return shared === undefined;
 }
 
 /** For a program that asks the rules by itself. */
-export async function nodesStarted(): Promise<void> {
-  await presentBoundary()?.started();
+export async function presentReplacement(): Promise<Replacement> {
+  const boundary = presentBoundary();
+  return boundary === undefined ? () => undefined : await nativeReplacement(boundary, refusalOf);
 }
 
-/** For a program that is going to send commands to an address that is not redirected. @returns the error if it must not. */
-export function checkUnlisted(address: Address): Error | undefined {
-  if (presentBoundary()?.book.isMeantAsReal(address) !== false) return undefined;
-  const refusal = state.membership?.refusalOf(address);
-  const isSocket = address.host.startsWith(UNIX);
-  const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isFree(address);
-  if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
-  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED');
-  return undefined;
+function refusalOf(address: Address): ReturnType<RefusalSource> {
+  return presentBoundary()?.isCutOff === true
+    ? refuseWithoutNodes(address)
+    : state.membership?.refusalOf(address);
 }
 
 function presentBoundary(): Boundary | undefined {
   return state.guard?.files.latest ?? state.membership?.boundary;
 }
 
-/** The child's own code sees the environment and the flags that it was given. Its children get the guard from the guard. */
+/**
+ * The child's own code sees the environment and the flags that it was given, and its children get the guard from the guard. Only a
+ * process under `run` keeps the preload and the wrappers, because a task runner may start its tasks from native code.
+ */
 function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   const { env, execArgv } = process;
   if (isMainThread) delete env[INHERITED];
-  removeCliWrappers(env);
+  if (launcher === undefined) removeCliWrappers(env);
+  delete env[NODE];
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
   // A shell in between may have changed it. A thread may lack the flags of the process.
   const present = env['NODE_OPTIONS'];
   if (present === undefined || withoutPreload(present) === present) return;
-  const isOurs = !isMainThread || present === withPreload(nodeOptions ?? undefined);
-  const given = isOurs ? nodeOptions : withoutPreload(present) || null;
+  const given = isMainThread ? (withoutPreload(present) ?? (nodeOptions === '' ? '' : null)) : nodeOptions;
   if (given === null && isMainThread) warnOfIgnoredOptions();
+  if (isMainThread && launcher !== undefined) return;
   if (given === null) delete env['NODE_OPTIONS'];
   else env['NODE_OPTIONS'] = given;
 }
@@ -153,9 +150,7 @@ function installed(): Guard {
     const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
     // A test may create its client first, and listen at that address in the same turn.
     const unlisted = new UnlistedConnections(patches, (address) =>
-      presentBoundary()?.book.data.own[keyOf(address)] === 'open'
-        ? null
-        : state.membership?.refusalOf(address),
+      presentBoundary()?.book.data.own[keyOf(address)] === 'open' ? null : refusalOf(address),
     );
     const routed = patchBackstop(patches, () => boundaryOf([])?.book);
     joinRouter({

@@ -1,8 +1,10 @@
 /** Leads the user to the option `addresses` when a Redis client connects to an address that is not redirected. */
+
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
+import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isCalledByRedisClient, isPartOfHeader } from './clients.js';
@@ -84,6 +86,13 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
       `A Redis client has reached a real server at ${textOf(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`,
     );
   return refusal ?? undefined;
+}
+
+/** For a process that has the preload, but cannot find the nodes. */
+export function refuseWithoutNodes(address: Address): Error {
+  const text = `A connection to ${textOf(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;
+  warnOnce(text, 'cut off');
+  return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
 export function howToList(address: Address): string {

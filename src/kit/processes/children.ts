@@ -2,6 +2,7 @@
  * Passes the redirects on to child processes, which reach the nodes over loopback. A Node.js child gets the guard, and its
  * arguments and variables as they were given. Any other program gets the real addresses in place of those of Redis.
  */
+
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { withRealFiles } from '../../runtime/real-files.js';
@@ -12,11 +13,11 @@ import { withUrlsReplaced } from '../addresses/urls.js';
 import type { Boundary } from '../guard/boundary.js';
 import { warnOnce } from '../guard/warnings.js';
 import { withAssignmentsReplaced } from './assignments.js';
-import { addCliWrappers, isWrapped } from './cli-wrappers.js';
+import { addCliWrappers, isWrapped, removeCliWrappers } from './cli-wrappers.js';
 import { commandOf, nameOfProgram, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
 import { optionsInEnvFiles, withOptionsOfEnvFiles } from './env-files.js';
-import { INHERITED, type LinkSource, replacementOf } from './inheritance.js';
-import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
+import { INHERITED, type LinkSource, replacementOf, ticketOf } from './inheritance.js';
+import { hasPermissionModel, PRELOAD, withoutPreload, withPreload } from './preload.js';
 import {
   fileThatRemovesGuard,
   missesCliWrapper,
@@ -114,6 +115,10 @@ function guarded(
   const given = variablesOf(options);
   const command = commandOf(options.file, options.args, options.cwd ?? '');
   const inheritance = boundary.handOver(given, isSynchronous);
+  // Under `run`, the child's variables are often a copy of this process's, which have the preload and the wrappers.
+  given['NODE_OPTIONS'] = withoutPreload(given['NODE_OPTIONS']);
+  if (given['NODE_OPTIONS'] === undefined) delete given['NODE_OPTIONS'];
+  removeCliWrappers(given);
   const { NODE_OPTIONS: nodeOptions = optionsInEnvFiles(command) } = given;
   const isRestricted = hasPermissionModel([...options.args, nodeOptions ?? '']);
   const isGuarded = !isRestricted && PRELOAD !== null;
@@ -143,17 +148,25 @@ function guarded(
     );
   // Another program may start Node.js in turn.
   if (isGuarded) {
+    const ticket = ticketOf({ ...inheritance, launcher });
     variables[INHERITED] = text;
-    variables['NODE_OPTIONS'] = withPreload(nodeOptions);
-    if (!isKept && addCliWrappers(variables, options.file) && missesCliWrapper(command, options.args, given))
+    variables['NODE_OPTIONS'] = withPreload(ticket, nodeOptions);
+    // Under `run`, an addon of a Node.js child may start a shell, as Nx does.
+    const needsWrappers = !isKept || (link !== undefined && 'PATH' in variables);
+    if (
+      needsWrappers &&
+      addCliWrappers(variables, options.file) &&
+      !isKept &&
+      missesCliWrapper(command, options.args, given)
+    )
       warnOnce(
         `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or set REDIS_URL in the test's environment and give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
       );
     const { scriptAt } = command;
     if (scriptAt >= 0 && nodeOptions === undefined)
       args[scriptAt] = withOptionsOfEnvFiles(args[scriptAt] as string, command.folder);
-    if (scriptAt >= 0) args[scriptAt] = withGuardInScript(args[scriptAt] as string, text);
-    else args = withGuardInArguments(args, text);
+    if (scriptAt >= 0) args[scriptAt] = withGuardInScript(args[scriptAt] as string, ticket, text);
+    else args = withGuardInArguments(args, ticket, text);
   }
   if (scriptsOfNodeRun(command).some((script) => script.includes('NODE_OPTIONS')))
     warnOnce(

@@ -10,7 +10,7 @@ import { IS_ZIPPED, PRELOAD } from './preload.js';
 import { unplugWrapper } from './unplugged-wrappers.js';
 
 /** The wrappers run this Node.js. */
-const NODE = 'REDIS_TEST_CLUSTER_NODE';
+export const NODE = 'REDIS_TEST_CLUSTER_NODE';
 /** Where Node.js and a shell look for a program if the environment has no PATH. */
 const SPAWN_FOLDERS = ['/usr/bin', '/bin'];
 const SHELL_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
@@ -45,9 +45,8 @@ function foldersWithoutPath(file: string): string[] {
   return isFound ? SHELL_FOLDERS : [];
 }
 
-/** A Node.js process sees its PATH as it was given, and adds the wrappers again for its own children. */
+/** Under the setup entry, a Node.js process sees its PATH as it was given, and adds the wrappers again for its own children. */
 export function removeCliWrappers(variables: Variables): void {
-  if (variables[NODE] === undefined) return;
   delete variables[NODE];
   const folders = variables['PATH']?.split(delimiter);
   if (folders !== undefined)

@@ -1,4 +1,5 @@
 /** The redirects that a child process or a worker thread gets from its parent, and what they mean there. */
+import { existsSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import {
   type AddressBook,
@@ -8,11 +9,12 @@ import {
   reasonFor,
 } from '../addresses/address-book.js';
 import type { Variables } from '../addresses/environment.js';
-import type { Nodes, NodesData } from '../addresses/nodes.js';
+import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
 import type { Replacement } from '../addresses/urls.js';
 import { warnOnce } from '../guard/warnings.js';
 import type { Address } from '../routing/hosts.js';
 import type { TlsShortcut } from '../routing/rule.js';
+import type { Ticket } from './preload.js';
 
 /** The variable of a process, and the key in the environment data of a thread. */
 export const INHERITED = 'REDIS_TEST_CLUSTER_REDIRECTS';
@@ -34,6 +36,8 @@ export interface Inheritance {
   readonly starting?: { readonly secureLists: readonly string[] };
   /** An ancestor waits in spawnSync() or the like, so its nodes do not run. */
   readonly isBlocked: boolean;
+  /** The nodes cannot be found, so every connection to Redis is refused. */
+  readonly isCutOff?: boolean | undefined;
   /** The NODE_OPTIONS that the child was given, without our preload; null if it had none. */
   readonly nodeOptions?: string | null;
   /** Set under `redis-test-cluster run`. */
@@ -43,7 +47,7 @@ export interface Inheritance {
 /** How a child finds the launcher of its process tree. */
 export interface LauncherLink {
   readonly folder: string;
-  /** Names this start of a child, so that the launcher can tell when it has joined. Null: the thread gets only the redirects. */
+  /** Names this start of a child, so that the launcher can tell when it has joined. Empty: unknown. Null: the thread gets only the redirects. */
   readonly token: string | null;
   /** False in the child of a test file that has nodes of its own. */
   readonly usesItsNodes: boolean;
@@ -101,6 +105,24 @@ export function isPlaceholder(name: string): boolean {
 function tlsOf({ deployments }: NodesData, port: number): TlsShortcut | undefined {
   const ca = deployments.find(({ ports }) => ports.includes(port))?.ca;
   return ca === undefined ? undefined : ca === null ? 'plain' : { ca };
+}
+
+export function ticketOf({ launcher, family = '', isBlocked }: Inheritance): Ticket {
+  if (launcher?.usesItsNodes === true) return { run: launcher.folder };
+  return { run: launcher?.folder, file: family, blocked: isBlocked ? '1' : undefined };
+}
+
+/** For a process that the guard has not started itself, or that has lost the variable INHERITED on its way. */
+export function inheritanceOf({ run, file, blocked }: Ticket): Inheritance {
+  const hasLauncher = run !== undefined && existsSync(run);
+  const usesItsNodes = file === undefined;
+  return {
+    book: { places: {}, own: {}, aliases: {}, hasSentinels: false },
+    nodes: NO_NODES,
+    isBlocked: blocked !== undefined,
+    isCutOff: !(usesItsNodes && hasLauncher),
+    launcher: hasLauncher ? { folder: run, token: '', usesItsNodes, variables: {} } : undefined,
+  };
 }
 
 /** @param text JSON, or in a shell command its Base64, which needs no quotes. */

@@ -1,6 +1,9 @@
-/** The flag in NODE_OPTIONS that loads the guard into a Node.js child before the child's own code. */
+/**
+ * The flag in NODE_OPTIONS that loads the guard into a Node.js child before the child's own code. Task runners such as Turborepo pass
+ * that variable on and drop unknown ones, so the flag also says where the nodes are.
+ */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 /** It lies beside the entry points, one folder above this built file. Null where the package is bundled, or is not built. */
 export const PRELOAD = ((): string | null => {
@@ -8,11 +11,35 @@ export const PRELOAD = ((): string | null => {
   return file !== null && existsSync(file) ? file : null;
 })();
 
-const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~./-]+$/u;
+/** What a process needs to find its nodes. */
+export interface Ticket {
+  /** The folder of the launcher of `run`. */
+  readonly run?: string | undefined;
+  /** The folder of the journal of a test file that has its own nodes; '' if that file has no journal. */
+  readonly file?: string | undefined;
+  /** Set if that file's nodes cannot answer, because it waits for a synchronous child. */
+  readonly blocked?: string | undefined;
+}
 
-/** If the path allows it, this is one word without quotes, which also works in `node $NODE_OPTIONS app.js`. */
-export const PRELOAD_FLAG =
-  PRELOAD === null ? '' : `--require=${PLAIN_PATH.test(PRELOAD) ? PRELOAD : JSON.stringify(PRELOAD)}`;
+const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~,./-]+$/u;
+const TICKET = /\/join,([^/\s]*)\/\.\.\/setup-child\.cjs/;
+
+/**
+ * The ticket is a folder in the path that `..` leaves again, which Node.js resolves without looking at the disk. So no tool can separate
+ * it from the preload. If the path allows it, the flag is one word without quotes, which also works in `node $NODE_OPTIONS app.js`.
+ */
+function flagOf(ticket: Ticket): string {
+  const fields = Object.entries(ticket).filter(([, value]) => value !== undefined);
+  // Shells give `%` and `&` a meaning.
+  const text = String(new URLSearchParams(fields)).replaceAll('%', '@').replaceAll('&', ',');
+  const path = `${dirname(PRELOAD as string)}/join,${text}/../setup-child.cjs`;
+  return `--require=${PLAIN_PATH.test(path) ? path : JSON.stringify(path)}`;
+}
+
+export function ticketIn(options = ''): Ticket {
+  const text = TICKET.exec(options)?.[1] ?? '';
+  return Object.fromEntries(new URLSearchParams(text.replaceAll('@', '%').replaceAll(',', '&')));
+}
 
 /** Under Yarn's Plug'n'Play, only Node.js can read the package's files. */
 export const IS_ZIPPED = /\.zip[\\/]|__virtual__/.test(PRELOAD ?? '');
@@ -21,29 +48,32 @@ const REQUIRE = /(?:^|\s)(?:--require[= ]|-r )\s*(?:"(?:\\.|[^"\\])*"|\S+)/g;
 const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
 
 /** What this process has loaded before the package. Under Yarn's Plug'n'Play, only the first of them can read the package. */
-const earlier = (
-  (process.env['NODE_OPTIONS'] ?? '').split(PRELOAD_FLAG || '\0')[0]?.match(REQUIRE) ?? []
-).map((flag) => flag.trim());
+const earlier = ((): string[] => {
+  const flags = (process.env['NODE_OPTIONS']?.match(REQUIRE) ?? []).map((flag) => flag.trim());
+  const own = flags.findIndex((flag) => TICKET.test(flag));
+  return own < 0 ? flags : flags.slice(0, own);
+})();
 
 /** Puts the flag behind those that came before the package in this process too, and before any others. */
-export function withPreload(given = ''): string {
-  if (PRELOAD === null || given.includes(PRELOAD_FLAG)) return given;
+export function withPreload(ticket: Ticket, present = ''): string {
+  if (PRELOAD === null || present.includes(flagOf(ticket))) return present;
+  const given = withoutPreload(present) ?? '';
   const missing = earlier.filter((flag) => IS_ZIPPED && flag.includes('.pnp.') && !given.includes(flag));
   const options = [...missing, given].join(' ');
   const end = Math.max(
     0,
     ...earlier.map((flag) => (options.includes(flag) ? options.indexOf(flag) + flag.length : 0)),
   );
-  return [options.slice(0, end), PRELOAD_FLAG, options.slice(end)]
+  return [options.slice(0, end), flagOf(ticket), options.slice(end)]
     .map((part) => part.trim())
     .filter(Boolean)
     .join(' ');
 }
 
-export function withoutPreload(options: string): string {
-  if (PRELOAD === null) return options;
-  const rest = options.replaceAll(PRELOAD_FLAG, '');
-  return rest === options ? options : rest.trim();
+/** @returns undefined if the preload was the only flag. */
+export function withoutPreload(options: string | undefined): string | undefined {
+  const rest = options?.replace(REQUIRE, (flag) => (TICKET.test(flag) ? '' : flag));
+  return rest === options ? options : rest?.trim() || undefined;
 }
 
 /** The permission model of Node.js denies reading the preload, which would end the child. */

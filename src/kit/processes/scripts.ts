@@ -4,7 +4,7 @@ import type { Variables } from '../addresses/environment.js';
 import { QUOTED } from './assignments.js';
 import { type Command, nameOfProgram, REPLACING_SHEBANG, startOf } from './commands.js';
 import { INHERITED } from './inheritance.js';
-import { PRELOAD, withPreload } from './preload.js';
+import { PRELOAD, type Ticket, withPreload } from './preload.js';
 
 const CLEARING_ENV =
   /(?<![\w./-])(?:\/usr\/bin\/)?env(?:\s+(?:-i|-|--ignore-environment|-u\s*\w+|--unset=\w+)(?=\s))+/g;
@@ -44,10 +44,10 @@ const MAX_FILE_BYTES = 65_536;
 const MAX_WORDS = 50;
 
 /** @param inheritance the value of the variable INHERITED. */
-export function withGuardInScript(script: string, inheritance: string): string {
+export function withGuardInScript(script: string, ticket: Ticket, inheritance: string): string {
   if (PRELOAD === null || process.platform === 'win32' || !/NODE_OPTIONS|env\s+-/.test(script)) return script;
   // Backslashes also work inside the quotes of a nested shell, and a plain path needs no quotes for Node.js.
-  const flags = `${withPreload().replace(/"([\w@+./-]+)"/g, '$1')} `.replace(/[^\w@+./=-]/g, '\\$&');
+  const flags = `${withPreload(ticket).replace(/"([\w@+./-]+)"/g, '$1')} `.replace(/[^\w@+,./=-]/g, '\\$&');
   const inherited = `${INHERITED}=${Buffer.from(inheritance).toString('base64url')}`;
   return script
     .replace(QUOTED_NAME, 'NODE_OPTIONS=$1')
@@ -72,15 +72,16 @@ function escapedAt(at: number, script: string, word: string): string {
 }
 
 /** The same as withGuardInScript() for the program `env`, and for a shell behind it, when no shell starts it. */
-export function withGuardInArguments(args: readonly string[], inheritance: string): string[] {
+export function withGuardInArguments(args: readonly string[], ticket: Ticket, inheritance: string): string[] {
   const at = args.findIndex((arg) => nameOfProgram(String(arg)) === 'env');
   if (PRELOAD === null || at < 0 || !startsNode(args.join(' '))) return [...args];
   let end = at + 1;
   while (args[end]?.startsWith('-')) end += args[end] === '-u' ? 2 : 1;
   const rest = args
     .slice(end)
-    .map((arg) => arg.replace(/^NODE_OPTIONS=(.*)/s, (_, own) => `NODE_OPTIONS=${withPreload(own)}`));
-  const restored = end === at + 1 ? [] : [`NODE_OPTIONS=${withPreload()}`, `${INHERITED}=${inheritance}`];
+    .map((arg) => arg.replace(/^NODE_OPTIONS=(.*)/s, (_, own) => `NODE_OPTIONS=${withPreload(ticket, own)}`));
+  const restored =
+    end === at + 1 ? [] : [`NODE_OPTIONS=${withPreload(ticket)}`, `${INHERITED}=${inheritance}`];
   return [...args.slice(0, end), ...restored, ...rest];
 }
 

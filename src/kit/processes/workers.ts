@@ -8,8 +8,8 @@ import type { Patches } from '../../runtime/patches.js';
 import type { Variables } from '../addresses/environment.js';
 import type { Boundary } from '../guard/boundary.js';
 import { USE_RUN, warnOnce } from '../guard/warnings.js';
-import { INHERITED, type LinkSource } from './inheritance.js';
-import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
+import { INHERITED, type LinkSource, ticketOf } from './inheritance.js';
+import { hasPermissionModel, PRELOAD, type Ticket, withPreload } from './preload.js';
 
 export function patchWorkers(
   patches: Patches,
@@ -17,7 +17,11 @@ export function patchWorkers(
   linkOf: LinkSource,
 ): void {
   /** Calls `start` while a new thread would get the redirects in its environment data. */
-  const handingOver = <Result>(boundary: Boundary, given: Variables, start: () => Result): Result => {
+  const handingOver = <Result>(
+    boundary: Boundary,
+    given: Variables,
+    start: (ticket: Ticket) => Result,
+  ): Result => {
     const link = linkOf(boundary, given);
     const inheritance = {
       ...boundary.handOver(given, false),
@@ -27,7 +31,7 @@ export function patchWorkers(
     const usual = threads.getEnvironmentData(INHERITED);
     threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
     try {
-      return start();
+      return start(ticketOf(inheritance));
     } finally {
       threads.setEnvironmentData(INHERITED, usual);
     }
@@ -51,7 +55,7 @@ export function patchWorkers(
     };
     if (boundary === undefined) return start({});
     const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
-    return handingOver(boundary, given, () => {
+    return handingOver(boundary, given, (ticket) => {
       if (PRELOAD === null) return start({});
       // A shared environment cannot have variables of its own.
       if (typeof options.env === 'symbol') {
@@ -60,7 +64,7 @@ export function patchWorkers(
           start({ execArgv: ['--require', PRELOAD as string, ...kept] });
         return retrying(flags, options.execArgv === undefined, withFlags);
       }
-      const flags = withPreload(given['NODE_OPTIONS']).split(/ (?=-)/);
+      const flags = withPreload(ticket, given['NODE_OPTIONS']).split(/ (?=-)/);
       return retrying(flags, !options.env, (kept) =>
         start({ env: { ...given, NODE_OPTIONS: kept.join(' ') } }),
       );

@@ -10,13 +10,12 @@ import { PRELOAD } from '../../kit/processes/preload.js';
 import { noteCodeUse } from '../../loading/code-cache.js';
 import { Patches } from '../../runtime/patches.js';
 import { type Program, programOf } from '../member/programs.js';
-import { missingVariables } from '../member/protocol.js';
+import { CONTROL, missingVariables } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
 import type { TreeNodes } from './tree-nodes.js';
 
 export const COMMAND_TOKEN = 'command';
 const SHELL = '/bin/sh';
-const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
 
 export interface StartedCommand {
   readonly child: ChildProcess;
@@ -47,7 +46,6 @@ export async function startCommand(
     program = programOf(given[0] as SpawnOptions);
     return real.apply(self, given);
   });
-  // `redis-test-cluster kill` and its like are Node.js programs, and need this one variable.
   const options = {
     stdio,
     env: { ...process.env, [CONTROL]: services.variables[CONTROL] },

@@ -47,6 +47,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       for (const text of [tree.standIns.usage, composition?.usage, given.quiet && composition?.report])
         if (text) summary.notice(text);
     }
+    if (!tree.hasHadClient) summary.noteUnusedNodes();
     return await conclude(tree.nodes, given, code, summary);
   } finally {
     endings.forget();

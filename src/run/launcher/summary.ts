@@ -92,6 +92,14 @@ export class Summary implements MemberListener {
       this.#names[entry.kind].add(entry.name);
   }
 
+  /** Call it at the end of a run in which no built-in node or stand-in has accepted a connection. */
+  noteUnusedNodes(): void {
+    if (this.#names['own-nodes'].size + this.#names['shared-nodes'].size === 0)
+      this.notice(
+        'No client has used the nodes. If the tests need Redis, they have reached another server, or a task runner has replayed them from its cache. Check that every script and task runner passes NODE_OPTIONS on.',
+      );
+  }
+
   /** Call it after the list of hazards, which covers only the launcher's nodes. */
   noteUncheckedNodes(): void {
     const own = this.#names['own-nodes'];

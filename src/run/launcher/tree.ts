@@ -1,4 +1,5 @@
 /** One run of a command as a process tree with common nodes and a common clock. */
+
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import type { Endings } from '../../cli/ends.js';
 import { exitCodeOf } from '../../cli/exec.js';
 import { REDIS_PORT } from '../../kit/addresses/urls.js';
 import type { Kit } from '../../kit/testkit/kit.js';
+import { beforeAccept } from '../../runtime/natives.js';
 import { Journal } from '../member/journal.js';
 import { OffsetFile } from '../member/offset-file.js';
 import { noteProgram } from '../member/programs.js';
@@ -33,6 +35,8 @@ const CLEANUP_MS = 3000;
 export class Tree {
   readonly nodes: TreeNodes;
   readonly standIns: StandIns;
+  /** Whether a built-in node or a stand-in has accepted a connection while the command ran. */
+  hasHadClient = false;
   readonly #folder: string;
   readonly #journal: Journal;
   readonly #summary: Summary;
@@ -80,6 +84,11 @@ export class Tree {
     const journal = this.#journal;
     const children = new Children(journal, this.#folder);
     const driver = nodes.services.skips ? this.#createDriver(children) : null;
+    const onClient = (): void => {
+      this.hasHadClient = true;
+    };
+    beforeAccept.add(onClient);
+    this.#cleanups.push(() => beforeAccept.delete(onClient));
     const startMs = machineMs();
     const { child, program } = await this.standIns.withPrograms(() =>
       startCommand(command, nodes, this.#folder, capture ? ['ignore', 'pipe', 'pipe'] : 'inherit'),

@@ -20,7 +20,7 @@ import { Follower } from './follower.js';
 import { Journal } from './journal.js';
 import { Line } from './line.js';
 import { Offspring } from './offspring.js';
-import { missingVariables, SENDERS_FILE, type SocketEnd } from './protocol.js';
+import { CONTROL, missingVariables, SENDERS_FILE, type SocketEnd } from './protocol.js';
 import { Redirects } from './redirects.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
@@ -42,6 +42,8 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   journal.append({ kind: 'joined' });
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
+  // A task runner may have dropped it.
+  if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
   // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.
   const line =
     token === null

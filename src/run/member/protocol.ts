@@ -24,6 +24,9 @@ export function socketIn(folder: string): string {
 /** If `run --explore` has created this file in the folder, members note in it which code sends each command. */
 export const SENDERS_FILE = 'senders';
 
+/** `redis-test-cluster kill` and its like are Node.js programs, and need this one variable. */
+export const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
+
 /** A member's first message. */
 export interface Hello {
   readonly kind: 'hello';

@@ -24,7 +24,9 @@ const scenarios = {
     return {
       visits: await redis.get('visits'),
       version: /redis_version:(\d+\.\d+)/.exec(await redis.info())[1],
-      variables: Object.keys(process.env).filter((name) => /^(REDIS|NODE_OPTIONS)/.test(name)),
+      variables: Object.keys(process.env)
+        .filter((name) => /^(REDIS|NODE_OPTIONS)/.test(name))
+        .sort(),
     };
   },
 
@@ -109,18 +111,28 @@ const scenarios = {
     return [result];
   },
 
+  /** The test starts a task with these variables, where child_process does not see it. */
+  async awaitsTask() {
+    process.stdout.write(JSON.stringify(process.env));
+    await connect().blpop('never', 0);
+  },
+
   visit: async () => [await connect().incr('visits')],
 
   variables: () => [execSync('printenv REDIS_URL', { encoding: 'utf8' }).trim()],
 
   /** The address is in no variable of Redis, so nothing redirects it. */
   async unlisted() {
+    const [result] = await scenarios.writesOutside();
+    if (result !== 'OK') await sleep(HOUR_MS);
+    return [result];
+  },
+
+  async writesOutside() {
     const redis = connect(`redis://127.0.0.1:${process.env.OTHER}`);
     const errors = [];
     redis.on('error', ({ code }) => errors.push(code));
-    const result = await redis.set('written', 'yes').catch(() => errors[0]);
-    if (result !== 'OK') await sleep(HOUR_MS);
-    return [result];
+    return [await redis.set('written', 'yes').catch(() => errors[0])];
   },
 
   async expiresOutside() {
