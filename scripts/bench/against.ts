@@ -7,6 +7,7 @@ import { builtPackage } from './built-package.js';
 import { lifeOf, type Steps } from './life.js';
 import { median } from './measure.js';
 import { unusedEntryCosts } from './parts/unused-entry.js';
+import { loopCosts } from './parts/virtual-time.js';
 import type { Settings } from './settings.js';
 
 /** Bundled, this file is part of .build/scripts/bench/main.js. */
@@ -33,11 +34,12 @@ export async function compareWith(revision: string, { quick, parts }: Settings):
       const [after = [], before = []] = unusedEntryCosts([ROOT, join(then, '../../..')], rounds / 2);
       return report(revision, after, before);
     }
+    const measure = parts.join() === 'virtual-time' ? loopCosts : stepsOf;
     const samples = { now: [] as Steps[], before: [] as Steps[] };
     for (let round = 0; round < rounds; round++) {
       // Whoever comes second may find a busier machine: they take turns.
       const order = round % 2 === 0 ? (['now', 'before'] as const) : (['before', 'now'] as const);
-      for (const which of order) samples[which].push(await stepsOf(which === 'now' ? now : then));
+      for (const which of order) samples[which].push(await measure(which === 'now' ? now : then));
     }
     return report(revision, samples.now, samples.before);
   } finally {

@@ -50,13 +50,14 @@ export interface Settings {
 }
 
 export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
-       npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [setup]
+       npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [setup|virtual-time]
   parts    ${PARTS.join(', ')} (default: all)
   --quick  fewer repetitions and commands; profile and failover only by name, the real one at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise;
-             with setup, compare what the setup entry adds to a file without Redis`;
+             with setup, compare what the setup entry adds to a file without Redis;
+             with virtual-time, compare a loop of requests and sleeps`;
 
 /** Null: the arguments ask for help, or make no sense. */
 export function readSettings(args: readonly string[], hasRedis: boolean): Settings | null {

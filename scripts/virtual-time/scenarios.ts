@@ -80,6 +80,18 @@ export const idleWorker = withQueue(async (queue, work) => {
   return await queue.getWaitingCount();
 });
 
+/** Six users with a request every millisecond, for three seconds. */
+export const busyUsers = withIoredis(async (redis) => {
+  const use = async (_: unknown, user: number): Promise<void> => {
+    for (let count = 0; count < 3000; count++) {
+      await redis.incr(`visits:${user}`);
+      await new Promise((wake) => setTimeout(wake, 1));
+    }
+  };
+  await Promise.all(Array.from({ length: 6 }, use));
+  return await redis.get('visits:0');
+});
+
 export const SCENARIOS = {
   'node-redis through a master crash': withNodeRedis(async (redis, cluster) => {
     await cluster.nodeForKey('cart').kill();

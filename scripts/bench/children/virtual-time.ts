@@ -1,9 +1,13 @@
 /** The first run of a scenario inside inVirtualTime(), with the clients already imported. */
-import { idleWorker, SCENARIOS } from '../../virtual-time/scenarios.js';
+import { busyUsers, idleWorker, SCENARIOS } from '../../virtual-time/scenarios.js';
 import { importLibrary } from '../built-package.js';
 import { type Cost, costAtRest } from '../measure.js';
 
-const MEASURED = { ...SCENARIOS, 'an hour of an idle BullMQ worker': idleWorker };
+const MEASURED = {
+  ...SCENARIOS,
+  'an hour of an idle BullMQ worker': idleWorker,
+  'requests and sleeps': busyUsers,
+};
 
 export type MeasuredScenario = keyof typeof MEASURED;
 

@@ -4,6 +4,7 @@ import { builtPackage } from '../built-package.js';
 import { runChild } from '../child-process.js';
 import type { Explored } from '../children/explore.js';
 import type { MeasuredScenario } from '../children/virtual-time.js';
+import type { Steps } from '../life.js';
 import { type Cost, median } from '../measure.js';
 import { ms, type Row } from '../report.js';
 import type { Settings } from '../settings.js';
@@ -13,6 +14,7 @@ const SCENARIOS: readonly MeasuredScenario[] = [
   'a 30 s redlock lease expires',
   'BullMQ: three backoffs and a stalled worker',
   'an hour of an idle BullMQ worker',
+  'requests and sleeps',
 ];
 
 export async function benchVirtualTime({ quick }: Settings): Promise<Row[]> {
@@ -33,6 +35,12 @@ export async function benchVirtualTime({ quick }: Settings): Promise<Row[]> {
     rows.push(rowOf(`explore() of a BullMQ worker on a ${topology}, ${costs[0]?.runs} runs`, costs));
   }
   return rows;
+}
+
+/** For --against. @param built the entry of a built package. */
+export async function loopCosts(built: string): Promise<Steps> {
+  const name: MeasuredScenario = 'requests and sleeps';
+  return { [name]: (await runChild<Cost>('virtual-time', [built, name])).cpuMs };
 }
 
 function rowOf(what: string, costs: readonly Cost[]): Row {

@@ -1,37 +1,85 @@
 /**
- * Capturing a stack is most of what a timer costs. Code that has set the same callback very often, as a client does for the
- * timeout of each command, is known not to be the test runner. Its timers then name only the place that sets them.
+ * Capturing a stack is most of what a timer costs, so timers that repeat share one. A loop that sleeps at one place keeps its whole
+ * stack. A callback with many callers, such as a client's timeout for each command, names only the place that sets it.
  */
-import { type CallSites, isOutsideNode } from '../../runtime/call-sites.js';
+import { type CallSites, detached, isOutsideNode } from '../../runtime/call-sites.js';
 
-/** Below this count in one test, every timer keeps its whole stack. */
+/** A callback that was set this often in one test, and never by the test runner, costs no further stack. */
 const KNOWN_AFTER = 100;
+/** This many timers in a row with one callback, delay and place are a loop, once their delay has passed. */
+const LOOP_AFTER = 20;
+/** One in this many timers of a loop is compared with it. A prime does not keep missing a second loop that takes turns with the first. */
+const CHECK_EVERY = 61;
+/** Random delays would fill the table of loops. */
+const MAX_DELAYS = 1000;
 /** Sleeps cannot be told apart by their callbacks. Beyond this many at one instant, they name no place. */
 const SLEEPS_AT_ONCE = 1000;
 
+interface NewTimer {
+  /** The text of its callback, since each timer may have a closure of its own. */
+  readonly source: string;
+  readonly delayMs: number;
+  readonly nowMs: number;
+}
+
+interface Loop {
+  readonly place: string;
+  sites: CallSites;
+  readonly firstDueMs: number;
+  count: number;
+}
+
+interface Callback {
+  /** All bound functions, and those that resolve a promise, have the same text. */
+  readonly isNative: boolean;
+  /** By delay. Null: the runner uses that delay. */
+  readonly loops: Map<number, Loop | null>;
+  count: number;
+  setter?: CallSites;
+}
+
 export class KnownCallbacks {
-  /** By the text of the function, since each timer may have a closure of its own. */
-  readonly #seen = new Map<string, { count: number; sites?: CallSites }>();
+  readonly #callbacks = new Map<string, Callback>();
   #sleeps = { atMs: 0, count: 0 };
 
-  /** @returns undefined if the stack is needed. */
-  sitesOf(source: string, nowMs: number): CallSites | undefined {
-    if (!isNative(source)) return this.#seen.get(source)?.sites;
+  /** @param needsSetter the timer must not be taken for a sleep from another line. @returns undefined if the stack is needed. */
+  sitesOf({ source, delayMs, nowMs }: NewTimer, needsSetter: boolean): CallSites | undefined {
+    const callback = this.#callbacks.get(source);
+    if (callback === undefined) return undefined;
+    const loop = needsSetter ? null : callback.loops.get(delayMs);
+    if (loop && loop.count >= LOOP_AFTER && nowMs >= loop.firstDueMs) {
+      if (loop.count % CHECK_EVERY === 0) return undefined;
+      loop.count++;
+      return loop.sites;
+    }
+    if (!callback.isNative) return callback.setter;
     if (this.#sleeps.atMs !== nowMs) this.#sleeps = { atMs: nowMs, count: 0 };
     return ++this.#sleeps.count > SLEEPS_AT_ONCE ? [] : undefined;
   }
 
-  add(source: string, sites: CallSites, isOfRunner: boolean): void {
-    if (isNative(source)) return;
-    const seen = this.#seen.get(source) ?? { count: 0 };
-    this.#seen.set(source, seen);
-    seen.count = isOfRunner ? Number.NEGATIVE_INFINITY : seen.count + 1;
-    if (seen.count < KNOWN_AFTER) return;
-    seen.sites = sites.slice(0, sites.findIndex(isOutsideNode) + 1);
+  add({ source, delayMs, nowMs }: NewTimer, sites: CallSites, isOfRunner: boolean): void {
+    const callback: Callback = this.#callbacks.get(source) ?? {
+      isNative: source.endsWith('[native code] }'),
+      loops: new Map(),
+      count: 0,
+    };
+    this.#callbacks.set(source, callback);
+    callback.count = isOfRunner ? Number.NEGATIVE_INFINITY : callback.count + 1;
+    if (callback.count === KNOWN_AFTER) callback.setter = sites.slice(0, sites.findIndex(isOutsideNode) + 1);
+    const { loops } = callback;
+    if (isOfRunner) loops.set(delayMs, null);
+    const loop = loops.get(delayMs);
+    if (loop === null || (loop === undefined && loops.size >= MAX_DELAYS)) return;
+    const place = placeOf(sites);
+    if (loop?.place !== place)
+      loops.set(delayMs, { place, sites: [], firstDueMs: nowMs + delayMs, count: 1 });
+    else if (++loop.count === LOOP_AFTER) loop.sites = sites.map(detached);
   }
 }
 
-/** All bound functions, and those that resolve a promise, have the same text. */
-function isNative(source: string): boolean {
-  return source.endsWith('[native code] }');
+/** The two frames that a list of pending timers shows: the one that has set the timer, and the first in the user's own code. */
+function placeOf(sites: CallSites): string {
+  const setter = sites.find(isOutsideNode);
+  const own = sites.find((site) => isOutsideNode(site) && !site.getFileName()?.includes('node_modules'));
+  return [setter, own].map((site) => `${site?.getFileName()}:${site?.getPosition()}`).join();
 }

@@ -35,9 +35,14 @@ export class ReconnectTimers {
     else this.#streaks.set(line, (this.#streaks.get(line) ?? 0) + 1);
   }
 
+  /** Whether the line of code decides when a new timer fires. */
+  mayPostpone(delayMs: number): boolean {
+    return delayMs <= SHORTEST_MS && this.#streaks.size > 0;
+  }
+
   /** The time after which a new timer fires. */
   delayOf(sites: CallSites, delayMs: number): number {
-    if (delayMs > SHORTEST_MS || this.#streaks.size === 0) return delayMs;
+    if (!this.mayPostpone(delayMs)) return delayMs;
     return (this.#streaks.get(lineOf(sites)) ?? 0) < FREE_ATTEMPTS ? delayMs : RECONNECT_MS;
   }
 

@@ -16,6 +16,7 @@ import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js
 import { Driver, type DriverHost } from './driver.js';
 import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
+import { KnownCallbacks } from './known-callbacks.js';
 import { NodeClocks } from './node-clocks.js';
 import { describeRealSpeed, kindOfReason, WARN_AFTER_MS } from './real-speed.js';
 import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
@@ -167,7 +168,10 @@ export class Scope implements DriverHost {
     this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile: background !== undefined }, options);
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(this.#kit);
-    if (application === undefined) this.application.sockets.enterTest(this.#kit.life.testNumber);
+    if (application === undefined) {
+      this.application.sockets.enterTest(this.#kit.life.testNumber);
+      this.application.timers.known = new KnownCallbacks();
+    }
     this.#nodes = new NodeClocks(isStarted ? [first, ...others] : first.clock);
     const isFixed = isStarted && first.pump.mode === 'manual' && first.foundation.isSeedGiven === true;
     this.#returnClocks = this.#nodes.takeOver();

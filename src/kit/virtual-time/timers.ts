@@ -63,7 +63,7 @@ export class Timers {
   readonly #inside: (run: () => void) => void;
   readonly #entries = new Map<object, Entry>();
   readonly #queue = new TimerQueue();
-  readonly #byQueued = new WeakMap<QueuedTimer, Entry>();
+  readonly #byQueued = new Map<QueuedTimer, Entry>();
   #sweepAt = SWEEP_AFTER;
   /** The timers that have left the queue and fire in the next turn. */
   readonly #firing = new Map<Entry, () => void>();
@@ -104,12 +104,14 @@ export class Timers {
     // An action that goes on after its test has ended must not slow down the clock of the next one.
     if (!DetachedTimeout.canDetach(resource) || isCancelled()) return null;
     if (isOfEarlierFile(DetachedTimeout.callbackOf(resource))) return null;
+    const delayMs = DetachedTimeout.delayOf(resource);
     const source = this.known === null ? '' : DetachedTimeout.sourceOf(resource);
-    const known = this.known?.sitesOf(source, this.#clock.monotonicMs);
+    const timer = { source, delayMs, nowMs: this.#clock.monotonicMs };
+    const known = this.known?.sitesOf(timer, this.reconnects.mayPostpone(delayMs));
     if (known !== undefined) return { context: new SavedContext(), sites: known };
     const sites = captureCallSites(hook, STACK_FRAMES);
     const kind = runnerTimerOf(sites);
-    this.known?.add(source, sites, kind !== null);
+    this.known?.add(timer, sites, kind !== null);
     if (kind === null) return { context: new SavedContext(), sites };
     this.onRunnerTimer?.(resource, kind);
     return null;
@@ -244,10 +246,17 @@ export class Timers {
   }
 
   #arm(entry: Entry, delayMs = entry.timeout.delayMs): void {
-    entry.queued?.cancel();
+    this.#disarm(entry);
     entry.queued = this.#queue.add(this.#clock.monotonicMs + delayMs, nothing);
     this.#byQueued.set(entry.queued, entry);
     entry.timeout.showStart(entry.queued.dueAtMs - entry.timeout.delayMs);
+  }
+
+  #disarm(entry: Entry): void {
+    if (entry.queued === null) return;
+    entry.queued.cancel();
+    this.#byQueued.delete(entry.queued);
+    entry.queued = null;
   }
 
   #fire(entry: Entry): void {
@@ -280,8 +289,7 @@ export class Timers {
   }
 
   #remove(entry: Entry): void {
-    entry.queued?.cancel();
-    entry.queued = null;
+    this.#disarm(entry);
     this.#firing.delete(entry);
     this.#entries.delete(entry.resource);
   }

@@ -84,6 +84,10 @@ export class DetachedTimeout {
     return (resource as TimeoutFields)._onTimeout;
   }
 
+  static delayOf(resource: object): number {
+    return Math.trunc((resource as TimeoutFields)._idleTimeout);
+  }
+
   /** The text of its callback. */
   static sourceOf(resource: object): string {
     return Function.prototype.toString.call((resource as TimeoutFields)._onTimeout);
@@ -126,7 +130,10 @@ export class DetachedTimeout {
     this.#restoreRefresh();
     if (timeout._destroyed) return;
     const { _onTimeout, _timerArgs } = timeout;
-    Object.assign(timeout.close(), { _onTimeout, _timerArgs, _idleTimeout: this.delayMs });
+    timeout.close();
+    timeout._onTimeout = _onTimeout;
+    timeout._timerArgs = _timerArgs;
+    timeout._idleTimeout = this.delayMs;
   }
 
   /** Hands it back to Node.js, which fires it after `remainingMs` of real time. */

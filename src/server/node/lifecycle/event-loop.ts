@@ -33,8 +33,9 @@ interface LoopNode {
  * before the subscriber has its message. Links between nodes keep their places: their order decides the draws of a seeded run.
  */
 function inOrderOfWriting(sessions: ClientSession[]): ClientSession[] {
-  if (sessions.length < 2) return sessions;
-  const clients = [...new Set(sessions)].filter((session) => session.isIntercepted);
+  const isClient = (session: ClientSession): boolean => session.isIntercepted;
+  if (sessions.findIndex(isClient) === sessions.findLastIndex(isClient)) return sessions;
+  const clients = [...new Set(sessions)].filter(isClient);
   return sessions.flatMap((session) => (session.isIntercepted ? (clients.pop() ?? []) : session));
 }
 
