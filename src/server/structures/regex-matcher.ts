@@ -15,7 +15,7 @@ interface State {
 /** @returns a test for whether the expression occurs anywhere in a text. @throws RegexError, BackreferenceError */
 export function compileRegex(pattern: string, ignoresCase: boolean): (text: string) => boolean {
   const accept = fork();
-  const start = link(new RegexParser(pattern, ignoresCase).parse(), accept, { left: MAX_NODES });
+  const start = statesOf(new RegexParser(pattern, ignoresCase).parse(), accept);
   let step = 0;
   return (text) => {
     let open: State[] = [];
@@ -44,22 +44,39 @@ function advance(open: State[], text: string, at: number, step: number): State[]
 }
 
 /** Builds the states of a node, which lead to `next`. @returns the first of them. */
-function link(node: RegexNode, next: State, budget: { left: number }): State {
-  if (--budget.left < 0) throw new RegexError('Out of memory');
+type Link = (node: RegexNode, next: State) => State;
+
+/** Groups wait in a queue, because recursion would overflow the call stack at the deepest nesting. */
+function statesOf(tree: RegexNode, accept: State): State {
+  const queue: { readonly entry: State; readonly node: RegexNode; readonly next: State }[] = [];
+  let count = 0;
+  const link: Link = (node, next) => {
+    if (++count > MAX_NODES) throw new RegexError('Out of memory');
+    if (node.kind !== 'choice' && node.kind !== 'repeat') return expand(node, next, link);
+    const entry = fork();
+    queue.push({ entry, node, next });
+    return entry;
+  };
+  const start = link(tree, accept);
+  for (const { entry, node, next } of queue) entry.next.push(expand(node, next, link));
+  return start;
+}
+
+function expand(node: RegexNode, next: State, link: Link): State {
   switch (node.kind) {
     case 'byte':
     case 'position':
       return { test: node.test, consumes: node.kind === 'byte', next: [next], reachedAt: 0 };
     case 'sequence':
-      return node.parts.reduceRight((rest, part) => link(part, rest, budget), next);
+      return node.parts.reduceRight((rest, part) => link(part, rest), next);
     case 'choice':
-      return fork(...node.parts.map((part) => link(part, next, budget)));
+      return fork(...node.parts.map((part) => link(part, next)));
     case 'repeat': {
       const { part, min, max } = node;
       let first = fork(next);
-      if (max === Number.POSITIVE_INFINITY) first.next.push(link(part, first, budget));
-      else for (let count = min; count < max; count++) first = fork(link(part, first, budget), next);
-      for (let count = 0; count < min; count++) first = link(part, first, budget);
+      if (max === Number.POSITIVE_INFINITY) first.next.push(link(part, first));
+      else for (let count = min; count < max; count++) first = fork(link(part, first), next);
+      for (let count = 0; count < min; count++) first = link(part, first);
       return first;
     }
   }

@@ -50,8 +50,20 @@ const ESCAPED_POSITIONS: Readonly<Record<string, RegExp>> = {
   '>': /\b(?!\w)/y,
 };
 
+/** The whole expression, a group in parentheses, or the rest of a group after `(?i)`. */
+interface Group {
+  readonly choices: RegexNode[];
+  /** Those of the current choice. */
+  readonly parts: RegexNode[];
+  readonly needsParenthesis: boolean;
+  /** The setting that applies again after its end. */
+  readonly ignoresCase: boolean;
+}
+
 export class RegexParser {
   readonly #pattern: string;
+  /** Innermost last. Recursion would overflow the call stack at the deepest nesting that Redis accepts. */
+  readonly #open: Group[] = [];
   #at = 0;
   #depth = 0;
   #groups = 0;
@@ -65,21 +77,29 @@ export class RegexParser {
 
   /** @throws RegexError, BackreferenceError */
   parse(): RegexNode {
-    const tree = this.#choice();
+    const tree = this.#tree();
     if (this.#highestReference > this.#groups) throw new RegexError('Invalid back reference');
     if (this.#highestReference >= 0) throw new BackreferenceError();
     return tree;
   }
 
-  #choice(): RegexNode {
-    const choices: RegexNode[] = [];
-    do {
-      const parts: RegexNode[] = [];
-      while (!this.#take(this.#depth > 0 ? /$|(?=[|)])/y : /$|(?=\|)/y))
-        parts.push(this.#repeated(this.#atom()));
-      choices.push({ kind: 'sequence', parts });
-    } while (this.#take(/\|/y));
-    return { kind: 'choice', parts: choices };
+  #tree(): RegexNode {
+    this.#begin(false);
+    for (;;) {
+      const group = this.#open.at(-1) as Group;
+      if (this.#take(/\(\?/y)) this.#extension();
+      else if (this.#take(/\(/y)) {
+        this.#groups++;
+        this.#begin(true);
+      } else if (this.#take(this.#depth > 0 ? /$|(?=[|)])/y : /$|(?=\|)/y)) {
+        group.choices.push({ kind: 'sequence', parts: group.parts.splice(0) });
+        if (this.#take(/\|/y)) continue;
+        const node = this.#end();
+        const outer = this.#open.at(-1);
+        if (outer === undefined) return node;
+        outer.parts.push(this.#repeated(node));
+      } else group.parts.push(this.#repeated(this.#atom()));
+    }
   }
 
   #repeated(atom: RegexNode): RegexNode {
@@ -114,10 +134,6 @@ export class RegexParser {
     if (this.#take(/(?=[*+?{])/y)) return NOTHING;
     const char = this.#pattern.charAt(this.#at++);
     switch (char) {
-      case '(':
-        if (this.#take(/\?/y)) return this.#extension();
-        this.#groups++;
-        return this.#group();
       case '[':
         return this.#bracket();
       case '\\':
@@ -132,23 +148,25 @@ export class RegexParser {
     }
   }
 
-  #group(): RegexNode {
-    this.#depth++;
-    const inner = this.#choice();
-    this.#depth--;
-    if (!this.#take(/\)/y)) throw new RegexError("Missing ')'");
-    return inner;
+  #begin(needsParenthesis: boolean): void {
+    this.#open.push({ choices: [], parts: [], needsParenthesis, ignoresCase: this.#ignoresCase });
+    if (needsParenthesis) this.#depth++;
+  }
+
+  #end(): RegexNode {
+    const { choices, needsParenthesis, ignoresCase } = this.#open.pop() as Group;
+    if (needsParenthesis && !this.#take(/\)/y)) throw new RegexError("Missing ')'");
+    if (needsParenthesis) this.#depth--;
+    this.#ignoresCase = ignoresCase;
+    return { kind: 'choice', parts: choices };
   }
 
   /** `(?i)` holds to the end of the enclosing group, `(?i:...)` inside its own; `(?#...)` is a comment. */
-  #extension(): RegexNode {
+  #extension(): void {
     const [, on = '', off = '', end] = this.#take(/([inrU]*)(?:-([-inrU]*))?(:|\)|#[^)]*\))/y) ?? [];
     if (end === undefined) throw new RegexError('Invalid regexp');
-    const before = this.#ignoresCase;
-    this.#ignoresCase = (before || on.includes('i')) && !off.includes('i');
-    const inner = end === ':' ? this.#group() : this.#choice();
-    this.#ignoresCase = before;
-    return inner;
+    this.#begin(end === ':');
+    this.#ignoresCase = (this.#ignoresCase || on.includes('i')) && !off.includes('i');
   }
 
   #escape(): RegexNode {
