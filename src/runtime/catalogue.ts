@@ -73,6 +73,12 @@ export const CATALOGUE = [
     targets: ['dns.lookup', 'dns.promises.lookup', 'cares_wrap.getaddrinfo'],
   },
   {
+    purpose: 'A UDP datagram to the address of a redirected hostname goes to the real host.',
+    periods: ['guard', 'connections'],
+    targets: ['UDP.lookup'],
+    only: 'on the handle of each new UDP socket',
+  },
+  {
     purpose:
       'The package watches what sockets send, to learn which of them lead to a Redis server and which are waiting for a reply.',
     periods: ['guard', 'connections'],
@@ -392,6 +398,12 @@ export const CATALOGUE = [
     periods: ['run'],
     targets: ['StatWatcher.emit', 'dgram.Socket.prototype.send', 'dgram.Socket.prototype.emit'],
     only: 'once the process has called `fs.watchFile()` or created a UDP socket, respectively',
+  },
+  {
+    purpose: 'When a file that `fs.watch()` watches has changed, the clock waits for the event.',
+    periods: ['run'],
+    targets: ['FSEvent.start', 'FSEvent.close'],
+    only: 'outside Linux, on the handle of each watcher',
   },
   {
     purpose:

@@ -46,7 +46,7 @@ export function isCalledByRedisClient(): boolean {
 export function isCalledByHttpClient(): boolean {
   const files = captureCallSites(isCalledByHttpClient, FRAMES).map((site) => site.getFileName() ?? '');
   const [caller = '', next = ''] = files.filter((file) => !PLUMBING.test(file));
-  return HTTP_CLIENT.test(caller) || /^node:_http_(client|agent)$/.test(next);
+  return HTTP_CLIENT.test(caller) || /^node:(_http_|internal\/http\/)(client|agent)$/.test(next);
 }
 
 /** Words that no other protocol begins with. Those of memcached are in lower case, and HTTP has a version behind its GET. */

@@ -5,10 +5,11 @@ import { promisify } from 'node:util';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { builtin, isOfNode } from '../../runtime/catalogue.js';
 import { debug } from '../../runtime/debug.js';
+import { udpHandleOf } from '../../runtime/internals/handles.js';
 import type { LookupRequest } from '../../runtime/internals/sockets.js';
 import { nextTurn } from '../../runtime/natives.js';
 import { lookupError } from '../../runtime/net/system-errors.js';
-import type { Patches } from '../../runtime/patches.js';
+import { Patches } from '../../runtime/patches.js';
 import { originalOf } from '../../runtime/thread.js';
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
 import { canonicalHost, isMalformed } from './hosts.js';
@@ -43,13 +44,16 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     return answer;
   };
 
+  const realHostFor = (args: unknown[]): string | undefined =>
+    isBypassed || isIP(String(args[0])) === 0
+      ? undefined
+      : firstAnswer(rulesOf(participants, args), (rule) => rule.realHostOf?.(String(args[0])));
+  patchUdpLookups(patches, realHostFor);
+
   patches.intercept('dns.lookup', (real, self, args) => {
     const callback = args.at(-1);
     // A UDP socket and a server also look up an IP address, such as one that the application has got for a redirected name.
-    const realHost =
-      isBypassed || isIP(String(args[0])) === 0
-        ? undefined
-        : firstAnswer(rulesOf(participants, args), (rule) => rule.realHostOf?.(String(args[0])));
+    const realHost = realHostFor(args);
     if (realHost !== undefined && isForOtherService()) return real.call(self, realHost, ...args.slice(1));
     // A DNS cache that was installed before this wrapper comes first. On a miss, it asks getaddrinfo() below.
     const isInTable = (): boolean =>
@@ -87,6 +91,19 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     if (args.length > 1) real.call(self, NO_NAME, args[1]);
     return promisify(deliver)(answer, args);
   });
+}
+
+/** In Node.js 26, a UDP socket does not pass an IP address to dns.lookup(). */
+function patchUdpLookups(patches: Patches, realHostFor: (args: unknown[]) => string | undefined): void {
+  const { subscribe, unsubscribe } = builtin('node:diagnostics_channel');
+  const onSocket = (message: unknown): void =>
+    new Patches().intercept(
+      'UDP.lookup',
+      (real, self, args) => real.call(self, realHostFor(args) ?? args[0], ...args.slice(1)),
+      udpHandleOf((message as { readonly socket: object }).socket),
+    );
+  subscribe('udp.socket', onSocket);
+  patches.onUndo(() => unsubscribe('udp.socket', onSocket));
 }
 
 /** What a socket calls by default if the application has replaced dns.lookup(), as a DNS cache for the whole process does. */

@@ -1,8 +1,8 @@
-/** Knows whether a watcher of files has something to report. libuv polls and the system delivers in real time, which no jump reaches. */
+/** Knows whether fs.watchFile() has something to report. libuv polls in real time, which no jump reaches. */
 import { type Stats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isPolling, isWatching } from '../../runtime/internals/handles.js';
+import { isPolling } from '../../runtime/internals/handles.js';
 import { Patches } from '../../runtime/patches.js';
 
 // By value, since a test may replace it.
@@ -28,8 +28,6 @@ interface Polled {
 
 export class WatchedFiles {
   readonly #polled = new Map<object, Polled>();
-  readonly #handles = new Set<object>();
-
   readonly #realMs: () => number;
 
   /** @param onPoll is called for each new watcher of fs.watchFile(). */
@@ -66,12 +64,6 @@ export class WatchedFiles {
     });
   }
 
-  /** @param handle the async resource of fs.watch(). */
-  onWatch(handle: object): void {
-    // Linux queues an event within the call that changes the file, so the event loop has read it before an answer.
-    if (process.platform !== 'linux') this.#handles.add(handle);
-  }
-
   /** As of the last look at `pending`. */
   get hasPolls(): boolean {
     return this.#polled.size > 0;
@@ -79,10 +71,6 @@ export class WatchedFiles {
 
   /** Null if no event is on its way. */
   get pending(): string | null {
-    for (const handle of this.#handles) {
-      if (isWatching(handle)) return 'the events of fs.watch()';
-      this.#handles.delete(handle);
-    }
     for (const [watcher, polled] of this.#polled) {
       if (!isPolling(watcher)) this.#polled.delete(watcher);
       else if (isAboutToReport(polled, this.#realMs())) return NEXT_POLL;

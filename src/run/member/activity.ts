@@ -9,11 +9,15 @@ import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/int
 import { isPipeOpen } from '../../runtime/internals/handles.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
+import { FileEvents } from './file-events.js';
 import { machineMs } from './protocol.js';
 
-/** Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing. */
+/**
+ * Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing.
+ * `fsevents` is the callback of the addon with which runners watch files on macOS.
+ */
 const NO_WORK =
-  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
+  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|fsevents|\w*_(threadsafe_function|ts_fn))$/;
 /** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
 const ADDON_PATIENCE_MS = 5000;
 const COMPUTING_SHARE = 0.2;
@@ -26,6 +30,7 @@ export class Activity implements WorkHolder {
   readonly #work = new RealWork(null);
   readonly #patches: Patches;
   readonly #files: WatchedFiles;
+  readonly #fileEvents = new FileEvents();
   readonly #onWake: () => void;
   readonly #kinds = new Map<string, 'none' | 'work' | 'addon'>();
   /** The types of our own timers and immediates, by id. */
@@ -114,7 +119,11 @@ export class Activity implements WorkHolder {
     const isWriting = this.#isWriting();
     // No jump follows an answer that reports activity, so the files need no look then.
     if (work === undefined)
-      return isWriting ? 'the reader of a pipe' : this.#isActive ? null : this.#files.pending;
+      return isWriting
+        ? 'the reader of a pipe'
+        : this.#isActive
+          ? null
+          : (this.#files.pending ?? this.#fileEvents.pending);
     const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
     const elapsedMs = machineMs() - watch.sinceMs;
     this.#addonWatch = elapsedMs < ADDON_PATIENCE_MS ? watch : null;
@@ -140,7 +149,7 @@ export class Activity implements WorkHolder {
     this.note();
     if (type === 'PIPEWRAP') this.#pipes.add(new WeakRef(resource));
     else if (type === 'SIGNALWRAP') this.hearsSignals = true;
-    else if (type === 'FSEVENTWRAP') this.#files.onWatch(resource);
+    else if (type === 'FSEVENTWRAP') this.#fileEvents.onWatch(resource);
     else if (type === 'UDPWRAP' && !this.#hasDatagrams) {
       // Loading node:dgram would slow down the start of every process.
       this.#hasDatagrams = true;

@@ -49,9 +49,9 @@ export function isPolling(statWatcher: object): boolean {
   return Reflect.get(statWatcher, '_handle') !== null;
 }
 
-/** For the async resource of fs.watch(): `GetInitialized()` in src/fs_event_wrap.cc, 20 to 24. */
-export function isWatching(handle: object): boolean {
-  return Reflect.get(handle, 'initialized') === true;
+/** It has `lookup(address, callback)`, which comes before each bind, connect and send: lib/internal/dgram.js, 20 to 26. */
+export function udpHandleOf(socket: object): object | undefined {
+  return Reflect.get(hidden(socket, 'state symbol') ?? {}, 'handle');
 }
 
 /** The argument for keepsProcessAlive() of a Worker, a ChildProcess or a MessagePort: lib/internal/worker.js and lib/internal/child_process.js, 20 to 26. */
