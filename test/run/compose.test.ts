@@ -15,7 +15,7 @@ function read(text: string | Buffer, files: Record<string, string> = {}, environ
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content);
   }
-  return readCompose(join(folder, 'compose.yml'), environment);
+  return readCompose([join(folder, 'compose.yml')], environment);
 }
 
 const service = (fields: string): string => `services:\n  cache:\n    image: redis:7.2\n    ${fields}`;
@@ -203,8 +203,9 @@ describe('a service', () => {
   );
 
   it.each([
-    ['STANDALONE=1', 'skipped all, because it runs standalone servers'],
-    ['STANDALONE=true', 'skipped all, because it runs standalone servers'],
+    ['STANDALONE=1', 'at all:7006.'],
+    ['STANDALONE=true', 'at all:7007.'],
+    ['SENTINEL=true', 'skipped all, because it runs Sentinels'],
     ['STANDALONE=0', 'took all:'],
   ])('of grokzen/redis-cluster with %s is reported as %j', async (variable, line) => {
     const all = `all: { image: grokzen/redis-cluster, environment: [${variable}] }`;
@@ -212,7 +213,7 @@ describe('a service', () => {
   });
 
   it('keeps its cluster beside a skipped grokzen/redis-cluster', async () => {
-    const all = 'all: { image: grokzen/redis-cluster, environment: [STANDALONE=1] }';
+    const all = 'all: { image: grokzen/redis-cluster, environment: [SENTINEL=true] }';
     const nodes = [...'abcdef'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
     const { options } = await read(`services: { ${all}, ${nodes.join(', ')} }`);
     expect(options.cluster).toMatchObject({ masters: 6, replicas: 0 });
@@ -362,11 +363,59 @@ describe('a group', () => {
   );
 });
 
+describe('a service that is built on an image of Redis', () => {
+  const built = (fields: string, lines: string) =>
+    read(`services: { store: { ${fields} }, other: { image: redis } }`, {
+      'redis/Dockerfile': `ARG TAG=7.2\n# The base\nFROM redis:\${TAG}\n${lines}`,
+      'redis/redis.conf': 'hz 1\n',
+      'redis/start.sh': '#!/bin/sh\nexec redis-server --hz $HZ',
+      'test.conf': 'hz 2',
+    });
+  const COPIED =
+    'COPY redis.conf /usr/local/etc/redis/\nCMD ["redis-server", \\\r\n "/usr/local/etc/redis/redis.conf"]';
+  const SCRIPT = 'ENV HZ 4\nADD --chown=redis start.sh /\nRUN chmod +x /start.sh\nENTRYPOINT ["/start.sh"]';
+
+  it.each([
+    ['build: redis', COPIED, '1'],
+    ['build: redis, image: shop/store', COPIED, '1'],
+    ['build: redis, volumes: [./test.conf:/usr/local/etc/redis/redis.conf]', COPIED, '2'],
+    ['build: redis, command: --hz 3', COPIED, '3'],
+    ['build: redis', SCRIPT, '4'],
+    ['build: redis, environment: [HZ=5]', SCRIPT, '5'],
+    [
+      'build: redis',
+      'WORKDIR /conf\nCOPY . .\nRUN echo hz 6 >> redis.conf\nCMD redis-server redis.conf',
+      '6',
+    ],
+  ])('with %s and the instructions %j has hz %s', async (fields, lines, hz) => {
+    expect((await built(fields, lines)).options.servers).toMatchObject([
+      { version: '7.2', config: { hz } },
+      {},
+    ]);
+  });
+
+  it('takes its release from a build argument', async () => {
+    const { options } = await built('build: { dockerfile: redis/Dockerfile, args: [TAG=7.4] }', '');
+    expect(options.servers).toMatchObject([{ version: '7.4' }, {}]);
+  });
+
+  it.each([
+    ['RUN apt-get install make', 'apt-get'],
+    ['COPY --from=builder /module.so /', 'copies from another image'],
+    ['COPY none.conf /', "copies 'none.conf'"],
+  ])('is skipped because of %s', async (line, cause) => {
+    expect((await built('build: redis', line)).report).toMatch(
+      new RegExp(`skipped store, because .*${cause}`),
+    );
+  });
+});
+
 describe('the flag --compose', () => {
-  it('takes one file', () =>
-    expect(() => parseRunArguments(['--compose', 'a.yml', '--compose=b.yml', '--', 'npm'])).toThrow(
-      'takes one file',
-    ));
+  it('can be repeated', () =>
+    expect(parseRunArguments(['--compose', 'a.yml', '--compose=b.yml', '--', 'npm']).compose).toEqual([
+      'a.yml',
+      'b.yml',
+    ]));
 
   it('names the deployments of the options that it replaces', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"server":{"replicas":2}}');

@@ -22,7 +22,8 @@ export interface RunArguments {
     /** The flags that a replay has to repeat. */
     readonly flags: readonly string[];
   } | null;
-  readonly compose: string | undefined;
+  /** The Compose files, of which each overrides those before it. */
+  readonly compose: readonly string[] | undefined;
   readonly hasStandIns: boolean;
 }
 
@@ -36,7 +37,10 @@ export function runFlags(): Entries {
       'With --hazards: ignore these hazards, as kind or kind:COMMAND, separated by commas.',
     ),
     report: optional(text(), 'Folder for HTML reports. One is written if the command fails.'),
-    compose: optional(text(), 'Start the Redis, Valkey and Sentinel services of this Compose file.'),
+    compose: optional(
+      text(),
+      'Start the Redis, Valkey and Sentinel services of this Compose file. Repeat it for overrides.',
+    ),
     standIns: optional(flag(), 'Leave Testcontainers, redis-memory-server and the PATH as they are.'),
     quiet: optional(flag(), 'Print the summary only if the command fails.'),
     explore: optional(
@@ -65,10 +69,6 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   const { realTime, strict, quiet, hazards, accept, report, compose, standIns } = values;
   const explore = exploreArgumentsOf(values, args.slice(0, end));
   if (accept !== undefined && hazards !== true) throw new CommandLineError('--accept needs --hazards');
-  if (Number(flags.get('compose')?.length) > 1)
-    throw new CommandLineError(
-      '--compose takes one file. Merge several with "docker compose -f a.yml -f b.yml config", or list them under include in one',
-    );
   if (compose !== undefined && standIns === false)
     throw new CommandLineError(
       '--compose asks for stand-ins, and --no-stand-ins for none. For the real services, list their addresses in the option passThrough',
@@ -81,7 +81,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     hazards: hazards === true,
     isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),
     report: report as string | undefined,
-    compose: compose as string | undefined,
+    compose: flags.get('compose'),
     hasStandIns: standIns !== false,
     explore,
   };

@@ -1,4 +1,5 @@
 /** Reads the services of a Compose file, with `include` and `extends`. https://docs.docker.com/reference/compose-file/ */
+
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
@@ -6,53 +7,61 @@ import { escaped, isPlainObject, show } from '../../../base/arguments.js';
 import { systemWords } from '../../../server/io/system-words.js';
 import { Lacking } from '../images/lacking.js';
 import { assertSpelling, TOP_KEYS } from './keys.js';
+import { type Fields, type Layer, type Path, takeMergeTags, withoutReplaced } from './merge.js';
 import { respellScalars } from './scalars.js';
 import { interpolate, type Lookup, parseEnvFile } from './variables.js';
 
-export type Fields = Readonly<Record<string, unknown>>;
-
-/** A service as it is written, before its variables are replaced. */
-export interface Layer {
-  readonly fields: Fields;
+interface ComposeFile {
+  readonly path: string;
   /** Its relative paths begin here. */
   readonly folder: string;
-  /** The whole file, which has its `configs` and `secrets`. */
   readonly document: Fields;
+  /** Where it has `!reset` or `!override`. */
+  readonly tagged: readonly Path[];
 }
 
 export interface Declared {
   readonly name: string;
   /** The variables of its project. */
   readonly lookUp: Lookup;
-  /** Whether its file defines this name. One that includes others, or is included, may have any. */
+  /** Whether its files define this name. A file that includes others, or is included, may have any. */
   defines(kind: string, name: string): boolean;
-  /** Those that it extends come first. @throws Lacking */
+  /** Those that it extends or overrides come first. @throws Lacking */
   layers(): Layer[];
 }
 
 /** Files that include files, and services that extend services. */
 const MAX_DEPTH = 20;
 
-/** @param folder its relative paths begin here. @throws Lacking */
-export function declaredIn(file: string, lookUp: Lookup, folder = dirname(file), depth = 0): Declared[] {
+/** The named things of a project, which a service may take from any of its files. */
+const NAMED = ['networks', 'volumes', 'configs', 'secrets'];
+
+/** @param paths each file overrides those before it. @param folder their relative paths begin here. @throws Lacking */
+export function declaredIn(paths: readonly string[], lookUp: Lookup, folder: string, depth = 0): Declared[] {
   if (depth > MAX_DEPTH) throw new Lacking('its files include each other without end');
-  const document = documentOf(file);
-  if (isPlainObject(document['services'])) assertSpelling(Object.keys(document), TOP_KEYS);
-  const included = listOf(document['include']).flatMap((one) =>
-    includedBy(isPlainObject(one) ? one : { path: one }, lookUp, folder, depth + 1),
-  );
-  const own = Object.keys(servicesOf(document)).map((name) => ({
-    name,
-    lookUp,
-    defines: (kind: string, other: string) =>
-      depth > 0 ||
-      'include' in document ||
-      !('services' in document) ||
-      Object.hasOwn(Object(document[kind]), other),
-    layers: () => layersOf(name, document, file, folder, 0),
-  }));
-  // Two files may include the same one.
-  return [...new Map([...included, ...own].map((one) => [one.name, one])).values()];
+  const files = paths.map((path) => readFile(path, folder));
+  const all = (kind: string): Fields => Object.assign({}, ...files.map(({ document }) => document[kind]));
+  const named = Object.fromEntries(NAMED.map((kind) => [kind, all(kind)]));
+  const isOpen =
+    depth > 0 || files.some(({ document }) => 'include' in document || !('services' in document));
+  const defines = (kind: string, name: string): boolean => isOpen || Object.hasOwn(all(kind), name);
+  const services = new Map<string, Declared>();
+  for (const file of files) {
+    const { document, tagged } = file;
+    if (isPlainObject(document['services'])) assertSpelling(Object.keys(document), TOP_KEYS);
+    for (const entry of listOf(document['include']))
+      for (const one of includedBy(isPlainObject(entry) ? entry : { path: entry }, lookUp, folder, depth + 1))
+        services.set(one.name, one);
+    for (const [top, name, field] of tagged)
+      if (top === 'services' && field === undefined) services.delete(String(name));
+    for (const name of Object.keys(servicesOf(document))) {
+      const before = services.get(name);
+      const own = (): Layer[] => layersOf(name, { ...file, document: { ...document, ...named } }, lookUp, 0);
+      const layers = (): Layer[] => withoutReplaced([...(before?.layers() ?? []), ...own()]);
+      services.set(name, { name, lookUp: before?.lookUp ?? lookUp, defines, layers });
+    }
+  }
+  return [...services.values()];
 }
 
 /** An entry of `include` is a project with variables of its own. Its later files override the first. */
@@ -66,12 +75,7 @@ function includedBy(entry: Fields, outer: Lookup, base: string, depth: number): 
     );
   const [files, envFiles] = [paths('path'), paths('env_file')];
   const [folder = dirname(files[0] ?? base)] = paths('project_directory');
-  const lookUp = withEnvFiles(outer, folder, envFiles);
-  const all = files.flatMap((file) => declaredIn(file, lookUp, folder, depth));
-  return all.map((one) => ({
-    ...one,
-    layers: () => all.flatMap(({ name, layers }) => (name === one.name ? layers() : [])),
-  }));
+  return declaredIn(files, withEnvFiles(outer, folder, envFiles), folder, depth);
 }
 
 /** The outer variables, and then those of the given files, or else of the .env file in the folder. @throws Lacking */
@@ -97,17 +101,29 @@ export function readText(file: string): string {
   }
 }
 
-function layersOf(name: string, document: Fields, file: string, folder: string, depth: number): Layer[] {
+function layersOf(name: string, file: ComposeFile, lookUp: Lookup, depth: number): Layer[] {
+  const { document, folder, tagged } = file;
   const fields = servicesOf(document)[name];
   if (!isPlainObject(fields)) throw new Lacking(`the service ${show(name)} has no definition`);
   if (depth > MAX_DEPTH) throw new Lacking('it extends itself');
-  const own = { fields, folder, document };
+  const replaces = tagged.flatMap(([top, service, ...path]) =>
+    top === 'services' && service === name && path.length > 0 ? [path] : [],
+  );
+  const own = { fields, folder, document, replaces };
   const base = fields['extends'];
   if (base === undefined || base === null) return [own];
   const { service, file: other } = isPlainObject(base) ? base : { service: base, file: undefined };
-  const path = other === undefined ? file : resolve(own.folder, String(other));
-  const [itsDocument, itsFolder] = path === file ? [document, folder] : [documentOf(path), dirname(path)];
-  return [...layersOf(String(service), itsDocument, path, itsFolder, depth + 1), own];
+  const textOf = (value: unknown): string => interpolate(String(value), lookUp, () => undefined);
+  const path = other === undefined ? file.path : resolve(folder, textOf(other));
+  return [
+    ...layersOf(
+      textOf(service),
+      path === file.path ? file : readFile(path, dirname(path)),
+      lookUp,
+      depth + 1,
+    ),
+    own,
+  ];
 }
 
 function servicesOf(document: Fields): Fields {
@@ -121,8 +137,8 @@ function servicesOf(document: Fields): Fields {
   );
 }
 
-function documentOf(file: string): Fields {
-  const text = readText(file).replace(/\r\n?/g, '\n');
+function readFile(path: string, folder: string): ComposeFile {
+  const text = readText(path).replace(/\r\n?/g, '\n');
   const invisible = text.includes('\u00A0')
     ? '. It has a no-break space, which YAML does not take as a space'
     : '';
@@ -132,6 +148,7 @@ function documentOf(file: string): Fields {
   const problem = error?.message.split('\n')[0]?.replace(/:$/, '');
   if (error?.code === 'MULTIPLE_DOCS') throw new Lacking('it has several YAML documents');
   if (problem !== undefined) throw new Lacking(`it is not valid YAML: ${escaped(problem)}${invisible}`);
+  const tagged = takeMergeTags(document);
   respellScalars(document);
   let content: unknown;
   try {
@@ -140,5 +157,5 @@ function documentOf(file: string): Fields {
     throw new Lacking(`it is not valid YAML: ${escaped((cause as Error).message)}${invisible}`, { cause });
   }
   if (!isPlainObject(content)) throw new Lacking('it has no services');
-  return content;
+  return { path, folder, document: content, tagged };
 }

@@ -10,6 +10,7 @@ import { imageOf, titleOf } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import { type Creation, creationIn } from './cluster-creation.js';
 import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
+import { Dockerfile } from './dockerfile.js';
 import { differencesIn, type Group, groupsOf } from './groups.js';
 import { assertSpelling, SERVICE_KEYS } from './keys.js';
 import { accepts, loginOf } from './links.js';
@@ -41,14 +42,17 @@ const ANNOUNCES = /announce-(ip|port|tls-port|hostnames?)$|^cluster-preferred-en
 /** The order in which the launcher starts them. */
 const KINDS = ['server', 'cluster', 'sentinel'];
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
-export async function readCompose(file: string, environment = process.env): Promise<Composition> {
-  const call = `run --compose ${escaped(file)}`;
+/** @param files each overrides those before it. @throws RedisTestClusterError INVALID_ARGUMENT */
+export async function readCompose(files: readonly string[], environment = process.env): Promise<Composition> {
+  const call = `run ${files.map((one) => `--compose ${escaped(one)}`).join(' ')}`;
+  const file = files.join(' and ');
+  const paths = files.map((one) => resolve(one));
+  const folder = dirname(paths[0] ?? '');
   const reading = new Reading();
   try {
     const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
-    const lookUp = withEnvFiles(own, dirname(resolve(file)));
-    for (const declared of declaredIn(resolve(file), lookUp)) await reading.add(declared, lookUp);
+    const lookUp = withEnvFiles(own, folder);
+    for (const declared of declaredIn(paths, lookUp, folder)) await reading.add(declared, lookUp);
   } catch (error) {
     if (!(error instanceof Lacking)) throw error;
     invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
@@ -79,7 +83,7 @@ export async function readCompose(file: string, environment = process.env): Prom
     groups.flatMap((one) => (one.kind === kind ? { ...one.options, addresses: [] } : []));
   const [[cluster], [sentinel]] = [ofKind('cluster'), ofKind('sentinel')];
   const unreachable = reading.unreachable.filter((address) => !taken.has(address));
-  const notes = [...notesOf(groups, reading.creations.length > 0), ...overrideNotesOf(file)];
+  const notes = [...notesOf(groups, reading.creations.length > 0), ...overrideNotesOf(files)];
   if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
     // A file that publishes nothing is meant for tests within a container, which may share the network of a service.
     const publishes = reading.servers.some(({ service }) => service.isOnHost || service.ports.length > 0);
@@ -125,7 +129,8 @@ class Reading {
     let service: Service | undefined;
     try {
       service = new Service(declared);
-      const reference = service.text('image') ?? '';
+      const dockerfile = dockerfileOf(service);
+      const reference = dockerfile?.base ?? service.text('image') ?? '';
       const image = imageOf(reference);
       if (image === null && !mayBeRedis(service)) return void this.#others.push(service.name);
       const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
@@ -139,11 +144,11 @@ class Reading {
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
       if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
-      if (service.has('build')) throw new Lacking('it is built from a Dockerfile');
+      if (service.has('build') && dockerfile === null) throw new Lacking('it is built from a Dockerfile');
       if (reference === '') throw new Lacking('it names no image');
       if (image === null)
         throw new Lacking(`its image ${show(reference)} is none of those that have a stand-in`);
-      const servers = await serversOf(service, image);
+      const servers = await serversOf(service, image, dockerfile);
       for (const port of servers.flatMap(({ published }) => published)) {
         const other = this.servers.find(({ published }) => published.includes(port));
         if (other !== undefined)
@@ -172,6 +177,19 @@ class Reading {
     } catch (error) {
       if (!(error instanceof Lacking)) throw error;
     }
+  }
+}
+
+/** Null unless the service is built on an image that has a stand-in. */
+function dockerfileOf(service: Service): Dockerfile | null {
+  try {
+    const { build } = service;
+    const dockerfile = build && new Dockerfile(build);
+    return imageOf(dockerfile?.base ?? '') === null ? null : dockerfile;
+  } catch (error) {
+    // Most of them build the application, and their variables need not be set.
+    if (error instanceof Lacking) return null;
+    throw error;
   }
 }
 
@@ -284,14 +302,16 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
   return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
 }
 
-/** Compose merges such a file unless it is given -f. */
-function overrideNotesOf(file: string): string[] {
+/** The file that Compose merges into this one unless it is given -f. */
+export function overridesOf(file: string): string[] {
   return ['yml', 'yaml']
     .map((ending) => file.replace(/(?<=compose\.)ya?ml$/, `override.${ending}`))
-    .filter((other) => other !== file && existsSync(other))
-    .map(
-      (other) => `${escaped(other)} is not read. To apply it, give the output of "docker compose config".`,
-    );
+    .filter((other) => other !== file && existsSync(other));
+}
+
+function overrideNotesOf([file = '', ...others]: readonly string[]): string[] {
+  const unread = others.length === 0 ? overridesOf(file).map(escaped) : [];
+  return unread.map((other) => `${other} is not read. To apply it, add --compose ${other}.`);
 }
 
 function namesOf(servers: readonly ComposedServer[]): string {

@@ -12,7 +12,7 @@ export async function composeHints(start: string): Promise<Map<number, string>> 
   for (const file of candidatesFrom(start)) {
     const { readCompose } = await import('./compose.js');
     const path = escaped(relative(start, file));
-    const { seats } = await readCompose(file).catch(() => ({ seats: [] }));
+    const { seats } = await readCompose([file]).catch(() => ({ seats: [] }));
     for (const port of seats.flatMap(({ addresses }) =>
       addresses.map((one) => Number(one.split(':').at(-1))),
     ))

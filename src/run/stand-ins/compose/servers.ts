@@ -1,17 +1,19 @@
 /** The Redis servers that the containers of a Compose service would run. */
+
 import { posix } from 'node:path';
 import { escaped, show } from '../../../base/arguments.js';
 import { Config, type ConfigLine, type ConfigValues } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
-import { fromByteString } from '../../../server/resp/byte-string.js';
+import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { Image } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { ignoredModuleArguments, moduleDirectivesOf } from '../images/module-arguments.js';
-import { type MountedFiles, sourceOf } from '../images/mounted-files.js';
-import { configurationOf, ServerCommand, serverCommandOf } from '../images/server-command.js';
+import { MountedFiles, sourceOf } from '../images/mounted-files.js';
+import { configurationOf, ServerCommand, serverCommandOf, shellOf } from '../images/server-command.js';
 import { settingIn, usualProtection } from '../images/server-mistakes.js';
+import type { BuiltImage, Dockerfile } from './dockerfile.js';
 import type { Service } from './service.js';
 
 export interface ComposedServer {
@@ -42,14 +44,25 @@ export interface ComposedServer {
 const MAX_CLUSTER_NODES = 100;
 
 /** @throws Lacking */
-export async function serversOf(service: Service, image: Image): Promise<ComposedServer[]> {
-  const { variables, scale } = service;
+export async function serversOf(
+  service: Service,
+  image: Image,
+  dockerfile: Dockerfile | null,
+): Promise<ComposedServer[]> {
+  const { scale } = service;
   const hook = ['pre_start', 'post_start'].find((key) => service.has(key));
   if (hook !== undefined) throw new Lacking(`its ${hook} commands cannot be run`);
-  const files = service.newFiles();
+  const ofImage = new MountedFiles([], []);
+  const built = await dockerfile?.apply(ofImage, (argv, state) => runInBuild(argv, state, image, ofImage));
+  const files = service.newFiles(ofImage);
+  const variables = [...(built?.variables ?? []), ...service.variables];
+  const entrypoint = service.words('entrypoint');
   const start = {
-    ...{ image, variables, folder: service.text('working_dir') },
-    ...{ entrypoint: service.words('entrypoint'), command: service.words('command') },
+    image,
+    variables,
+    folder: service.text('working_dir') ?? built?.folder,
+    entrypoint: entrypoint ?? built?.entrypoint,
+    command: service.words('command') ?? (entrypoint === undefined ? built?.command : undefined),
   };
   const commands =
     image.kind === 'grokzen' ? grokzenCommands(new Map(variables)) : [await serverCommandOf(start, files)];
@@ -61,6 +74,21 @@ export async function serversOf(service: Service, image: Image): Promise<Compose
       published: scale === 1 ? server.published : server.published.slice(index, index + 1),
     }));
   });
+}
+
+function runInBuild(
+  command: string[],
+  { variables, folder }: BuiltImage,
+  image: Image,
+  files: MountedFiles,
+): Promise<number> {
+  const shell = shellOf(
+    { image, command, entrypoint: undefined, variables: [...variables], folder },
+    files,
+    {},
+  );
+  const print = (): void => undefined;
+  return shell.run(command.map(toByteString), { stdin: '', isTty: false, print, printError: print });
 }
 
 function serverOf(
@@ -142,18 +170,16 @@ export function isSentinelLine({ name, args }: ConfigLine, option: string): bool
 
 /** The image grokzen/redis-cluster runs all nodes in one container. https://github.com/Grokzen/docker-redis-cluster */
 function grokzenCommands(variables: ReadonlyMap<string, string>): ServerCommand[] {
-  const standalone = variables.get('STANDALONE');
-  if (standalone === 'true' || Number(standalone) > 0 || variables.get('SENTINEL') === 'true')
-    throw new Lacking('it runs standalone servers or Sentinels beside its cluster');
+  if (variables.get('SENTINEL') === 'true') throw new Lacking('it runs Sentinels beside its cluster');
   const number = (name: string, usual: number): number => Number(variables.get(name) || usual);
   const length = number('MASTERS', 3) * (1 + number('SLAVES_PER_MASTER', 1));
   if (!(length >= 1 && length <= MAX_CLUSTER_NODES))
     throw new Lacking(`its cluster would have ${length} nodes`);
-  return Array.from({ length }, (_, index) => {
-    const port = String(number('INITIAL_PORT', 7000) + index);
-    return new ServerCommand(
-      ['--port', port, '--cluster-enabled', 'yes', '--cluster-node-timeout', '5000'],
-      '/',
-    );
+  const standalone = variables.get('STANDALONE') === 'true' ? 2 : number('STANDALONE', 0) || 0;
+  if (!(standalone >= 0 && standalone <= MAX_CLUSTER_NODES))
+    throw new Lacking(`it would have ${standalone} standalone servers`);
+  return Array.from({ length: length + standalone }, (_, index) => {
+    const ofCluster = index < length ? ['--cluster-enabled', 'yes', '--cluster-node-timeout', '5000'] : [];
+    return new ServerCommand(['--port', String(number('INITIAL_PORT', 7000) + index), ...ofCluster], '/');
   });
 }

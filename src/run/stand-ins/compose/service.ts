@@ -1,21 +1,26 @@
 /** The fields of one Compose service, in whichever of their forms they are written. */
+
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { resolve } from 'node:path';
+import { posix, resolve } from 'node:path';
 import { isPlainObject, show } from '../../../base/arguments.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { CONTAINER_NAME } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
 import { type Split, splitCommand } from './command-words.js';
-import { type Declared, type Fields, type Layer, listOf, readText } from './compose-file.js';
+import { type Declared, listOf, readText } from './compose-file.js';
+import type { Build } from './dockerfile.js';
 import { isIgnored } from './keys.js';
+import { type Fields, type Layer, lastOfEach } from './merge.js';
 import { interpolate, type Lookup, parseEnvFile } from './variables.js';
 
 export interface Published {
   readonly host: number;
   readonly container: number;
 }
+
+type Attachment = Mount | { readonly text: string; readonly target: string };
 
 const PORTS = /^(?:(?:\[.*\]|[\d.]+\.\d+):)?(?:(\d+)?(?:-(\d+))?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/;
 const LISTS = ['ports', 'volumes', 'configs', 'secrets', 'profiles', 'expose'];
@@ -141,12 +146,13 @@ export class Service {
     return [...missing, ...cut];
   }
 
-  /** Those that a new container of it has. */
-  newFiles(): MountedFiles {
+  /** Those that a new container of it has. @param built those that a Dockerfile has added to its image. */
+  newFiles(built?: MountedFiles): MountedFiles {
     const { attachments } = this;
     const files = new MountedFiles(
       [...this.mounts, ...attachments.filter((one) => 'source' in one)],
       this.volumes,
+      built,
     );
     files.makeFolder(this.text('working_dir') ?? '/');
     for (const one of attachments) if ('text' in one) files.write(one.target, toByteString(one.text));
@@ -154,12 +160,13 @@ export class Service {
   }
 
   get profiles(): string[] {
-    return listOf(this.#last('profiles')).map(String);
+    return [...new Set(this.#items('profiles').map(([item]) => String(item)))];
   }
 
   /** How many containers it has. */
   get scale(): number {
-    const given: unknown = this.#last('scale') ?? Object(this.#last('deploy')).replicas ?? '1';
+    const replicas = this.#all('deploy').flatMap(([deploy]) => Object(deploy).replicas ?? []);
+    const given: unknown = this.#last('scale') ?? replicas.at(-1) ?? '1';
     if (!/^\d{1,2}$/.test(String(given))) throw new Lacking(`it has ${show(given)} replicas`);
     return Number(given);
   }
@@ -178,7 +185,7 @@ export class Service {
 
   /** Without those for which Docker would choose the port. */
   get ports(): Published[] {
-    return this.#items('ports').flatMap(([item]) => {
+    const all = this.#items('ports').flatMap(([item]) => {
       const { target, published, protocol = 'tcp' } = Object(item) as Fields;
       if (isPlainObject(item) && target === undefined)
         throw new Lacking('one of its ports has no target, or has a space after its colon');
@@ -195,6 +202,7 @@ export class Service {
         container: Number(first) + step * index,
       }));
     });
+    return lastOfEach(all, ({ host, container }) => `${host}:${container}`);
   }
 
   get variables(): [string, string][] {
@@ -203,16 +211,39 @@ export class Service {
       const file = resolve(folder, String(path));
       return required === 'false' && !existsSync(file) ? [] : [...parseEnvFile(readText(file), this.#lookUp)];
     });
-    const pairs = this.#all('environment').flatMap(([value]): unknown[][] =>
+    return [...fromFiles, ...this.#pairsIn(this.#all('environment').map(([value]) => value))];
+  }
+
+  /** Null unless it is built from a Dockerfile. */
+  get build(): Build | null {
+    const all = this.#all('build').map(([value, folder]): Fields => {
+      const given = isPlainObject(value) ? value : { context: value };
+      return 'context' in given
+        ? { ...given, context: resolve(folder, String(given['context'])) }
+        : { ...given, folder };
+    });
+    if (all.length === 0) return null;
+    const last = (key: string): string | undefined => all.findLast((one) => one[key])?.[key]?.toString();
+    return {
+      context: String(last('context') ?? last('folder')),
+      dockerfile: last('dockerfile') ?? 'Dockerfile',
+      inline: last('dockerfile_inline'),
+      target: last('target'),
+      args: new Map(this.#pairsIn(all.map((one) => one['args']))),
+    };
+  }
+
+  /** Merges mappings and lists of `name=value`. A name without a value gets that of the project's variable. */
+  #pairsIn(values: readonly unknown[]): [string, string][] {
+    const pairs = values.flatMap((value): unknown[][] =>
       isPlainObject(value)
         ? Object.entries(value)
         : listOf(value).map((pair) => String(pair).split(/=(.*)/s, 2)),
     );
-    const own = pairs.flatMap(([name, given]): [string, string][] => {
+    return lastOfEach(pairs, ([name]) => String(name)).flatMap(([name, given]): [string, string][] => {
       const value = given ?? this.#lookUp(String(name));
       return value === undefined ? [] : [[String(name), String(value)]];
     });
-    return [...fromFiles, ...own];
   }
 
   /** Those of files and folders of this machine. */
@@ -229,23 +260,24 @@ export class Service {
   }
 
   get #volumes(): Mount[] {
-    return this.#items('volumes').map(([item, folder]) => {
+    const all = this.#items('volumes').map(([item, folder]) => {
       const [, short, target = item, mode = ''] = /^(.+?):(\/[^:]*)(?::([\w,]*))?$/s.exec(String(item)) ?? [];
       const given: Fields = isPlainObject(item) ? item : { source: short, target };
       const source = String(given['source'] ?? '');
       const isBind = given['type'] === 'bind' || /^[.~]|[\\/]/.test(source);
       return {
         source: isBind ? resolve(folder, source.replace(/^~/, homedir())) : '',
-        target: String(given['target']),
+        target: posix.resolve('/', String(given['target'])),
         isReadOnly: given['read_only'] === 'true' || mode.split(',').includes('ro'),
       };
     });
+    return lastOfEach(all, ({ target }) => target);
   }
 
   /** The `configs` and `secrets` that it gets: a file of this machine, or a text. */
-  get attachments(): (Mount | { readonly text: string; readonly target: string })[] {
-    return (['configs', 'secrets'] as const).flatMap((kind) =>
-      this.#items(kind).flatMap(([item, folder, document]) => {
+  get attachments(): Attachment[] {
+    const all = (['configs', 'secrets'] as const).flatMap((kind) =>
+      this.#items(kind).flatMap(([item, folder, document]): Attachment | [] => {
         const { source, target = source } = isPlainObject(item) ? item : { source: item, target: item };
         const { file, content, environment } = Object(
           this.#replaced(Object(document[kind])[String(source)], 0),
@@ -257,6 +289,7 @@ export class Service {
         return typeof text === 'string' ? { text, target: path } : [];
       }),
     );
+    return lastOfEach(all, ({ target }) => target);
   }
 
   #last(field: string): unknown {

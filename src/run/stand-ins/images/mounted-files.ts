@@ -17,18 +17,29 @@ const OF_IMAGES =
   /^\/(data|tmp|etc|home|root|mnt|media|srv|opt|run(\/valkey)?|s?bin|lib|var(\/(log|lib|lib\/redis-stack|run|tmp|cache|local|opt))?|usr(\/local)?(\/(s?bin|etc|lib|share|src))?)?$|^\/(dev|proc|bitnami|opt\/bitnami|opt\/redis-stack)(\/|$)/;
 
 export class MountedFiles implements Files {
-  readonly #mounts: readonly Mount[];
+  #mounts: readonly Mount[];
+  readonly #below: MountedFiles | undefined;
   readonly #written = new Map<string, string>();
   readonly #volumes: readonly string[] | undefined;
   readonly #made: string[] = [];
 
-  /** @param volumes the targets of its other mounts, whose content is unknown. Without them, any folder may exist. */
-  constructor(mounts: readonly Mount[], volumes?: readonly string[]) {
+  /**
+   * @param volumes the targets of its other mounts, whose content is unknown. Without them, any folder may exist.
+   * @param below the files of its image, which the mounts hide.
+   */
+  constructor(mounts: readonly Mount[], volumes?: readonly string[], below?: MountedFiles) {
+    this.#below = below;
     this.#mounts = mounts;
     this.#volumes = volumes;
   }
 
+  /** They replace earlier mounts at the same targets. */
+  add(mounts: readonly Mount[]): void {
+    this.#mounts = [...mounts, ...this.#mounts];
+  }
+
   hasFolder(path: string): boolean {
+    if (this.#below?.hasFolder(path)) return true;
     if (this.#volumes === undefined || OF_IMAGES.test(path) || this.isInVolume(path)) return true;
     const known = [
       ...this.#mounts.map(({ target }) => target),
@@ -62,7 +73,10 @@ export class MountedFiles implements Files {
   }
 
   read(path: string): string | null {
-    return this.#written.get(path) ?? textOfFile(sourceOf(path, this.#mounts));
+    const source = sourceOf(path, this.#mounts);
+    return (
+      this.#written.get(path) ?? (source === null ? this.#below?.read(path) : textOfFile(source)) ?? null
+    );
   }
 
   write(path: string, text: string): void {
