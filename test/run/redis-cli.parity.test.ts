@@ -1,8 +1,11 @@
 /** The stand-in for redis-cli prints and returns what the real one does. */
+
 import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { keyForSlot, startCluster, startServer } from '../../src/index.js';
+import { textOfFile } from '../../src/run/stand-ins/images/mounted-files.js';
 import { redisCli } from '../../src/run/stand-ins/launcher/redis-cli.js';
 import { systemWords } from '../../src/server/io/system-words.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
@@ -32,13 +35,17 @@ const INPUT = [
   ...['1 quit', 'ping', 'echo again', 'EXIT now', 'echo never', ''],
 ].join('\n');
 
-async function standIn(args: readonly string[], version: RedisVersion = '7.0'): Promise<object> {
+async function standIn(
+  args: readonly string[],
+  version: RedisVersion = '7.0',
+  input = INPUT,
+): Promise<object> {
   const printed = { stdout: '', stderr: '' };
   const printer = (stream: keyof typeof printed) => (text: string) => {
     printed[stream] += text;
   };
   const code = await redisCli(args, {
-    ...{ version, password: undefined, isTty: false, readInput: () => INPUT },
+    ...{ version, password: undefined, isTty: false, readInput: () => input, readFile: textOfFile },
     ...{ print: printer('stdout'), printError: printer('stderr') },
     connect: ({ host, port }, onData, onClose) =>
       new Promise((resolve) => {
@@ -52,18 +59,49 @@ async function standIn(args: readonly string[], version: RedisVersion = '7.0'): 
   return { code, ...printed };
 }
 
+function outputOfReal(args: string[], input: string): Promise<object> {
+  return new Promise((resolve) => {
+    const child = execFile(real.path, args, { encoding: 'latin1' }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    );
+    child.stdin?.on('error', () => undefined).end(input);
+  });
+}
+
 describe('the stand-in for redis-cli', () => {
   it.each(CALLS)('prints what the real one prints for %s', needs(real), async (line) => {
     await using server = await startServer({ config: { requirepass: 'secret' } });
     const args = `-p PORT ${line}`.replaceAll('PORT', String(server.port)).split(' ');
-    const expected = await new Promise((resolve) => {
-      const child = execFile(real.path, args, { encoding: 'latin1' }, (error, stdout, stderr) =>
-        resolve({ code: error?.code ?? 0, stdout, stderr }),
-      );
-      child.stdin?.on('error', () => undefined).end(INPUT);
-    });
-    expect(await standIn(args)).toEqual(expected);
+    expect(await standIn(args)).toEqual(await outputOfReal(args, INPUT));
   });
+
+  it.each([
+    ['--scan', ''],
+    ['--scan --pattern {b}1* --no-raw', ''],
+    ['get KEY', ''],
+    ['-c set KEY 1', ''],
+    ['-c', 'set KEY 1\nget KEY\nget {b}1\n'],
+    ['-x echo', 'two\nlines\n'],
+    ['--pipe', 'SET b 1\r\n*2\r\n$3\r\nGET\r\n$1\r\nb\r\n'],
+    ['--pipe', 'nope\nPING'],
+    ['--eval SCRIPT b , one , two', ''],
+    ['-c --eval SCRIPT KEY', ''],
+    ['--eval none.lua', ''],
+  ])(
+    'prints what the real one prints on a cluster for %s with the input %j',
+    needs(real),
+    async (line, text) => {
+      await using cluster = await startCluster(2, 0);
+      const node = cluster.nodeForSlot(0);
+      await node.command('MSET', ...Array.from({ length: 30 }, (_, index) => [`{b}${index}`, '1']).flat());
+      const filled = (words: string): string =>
+        words
+          .replaceAll('KEY', keyForSlot(16_000))
+          .replace('SCRIPT', join(import.meta.dirname, 'programs/arguments.lua'));
+      const args = `-p ${node.port} ${line}`.split(' ').map(filled);
+      expect(await standIn(args, '7.0', filled(text))).toEqual(await outputOfReal(args, filled(text)));
+    },
+  );
 
   it.each([
     ['7.0', '99999', 'Could not connect to Redis at 127.0.0.1:99999: Connection refused\n'],
@@ -75,7 +113,7 @@ describe('the stand-in for redis-cli', () => {
   });
 
   it.each([
-    ['--scan', '--scan'],
+    ['--bigkeys', '--bigkeys'],
     ['--cluster create', '--cluster'],
     ['-u rediss://localhost ping', 'TLS'],
     ['subscribe news', 'SUBSCRIBE'],

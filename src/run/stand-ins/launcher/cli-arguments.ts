@@ -16,6 +16,14 @@ export interface CliArguments {
   failsOnError: boolean;
   warnsOfPassword: boolean;
   showsVersion: boolean;
+  followsRedirects: boolean;
+  /** Standard input is the last argument of the command. */
+  appendsInput: boolean;
+  mode: 'commands' | 'scan' | 'pipe';
+  pattern: ByteString | null;
+  count: ByteString | null;
+  /** The file of --eval. */
+  script: ByteString | null;
   /** Empty: the commands are the lines of standard input. */
   command: readonly ByteString[];
 }
@@ -40,8 +48,15 @@ const WITH_VALUE: Readonly<Record<string, (value: ByteString) => Change>> = {
   '--pass': (password) => ({ password }),
   '--user': (user) => ({ user }),
   '-u': fromUrl,
+  '--pattern': (pattern) => ({ pattern }),
+  '--count': (count) => ({ count }),
+  '--eval': (script) => ({ script }),
 };
 const SWITCHES: Readonly<Record<string, Change>> = {
+  '-c': { followsRedirects: true },
+  '-x': { appendsInput: true },
+  '--scan': { mode: 'scan' },
+  '--pipe': { mode: 'pipe' },
   '--raw': { isRaw: true },
   '--no-raw': { isRaw: false },
   '-e': { failsOnError: true },
@@ -55,6 +70,14 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
   const given: CliArguments = {
     ...{ host: '127.0.0.1', port: 6379, socket: null, user: null, password: null, database: 0, isRaw: null },
     ...{ failsOnError: false, warnsOfPassword: true, showsVersion: false, command: [] },
+    ...{
+      followsRedirects: false,
+      appendsInput: false,
+      mode: 'commands',
+      pattern: null,
+      count: null,
+      script: null,
+    },
   };
   const rest = [...args];
   while (rest[0]?.startsWith('-')) {

@@ -7,7 +7,8 @@ import { Lacking } from '../images/lacking.js';
 import { type ContainerStart, shellOf } from '../images/server-command.js';
 import type { Files, Program, Streams } from '../images/shell-tools.js';
 import { CliLack } from './cli-arguments.js';
-import { type CliConnection, redisCli } from './redis-cli.js';
+import type { CliConnection } from './cli-session.js';
+import { redisCli } from './redis-cli.js';
 
 export interface Inside {
   readonly start: ContainerStart;
@@ -27,14 +28,15 @@ export async function execIn(inside: Inside, argv: readonly string[], streams: S
   const [isPortCheck, hex, decimal] = PORT_CHECK.exec(argv[2] ?? '') ?? [];
   if (isPortCheck)
     return inside.listensAt(hex === undefined ? Number(decimal) : Number.parseInt(hex, 16)) ? 0 : 1;
-  const cli: Program = (args, { stdin, ...output }, { variables }) =>
+  const cli: Program = (args, { stdin, ...output }, shell) =>
     redisCli(args, {
       ...output,
       version: inside.start.image.version,
-      password: variables.get('REDISCLI_AUTH') ?? variables.get('VALKEYCLI_AUTH'),
+      password: shell.variables.get('REDISCLI_AUTH') ?? shell.variables.get('VALKEYCLI_AUTH'),
       // Few callers of exec() look at the exit code.
       throwsLacks: true,
       readInput: () => stdin,
+      readFile: (path) => shell.files.read(shell.pathOf(path)),
       connect({ host, port, socket }, onData, onClose) {
         const server = socket === null ? inside.serverAt(host, port) : undefined;
         return Promise.resolve(

@@ -2,6 +2,7 @@
  * The process that a suite sees as redis-server or redis-cli. The server itself runs in the launcher, which has its code loaded and
  * has the common clock. This process passes on its output, its signals and its end.
  */
+
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -10,11 +11,13 @@ import { WANTS_REAL_SERVER } from '../../../kit/backends/process/real-server.js'
 import { systemWords } from '../../../server/io/system-words.js';
 import { runSpecialOption } from '../../../server/redis-server/special-options.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { textOfFile } from '../images/mounted-files.js';
 import { type CallEvent, callLauncher } from '../member/calls.js';
 import { type ProgramIdentity, READY_FILE } from '../member/program-files.js';
+import { type CliSurroundings, UNKNOWN_HOST } from './cli-session.js';
 import { runPortTool } from './port-tools.js';
-import { type CliSurroundings, redisCli, UNKNOWN_HOST } from './redis-cli.js';
+import { redisCli } from './redis-cli.js';
 
 const AS_DAEMON = 'REDIS_TEST_CLUSTER_DAEMON';
 /** The exit code of a shell for a program that it does not find. */
@@ -151,6 +154,7 @@ function surroundings(version: RedisVersion): CliSurroundings {
     password: password === undefined ? undefined : toByteString(password),
     isTty: isatty(1),
     readInput: () => (isatty(0) ? null : readFileSync(0, 'latin1')),
+    readFile: (path) => textOfFile(fromByteString(path)),
     print,
     printError,
     // As in every process of the command, the usual addresses lead to the launcher's nodes.

@@ -1,0 +1,57 @@
+/** The modes of redis-cli that do more than send one command: --scan, --pipe and --eval. */
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { encodeRequest } from '../../../server/resp/request-encoder.js';
+import { type CliArguments, CliRefusal } from './cli-arguments.js';
+import { type CliSurroundings, type Opened, printReply } from './cli-session.js';
+
+/** The reply to its ECHO is the last one of --pipe. */
+const END_OF_PIPE = '\x00end of the pipe\xff';
+
+export async function scan({ send }: Opened, given: CliArguments, around: CliSurroundings): Promise<number> {
+  const { pattern, count } = given;
+  const options = [
+    ...(pattern === null ? [] : ['MATCH', pattern]),
+    ...(count === null ? [] : ['COUNT', count]),
+  ];
+  let cursor = '0';
+  do {
+    const reply = await send(['SCAN', cursor, ...options]);
+    if (reply === null) throw new CliRefusal('\nI/O error');
+    if (reply.type === '-') throw new CliRefusal(`SCAN error: ${reply.text}`);
+    const [next, keys] = reply.items ?? [];
+    for (const key of keys?.items ?? []) printReply([], key, given, around);
+    cursor = next?.text ?? '0';
+  } while (cursor !== '0');
+  return 0;
+}
+
+export async function pipe(
+  { connection, read }: Opened,
+  input: ByteString,
+  around: CliSurroundings,
+): Promise<number> {
+  connection.write(`${input}\r\n${encodeRequest(['ECHO', END_OF_PIPE])}`);
+  around.print('All data transferred. Waiting for the last reply...\n');
+  let [errors, replies] = [0, 0];
+  for (let reply = await read(); reply?.text !== END_OF_PIPE; reply = await read()) {
+    if (reply === null) throw new CliRefusal('Error reading from the server');
+    replies++;
+    if (reply.type !== '-') continue;
+    errors++;
+    around.printError(`${reply.text}\n`);
+  }
+  around.print(`Last reply received from server.\nerrors: ${errors}, replies: ${replies}\n`);
+  return errors === 0 ? 0 : 1;
+}
+
+/** @param words the keys, and after a comma the other arguments. */
+export function evalCommand(
+  file: ByteString,
+  words: readonly ByteString[],
+  around: CliSurroundings,
+): ByteString[] {
+  const script = around.readFile(file);
+  if (script === null) throw new CliRefusal(`Can't open file '${file}': No such file or directory`);
+  const keys = words.includes(',') ? words.indexOf(',') : words.length;
+  return ['EVAL', script, String(keys), ...words.toSpliced(keys, 1)];
+}

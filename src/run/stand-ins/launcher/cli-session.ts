@@ -1,0 +1,195 @@
+/** The connection of the stand-in for redis-cli, and how it prints replies. */
+import { Readable } from 'node:stream';
+import { quoteArgument } from '../../../server/config/quote-argument.js';
+import { type RedisVersion, wordsOf } from '../../../server/releases/releases.js';
+import { since } from '../../../server/releases/since.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
+import { encodeRequest } from '../../../server/resp/request-encoder.js';
+import { type CliArguments, CliRefusal } from './cli-arguments.js';
+
+export interface CliConnection {
+  write(bytes: ByteString): void;
+  close(): void;
+}
+
+export interface CliSurroundings {
+  readonly version: RedisVersion;
+  /** That in REDISCLI_AUTH. */
+  readonly password: ByteString | undefined;
+  readonly isTty: boolean;
+  /** Whether it throws a CliLack, which it would otherwise print. */
+  readonly throwsLacks?: boolean;
+  /** Null if it is a terminal. */
+  readInput(): ByteString | null;
+  /** Null if it cannot be read. */
+  readFile(path: ByteString): ByteString | null;
+  print(text: ByteString): void;
+  printError(text: ByteString): void;
+  /** @returns the system's words if it fails. */
+  connect(
+    address: Pick<CliArguments, 'host' | 'port' | 'socket'>,
+    onData: (bytes: ByteString) => void,
+    onClose: () => void,
+  ): Promise<CliConnection | string>;
+}
+
+interface Reply {
+  readonly type: string;
+  readonly text: ByteString | null;
+  readonly items?: readonly Reply[];
+}
+
+/** Null: the server has closed the connection. */
+type Send = (command: readonly ByteString[]) => Promise<Reply | null>;
+
+export const UNKNOWN_HOST = 'Name or service not known';
+
+/** Their text is printed as it is, also on a terminal. */
+const PLAIN_TEXT =
+  /^(info|lolwut|client (list|info)|cluster (nodes|info)|memory doctor|latency doctor)( |$)/i;
+const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
+const keepsDatabase = since({ redis: '8.0', valkey: '7.2' });
+
+/** The connection has failed. On standard input, the next line tries again. */
+export class Disconnected extends CliRefusal {}
+
+export interface Opened {
+  readonly connection: CliConnection;
+  readonly send: Send;
+  /** The next reply. */
+  read(): ReturnType<Send>;
+}
+
+/** It connects again for the next command after it has lost its connection. */
+export class Session {
+  readonly #given: CliArguments;
+  readonly #around: CliSurroundings;
+  #opened: Opened | null = null;
+
+  constructor(given: CliArguments, around: CliSurroundings) {
+    this.#given = { ...given };
+    this.#around = around;
+  }
+
+  async connect(): Promise<Opened> {
+    if (this.#opened !== null) return this.#opened;
+    this.#opened = await open(this.#given, this.#around);
+    await logIn(this.#opened.send, this.#given, this.#around);
+    return this.#opened;
+  }
+
+  async run(command: readonly ByteString[], count: number): Promise<void> {
+    const name = command[0]?.toLowerCase();
+    for (let done = 0; done < count; done++) {
+      const reply = await this.#send(command);
+      if (reply === null) {
+        this.close();
+        if (name === 'shutdown') return;
+        throw new Disconnected('Error: Server closed the connection');
+      }
+      if (name === 'select' && reply.text === 'OK')
+        this.#given.database = keepsDatabase(this.#around.version) ? Number(command[1]) : 0;
+      printReply(command, reply, this.#given, this.#around);
+    }
+  }
+
+  async #send(command: readonly ByteString[]): ReturnType<Send> {
+    const given = this.#given;
+    const reply = await (await this.connect()).send(command);
+    const [, kind, slot, host, port] = (reply?.type === '-' && REDIRECT.exec(String(reply.text))) || [];
+    if (kind === undefined || !given.followsRedirects) return reply;
+    this.close();
+    Object.assign(given, { host: host || given.host, port: Number(port), socket: null });
+    if (given.command.length === 0)
+      this.#around.print(`-> Redirected to slot [${slot}] located at ${given.host}:${port}\n`);
+    if (kind === 'ASK') await (await this.connect()).send(['ASKING']);
+    return await this.#send(command);
+  }
+
+  close(): void {
+    this.#opened?.connection.close();
+    this.#opened = null;
+  }
+}
+
+/** The system's words for an address that cannot be tried at all. Node.js would take an empty host for localhost. */
+function problemOf({ host, port, socket }: CliArguments): string | null {
+  if (socket !== null) return null;
+  if (port < 0) return 'Servname not supported for ai_socktype';
+  if (host === '') return UNKNOWN_HOST;
+  return port === 0 || port > 65_535 ? 'Connection refused' : null;
+}
+
+async function open(given: CliArguments, around: CliSurroundings): Promise<Opened> {
+  const replies = new Readable({ objectMode: true, read: () => undefined });
+  const decoder = new ReplyDecoder<Reply>((_, reply) => void replies.push(reply), {
+    scalar: (type, text) => ({ type, text }),
+    aggregate: (type, items) => ({ type, text: null, items }),
+  });
+  let isClosed = false;
+  const onClose = (): void => {
+    isClosed = true;
+    replies.push(null);
+  };
+  const onData = (bytes: ByteString): void => {
+    if (!isClosed) decoder.push(bytes);
+    if (decoder.error !== null) onClose();
+  };
+  const connection = problemOf(given) ?? (await around.connect(given, onData, onClose));
+  if (typeof connection === 'string') {
+    const place = given.socket ?? `${given.host}:${given.port}`;
+    throw new Disconnected(
+      `Could not connect to ${wordsOf(around.version).title} at ${place}: ${connection}`,
+    );
+  }
+  const unread = replies[Symbol.asyncIterator]();
+  const read = async (): ReturnType<Send> => (await unread.next()).value ?? null;
+  const send: Send = (command) => {
+    if (!isClosed) connection.write(encodeRequest(command));
+    return read();
+  };
+  return { connection, send, read };
+}
+
+/** As the real one, it goes on after a failure. */
+async function logIn(send: Send, given: CliArguments, around: CliSurroundings): Promise<void> {
+  const { user, database } = given;
+  const password = given.password ?? around.password;
+  const attempt = async (label: string, command: ByteString[]): Promise<boolean> => {
+    const reply = await send(command);
+    if (reply?.type === '-') around.printError(`${label} failed: ${reply.text}\n`);
+    return reply?.type !== '-';
+  };
+  const isIn =
+    password === undefined || (await attempt('AUTH', ['AUTH', ...(user === null ? [] : [user]), password]));
+  if (isIn && database !== 0) await attempt(`SELECT ${database}`, ['SELECT', String(database)]);
+}
+
+export function printReply(
+  command: readonly ByteString[],
+  reply: Reply,
+  { isRaw, failsOnError }: CliArguments,
+  { print, isTty }: CliSurroundings,
+): void {
+  if (reply.type === '-' && failsOnError) throw new CliRefusal(String(reply.text));
+  if (PLAIN_TEXT.test(command.slice(0, 2).join(' '))) print(raw(reply));
+  else print((isRaw ?? !isTty) ? `${raw(reply)}\n` : formatted(reply, ''));
+}
+
+function raw({ type, text, items }: Reply): ByteString {
+  return items?.map(raw).join('\n') ?? `${text ?? ''}${type === '-' ? '\n' : ''}`;
+}
+
+function formatted({ type, text, items }: Reply, indent: string): ByteString {
+  if (items === undefined) {
+    const label = type === '-' ? '(error) ' : type === ':' ? '(integer) ' : '';
+    return `${text === null ? '(nil)' : type === '$' ? quoteArgument(text) : label + text}\n`;
+  }
+  const width = String(items.length).length;
+  const lines = items.map(
+    (item, index) =>
+      `${index === 0 ? '' : indent}${String(index + 1).padStart(width)}) ${formatted(item, indent + ' '.repeat(width + 2))}`,
+  );
+  return lines.join('') || '(empty array)\n';
+}
