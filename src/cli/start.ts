@@ -1,5 +1,6 @@
 /** `redis-test-cluster start`: runs clusters and servers until they are stopped. */
 
+import type { ClusterHazard } from '../api/types/hazards.js';
 import { spawn } from 'node:child_process';
 import type { TopologyKind } from '../api/capabilities.js';
 import { hazardTable } from '../api/hazard-report.js';
@@ -139,9 +140,10 @@ function announced({ cluster, given, control = '', caFile = '' }: Served): Annou
 export function reportHazards(
   cluster: Deployment,
   given: Pick<StartArguments, 'cluster' | 'isUnaccepted'>,
+  ofStandIns: readonly ClusterHazard[] = [],
 ): boolean {
   if (given.cluster.hazards !== true) return false;
-  const hazards = cluster.parts.clients.hazards.sinceStart.filter(given.isUnaccepted);
+  const hazards = [...cluster.parts.clients.hazards.sinceStart, ...ofStandIns].filter(given.isUnaccepted);
   process.stderr.write(`${hazards.length > 0 ? hazardTable(hazards) : 'No cluster hazards to report.'}\n`);
   return hazards.some(({ advice }) => advice !== true);
 }

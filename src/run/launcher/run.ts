@@ -11,7 +11,6 @@ import { parseRunArguments, type RunArguments, runFlags } from './arguments.js';
 import { optionsOf } from './options.js';
 import { Summary } from './summary.js';
 import { Tree } from './tree.js';
-import type { TreeNodes } from './tree-nodes.js';
 
 /** @returns the exit code. */
 export async function runCommand(args: readonly string[]): Promise<number> {
@@ -39,6 +38,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   const endings = new Endings(true);
   try {
     await tree.start(maySkip);
+    if (given.hazards) await tree.standIns.recordHazards();
     noteOptions(summary, options, maySkip && !tree.nodes.services.skips);
     const { code, realMs } = await tree.run(given.command, endings);
     if (!given.quiet || code !== 0) {
@@ -48,7 +48,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
         if (text) summary.notice(text);
     }
     if (!tree.hasHadClient) summary.noteUnusedNodes();
-    return await conclude(tree.nodes, given, code, summary);
+    return await conclude(tree, given, code, summary);
   } finally {
     endings.forget();
     await tree.close();
@@ -79,14 +79,15 @@ function noteOptions(summary: Summary, { betweenTests }: SetupOptions, hasEngine
 
 /** Writes the reports and lists the hazards. @returns the launcher's exit code. */
 async function conclude(
-  nodes: TreeNodes,
+  { nodes, standIns }: Tree,
   { hazards, isUnaccepted }: RunArguments,
   code: number,
   summary: Summary,
 ): Promise<number> {
   let hasHazards = false;
   for (const handle of nodes.handles) {
-    const hasOwn = reportHazards(handle, { cluster: nodes.optionsOf(handle), isUnaccepted });
+    const ofStandIns = handle === nodes.handles[0] ? standIns.hazards : [];
+    const hasOwn = reportHazards(handle, { cluster: nodes.optionsOf(handle), isUnaccepted }, ofStandIns);
     hasHazards ||= hasOwn;
     if ((code === 0 && !hasOwn) || handle.parts.isStopped) continue;
     const failure =

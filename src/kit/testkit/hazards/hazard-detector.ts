@@ -15,12 +15,11 @@ import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { parseSafeInteger } from '../../../server/resp/integer.js';
 import { commandName } from '../faults/command-call.js';
-import type { TestNode } from '../nodes/test-node.js';
 import { crossSlotRemedy, hashTagRemedy } from './hash-tag-remedy.js';
 import { exampleOf, HazardTally } from './hazard-tally.js';
 import { HotSlot } from './hot-slot.js';
 import { Pipelines } from './pipelines.js';
-import { SingleNodeCalls } from './single-node.js';
+import { SingleNodeCalls, type WatchedNode } from './single-node.js';
 
 const ROLE_CHANGES = new Set(['REPLICAOF', 'SLAVEOF', 'FAILOVER']);
 const ROLES_REMEDY = 'A cluster refuses it. Use CLUSTER REPLICATE or CLUSTER FAILOVER.';
@@ -35,7 +34,7 @@ interface Transaction {
 }
 
 export class HazardDetector {
-  readonly #nodes: readonly TestNode[];
+  readonly #nodes: readonly WatchedNode[];
   readonly #clusterDatabases: number;
   readonly #transactions = new WeakMap<Session, Transaction>();
   readonly #pipelines = new Pipelines();
@@ -45,7 +44,7 @@ export class HazardDetector {
   #beforeReset: readonly ClusterHazard[] = [];
 
   /** @param clusterDatabases the directive cluster-databases. */
-  constructor(nodes: readonly TestNode[], clusterDatabases: number) {
+  constructor(nodes: readonly WatchedNode[], clusterDatabases: number) {
     this.#nodes = nodes;
     this.#clusterDatabases = clusterDatabases;
     this.#singleNode = new SingleNodeCalls(nodes);
@@ -69,7 +68,7 @@ export class HazardDetector {
     this.#singleNode = new SingleNodeCalls(this.#nodes);
   }
 
-  onCommand(node: TestNode, session: Session, argv: readonly ByteString[]): void {
+  onCommand(node: WatchedNode, session: Session, argv: readonly ByteString[]): void {
     const command = node.instance.node.commands.resolve(argv);
     if (command?.acceptsArgumentCount(argv.length) !== true) return;
     const name = commandName(command, argv);
@@ -84,7 +83,7 @@ export class HazardDetector {
     this.#inspect(node, { command, argv }, keys);
   }
 
-  onScriptCall(node: TestNode, call: ScriptCommand): void {
+  onScriptCall(node: WatchedNode, call: ScriptCommand): void {
     const declared = witnesses(keysOf(call.script));
     // The script as a whole has been reported.
     if (declared.length > 1) return;
@@ -128,14 +127,14 @@ export class HazardDetector {
   }
 
   /** On a cluster the client has already chosen the node, and a transaction is reported at its EXEC. */
-  #followPipeline(node: TestNode, session: Session, name: string, [key]: readonly ByteString[]): void {
+  #followPipeline(node: WatchedNode, session: Session, name: string, [key]: readonly ByteString[]): void {
     if (key === undefined || node.instance.node.config.values['cluster-enabled']) return;
     if (name === 'WATCH' || this.#transactions.get(session)?.queued != null) return;
     const hazard = this.#pipelines.add(session, name, key);
     if (hazard !== null) this.#tally.add(hazard);
   }
 
-  #inspect(node: TestNode, { command, argv }: QueuedCommand, keys: readonly ByteString[]): void {
+  #inspect(node: WatchedNode, { command, argv }: QueuedCommand, keys: readonly ByteString[]): void {
     const name = commandName(command, argv);
     const { version } = command;
     this.#singleNode.add(node, name, argv);

@@ -9,6 +9,11 @@ import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
 
 const READS = 'It sees the keys of one master only. Send it to every master and merge the replies.';
 const WRITES = 'It affects one master only. Send it to every master.';
+/** A node of a deployment, or a server that stands in for a program or a container. */
+export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots'> {
+  readonly instance: Pick<TestNode['instance'], 'node'>;
+}
+
 const EVENTS = 'A node publishes keyspace notifications for its own keys only. Subscribe on every master.';
 const SUBSCRIBERS = 'It sees the subscribers of one node only. Send it to every node and merge the replies.';
 const SERIES =
@@ -45,19 +50,19 @@ const KEY_CHANNEL = /^__keyspace@[^_]+__:/;
 
 interface Unmatched {
   /** Calls at each master that not all other masters have received too. */
-  readonly calls: Map<TestNode, number>;
+  readonly calls: Map<WatchedNode, number>;
   readonly keys: Set<string>;
 }
 
 export class SingleNodeCalls {
   readonly #byCommand = new Map<string, Unmatched>();
-  readonly #nodes: readonly TestNode[];
+  readonly #nodes: readonly WatchedNode[];
 
-  constructor(nodes: readonly TestNode[]) {
+  constructor(nodes: readonly WatchedNode[]) {
     this.#nodes = nodes;
   }
 
-  add(node: TestNode, command: string, argv: readonly ByteString[]): void {
+  add(node: WatchedNode, command: string, argv: readonly ByteString[]): void {
     const patterns = command in REMEDIES ? patternsOf(command, argv) : null;
     if (patterns === null) return;
     if (REMEDIES[command] === SERIES && node.process.node.modules.part(KnownShards).areComplete) return;
@@ -99,7 +104,7 @@ function patternsOf(command: string, [, ...args]: readonly ByteString[]): readon
   return channels.length === 0 ? null : channels;
 }
 
-function servesAllOf({ slots }: TestNode, pattern: ByteString): boolean {
+function servesAllOf({ slots }: WatchedNode, pattern: ByteString): boolean {
   const keys = pattern.replace(KEY_CHANNEL, '');
   const slot = NOTIFICATION.test(keys) ? null : slotOfPattern(keys);
   return slot !== null && slots.some(([first, last]) => first <= slot && slot <= last);

@@ -1,10 +1,12 @@
 /** Answers the calls of the command's processes. It loads with the first of them. */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { madeUpAddress } from '../../../kit/routing/hosts.js';
+import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import type { TreeNodes } from '../../launcher/tree-nodes.js';
 import { type Image, imageOf, titleOf } from '../images/image.js';
 import { Lacking } from '../images/lacking.js';
@@ -20,6 +22,7 @@ export interface AnswerParts {
   readonly folder: string;
   readonly nodes: TreeNodes;
   readonly skippedMs: number;
+  readonly hazards: HazardDetector | null;
   notice(text: string): void;
   onUse(name: string): void;
 }
@@ -99,7 +102,7 @@ export class Answers {
 
   constructor(parts: AnswerParts) {
     this.#parts = parts;
-    this.host = new Host(parts.skippedMs);
+    this.host = new Host(parts.skippedMs, parts.hazards);
   }
 
   async #accepts(request: ContainerRequest): Promise<boolean> {

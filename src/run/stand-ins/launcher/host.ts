@@ -1,5 +1,6 @@
 /** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
 
+import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
@@ -20,6 +21,7 @@ import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
+import { recordHazards } from './hazards.js';
 
 export interface ServerStart
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
@@ -47,10 +49,12 @@ export class Host {
   readonly #servers = new Map<Server, Promise<number>>();
   /** Of the servers that listen on this machine, and not within a container. */
   readonly #pids = new Map<Server, number>();
+  readonly #hazards: HazardDetector | null;
   readonly #ending = new Set<Server>();
 
   /** @param skippedMs how far the common clock is ahead of real time. */
-  constructor(skippedMs: number) {
+  constructor(skippedMs: number, hazards: HazardDetector | null) {
+    this.#hazards = hazards;
     const clock = new VirtualClock(realNowMs() + skippedMs);
     this.pump = new RealTimePump(clock, 'flowing');
     this.pump.creditRealTime(skippedMs, 0);
@@ -123,6 +127,8 @@ export class Host {
         network,
         onExit,
       });
+      if (this.#hazards !== null && sentinel === undefined && !values['cluster-enabled'])
+        recordHazards(server.process, this.#hazards);
     } catch (error) {
       if (reportBadConfig(error, version, log)) return 1;
       throw error;

@@ -1,12 +1,15 @@
 /** The launcher's offer of stand-ins: the programs on the PATH, and the socket at which the command's processes ask for servers. */
+
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { delimiter, dirname, join } from 'node:path';
+import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { variable } from '../../../base/environment.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { keyOf } from '../../../kit/addresses/address-book.js';
 import { UNIX } from '../../../kit/routing/hosts.js';
+import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { JsonLines } from '../../../server/io/json-lines.js';
 import { readVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
@@ -40,6 +43,7 @@ export class StandIns implements Guests {
   /** The folder of the wrappers for lsof and its like. */
   #portTools: string | null = null;
   #messages = 0;
+  #hazards: HazardDetector | null = null;
 
   constructor(folder: string, nodes: TreeNodes, notice: (text: string) => void) {
     this.#folder = folder;
@@ -53,6 +57,16 @@ export class StandIns implements Guests {
     return uses.length === 0
       ? null
       : `stand-ins were used for ${uses.join(', ')}. run --no-stand-ins switches them off.`;
+  }
+
+  get hazards(): ClusterHazard[] {
+    return this.#hazards?.sinceStart ?? [];
+  }
+
+  /** Call it before the command starts. */
+  async recordHazards(): Promise<void> {
+    const { HazardDetector } = await import('../../../kit/testkit/hazards/hazard-detector.js');
+    this.#hazards = new HazardDetector([], 1);
   }
 
   /** Call it after the nodes have started, and before the command does. */
@@ -158,6 +172,7 @@ export class StandIns implements Guests {
       const { Answers } = await import('./answers.js');
       this.#answers ??= new Answers({
         ...{ folder: this.#folder, nodes: this.#nodes, skippedMs: this.skippedMs, notice: this.#notice },
+        hazards: this.#hazards,
         onUse: (name) => this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1),
       });
       return { result: (await this.#answers.handlers[message.name](message.request, caller)) ?? null };

@@ -1,0 +1,23 @@
+/** `run --hazards` for the standalone servers that stand in for programs and containers. */
+import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
+import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
+
+const ignore = (): void => undefined;
+
+export function recordHazards(process: NodeProcess, detector: HazardDetector): void {
+  const node = { instance: process, process, master: null, slots: [] };
+  process.interceptor = {
+    onConnect: () => 'accept',
+    onCommand(session, argv) {
+      detector.onCommand(node, session, argv);
+      return null;
+    },
+    onScriptCall: (call) => detector.onScriptCall(node, call),
+    onAccepted: ignore,
+    onPortClosed: ignore,
+    onReply: ignore,
+    onErrorReply: ignore,
+    onWrite: ignore,
+    onClosed: ignore,
+  };
+}
