@@ -34,6 +34,7 @@ export const LAZY_PARTS = {
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector'),
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],
+  'volatile-keys': ['kit/testkit/data/volatile-keys'],
   'stranded-keys': ['kit/testkit/data/stranded-keys'],
   'sentinel-names': ['server/sentinel/commands/names'],
   'slot-keys': ['../fixtures/slot-keys'],

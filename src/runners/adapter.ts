@@ -39,6 +39,8 @@ export interface RunnerAdapter {
   readonly files?: RegExp;
   /** The function that starts the timeout of a test or a hook. */
   readonly startsTimeout?: RegExp;
+  /** The function that clears that timeout and then reads the clock, to fail a test that has taken too long. */
+  readonly checksDuration?: RegExp;
   /**
    * The functions that wait for a time which the test has chosen. Their timers count as the test's, since the clock would jump
    * far beyond the end of a real wait.

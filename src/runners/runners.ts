@@ -1,6 +1,7 @@
 /** The test runners that are known, and the questions that are put to all of them. */
 import { RedisTestClusterError } from '../base/error.js';
 import { type CallSites, captureCallSites } from '../runtime/call-sites.js';
+import type { RunnerFrames } from '../runtime/clocks/timeout-holders.js';
 import type { MochaHooks, Runner, RunnerAdapter, RunnerTimer } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { jestAdapter } from './jest.js';
@@ -63,6 +64,20 @@ export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   const isWait = near.some((site) => waits?.files.test(fileOf(site)));
   return isWait && !waits?.isOwnCall(near) ? null : 'other';
 }
+
+export const RUNNER_FRAMES: RunnerFrames = {
+  startsTimeout: (sites) => runnerTimerOf(sites) === 'timeout',
+  checksDuration: (sites) =>
+    sites
+      .filter((site) => !PLUMBING.test(fileOf(site)))
+      .slice(0, NEAR_FRAMES)
+      .some((site) =>
+        ADAPTERS.some(
+          ({ files, checksDuration }) =>
+            files?.test(fileOf(site)) && checksDuration?.test(site.getFunctionName() ?? ''),
+        ),
+      ),
+};
 
 /**
  * Call it from a hook. A runner starts its timeouts in the file that calls the hooks, so they are recognised if that file is.

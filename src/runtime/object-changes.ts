@@ -15,6 +15,11 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
       'The package replaces the functions of these modules when your code loads them, so that code without them starts sooner.',
   },
   {
+    object: "The timer of a test's timeout, once the test skips time with `advance()` under `run`",
+    properties: '_idleTimeout _onTimeout',
+    purpose: 'The skipped time does not count against the timeout.',
+  },
+  {
     object: 'An in-memory socket: a `net.Socket` that is connected to a node without TCP',
     properties:
       '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _pendingData _getsockname _getpeername _peername _handle connecting',

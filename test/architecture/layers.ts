@@ -64,7 +64,7 @@ const ALLOWED: Record<string, readonly string[]> = {
   addresses: [...belowKit, 'routing', 'processes'],
   processes: [...belowKit, 'routing', 'addresses', 'guard'],
   // From the last two it takes only types: see forbiddenImports().
-  remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'testkit', 'topologies'],
+  remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'runners', 'testkit', 'topologies'],
   index: library,
   session: [...library, 'index'],
   project: [...library, 'index', 'session'],

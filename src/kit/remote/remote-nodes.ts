@@ -18,6 +18,8 @@ import { invalid } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { RUNNER_FRAMES } from '../../runners/runners.js';
+import { timeoutHolders } from '../../runtime/clocks/timeout-holders.js';
 import { portsOfHandles, startRealTimer } from '../../runtime/natives.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { DEFAULT_VERSION } from '../../server/releases/releases.js';
@@ -64,6 +66,9 @@ export async function connectNodes(
   );
 }
 
+/** Under `run`, the time that these calls skip does not count against the timeout of the test. */
+const SKIPS_TIME = /^(advance|advanceTo|waitFor|runUntil|next|step)$/;
+
 /** Mirrors the nodes of the other process, and translates the nodes and handles in calls and their results. */
 export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
   readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
@@ -106,10 +111,10 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     const exchange = async (): Promise<T> => {
       // The other process cannot cancel a wait that takes its steps from this one.
       if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
-      const reply = await this.#connection.call(
-        method,
-        toJson(call, params, (value) => this.#encode(value)) as object,
-      );
+      const json = toJson(call, params, (value) => this.#encode(value)) as object;
+      const skipsTime = this.welcome.hasCommonClock === true && SKIPS_TIME.test(method);
+      const release = skipsTime ? timeoutHolders[0]?.hold(RUNNER_FRAMES) : undefined;
+      const reply = await this.#connection.call(method, json).finally(release);
       const result = fromJson(reply, (tag, value) => this.#decode(tag, value));
       if (method !== 'inFlight' && method !== 'fault.held') return result as T;
       return (result as { number: number }[]).map((held) => heldOf(this.call, held)) as T;

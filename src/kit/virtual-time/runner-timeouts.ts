@@ -131,6 +131,13 @@ export class RunnerTimeouts implements Stopwatch {
     for (const deadline of this.#pending) if (this.#applies(deadline)) deadline.transitMs += durationMs;
   }
 
+  /** Those that are due after `nowMs` and within `durationMs`, each with the time until then. */
+  dueWithin(nowMs: number, durationMs: number): { readonly timeout: object; readonly inMs: number }[] {
+    return this.#pending
+      .filter((one) => dueAtMsOf(one) > nowMs && dueAtMsOf(one) <= nowMs + durationMs && this.#applies(one))
+      .map((one) => ({ timeout: one.timeout, inMs: dueAtMsOf(one) - nowMs }));
+  }
+
   onAdvanced(nowMs: number): void {
     for (const deadline of this.#pending) {
       if (!this.#applies(deadline)) continue;

@@ -13,11 +13,25 @@ export class Offset {
   /** For each jump, the real time at which this thread learnt of it, and the offset before it. */
   readonly #times: number[] = [];
   readonly #before: number[] = [];
+  #reductionMs = 0;
 
   constructor(ms: number, realNow: () => number = performance.now.bind(performance)) {
     this.realNow = realNow;
     this.ms = ms;
     this.bornMs = ms;
+  }
+
+  /** What Date and performance.now() add to real time. */
+  read(): number {
+    const ms = this.ms - this.#reductionMs;
+    this.#reductionMs = 0;
+    return ms;
+  }
+
+  /** For a caller that is known to read the clock next, and must not see some of the skipped time. */
+  reduceNextReading(byMs: number): void {
+    this.#reductionMs = byMs;
+    void Promise.resolve().then(() => this.read());
   }
 
   add(byMs: number): void {

@@ -18,7 +18,7 @@ export function shiftClocks(patches: Patches, offset: Offset): void {
   const originMs = performance.timeOrigin + bornMs;
 
   const [owner, nativeNow] = [performance, performance.now];
-  const readMonotonicMs = (): number => realNow() + offset.ms - bornMs;
+  const readMonotonicMs = (): number => realNow() + offset.read() - bornMs;
   function now(this: unknown): number {
     // It throws when it is called on another object.
     if (this !== owner) nativeNow.call(this);
@@ -66,5 +66,5 @@ export function shiftRealm(realm: typeof globalThis, offset: Offset): void {
 
 /** @returns the new Date.now(). */
 function shiftDate(realm: typeof globalThis, offset: Offset): () => number {
-  return replaceDate(realm, (realMs) => realMs + offset.ms);
+  return replaceDate(realm, (realMs) => realMs + offset.read());
 }

@@ -14,6 +14,7 @@ interface Timer extends NodeJS.Timeout {
   _idleStart: number;
   _idleTimeout: number;
   readonly _repeat: number | null;
+  readonly _destroyed: boolean;
 }
 
 /** `TimersList`. Its timers form a ring with it, and `_idlePrev` is the oldest. */
@@ -38,6 +39,8 @@ export interface TimerOutlook {
 export class TimerLists {
   /** Why the timers cannot be aged: their fields are unknown, or some were started before this object. Null if they can. */
   readonly doubt: 'unknown' | 'earlier' | null;
+  /** These count only real time: they are not aged, and do not limit a jump. */
+  held: ReadonlySet<object> = new Set();
   readonly #lists = new Map<number, List>();
   readonly #nowMs: () => number;
   /** Our clock minus that of libuv. */
@@ -78,6 +81,14 @@ export class TimerLists {
       for (let timer = list._idleNext; timer !== list; timer = timer._idleNext)
         (timer as Timer)._idleStart -= byMs;
     }
+    for (const timer of this.held) postpone(timer as Timer, byMs);
+  }
+
+  get pending(): object[] {
+    const timers: object[] = [];
+    for (const list of this.#lists.values())
+      for (let timer = list._idleNext; timer !== list; timer = timer._idleNext) timers.push(timer);
+    return timers;
   }
 
   /** @param then is called in the turn of the event loop in which the timers that are due run. */
@@ -97,7 +108,9 @@ export class TimerLists {
       if (list._idlePrev === list && list.expiry < oldMs) this.#lists.delete(durationMs);
       if (list._idlePrev === list || durationMs === 0) continue;
       const dueMs = (timer: Timer): number => timer._idleStart + durationMs + this.#baseMs;
-      outlook.nextMs = Math.min(outlook.nextMs, dueMs(list._idlePrev as Timer));
+      let oldest = list._idlePrev;
+      while (this.held.has(oldest)) oldest = oldest._idlePrev;
+      if (oldest !== list) outlook.nextMs = Math.min(outlook.nextMs, dueMs(oldest as Timer));
       for (
         let timer = list._idleNext as Timer;
         durationMs < NEVER_MS && (timer as Timer | List) !== list;
@@ -112,4 +125,13 @@ export class TimerLists {
     }
     return outlook;
   }
+}
+
+/** A list is sorted by start, so the timer starts again in the list of its remaining time. */
+function postpone(timer: Timer, byMs: number): void {
+  if (timer._destroyed) return;
+  const dueMs = timer._idleStart + timer._idleTimeout + byMs;
+  timer.refresh();
+  timer._idleTimeout = Math.max(0, dueMs - timer._idleStart);
+  timer.refresh();
 }

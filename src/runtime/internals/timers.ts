@@ -181,6 +181,24 @@ export class RunningTimeout {
     return this.#timeout._repeat !== null;
   }
 
+  /** `setWeakAbortSignalTimeout()` in lib/internal/abort_controller.js, 20 to 26. */
+  get isOfAbortSignal(): boolean {
+    const { _onTimeout: callback } = this.#timeout;
+    return typeof callback === 'function' && DetachedTimeout.sourceOf(this.#timeout).includes('abortSignal(');
+  }
+
+  /** Calls `run` from within clearTimeout(), which removes the callback. */
+  onCleared(run: () => void): void {
+    let callback: unknown = this.#timeout._onTimeout;
+    Object.defineProperty(this.#timeout, '_onTimeout', {
+      get: () => callback,
+      set: (value: unknown) => {
+        callback = value;
+        if (value === null) run();
+      },
+    });
+  }
+
   beforeFiring(run: () => void): void {
     const { _onTimeout: callback } = this.#timeout;
     this.#timeout._onTimeout = (...args) => {

@@ -1,0 +1,18 @@
+/** Connects the remote handles of a thread under `run` to its clock, which is loaded outside the runner's sandbox. */
+import type { CallSites } from '../call-sites.js';
+import { perThread } from '../thread.js';
+
+export interface RunnerFrames {
+  /** Whether this caller of setTimeout() starts the timeout of a test or a hook. */
+  startsTimeout(sites: CallSites): boolean;
+  /** Whether this caller of clearTimeout() reads the clock next, to compare the duration with the timeout. */
+  checksDuration(sites: CallSites): boolean;
+}
+
+export interface TimeoutHolder {
+  /** The pending timeouts of the test runner count only real time. @returns a function that ends this. */
+  hold(frames: RunnerFrames): () => void;
+}
+
+/** It has one entry in a thread that follows the clock of a run. */
+export const timeoutHolders = perThread('timeout-holders', (realm) => new realm.Array<TimeoutHolder>());
