@@ -45,7 +45,7 @@ lists the permissions that the table names.
 | --- | ${'--- | '.repeat(TOPOLOGY_KINDS.length)}--- | --- | --- | --- |
 ${[...rows].map(([cells, names]) => `| ${names.join(', ')} | ${cells} |`).join('\n')}
 
-"Other processes" covers [shared clusters](shared-clusters.md), [HTTP and the command line](command-line.md), and
+"Other processes" covers [shared clusters](runners.md#share-one-cluster-between-files), [HTTP and the command line](command-line.md), and
 [Python](python.md). "Shared only" means that the method works on a shared cluster, but not through the other three. Options that
 take a function, such as \`handler\` and \`onStep\`, are not available in other processes.
 

@@ -1,4 +1,4 @@
-/** Recognizes a difference that docs/details/releases.md lists, from the logs of the last step. */
+/** Recognizes a difference that test/long-runs.md lists, from the logs of the last step. */
 import { since } from '../../src/server/releases/since.js';
 import type { Side } from './side.js';
 

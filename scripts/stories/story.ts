@@ -27,7 +27,7 @@ export interface Outcome {
   readonly steps: readonly string[];
   /** Empty if they agreed to the end. */
   readonly differences: readonly string[];
-  /** Set if the differences come from a bug of the real server that docs/details/releases.md lists. */
+  /** Set if the differences come from a bug of the real server that test/long-runs.md lists. */
   readonly knownCause?: string | undefined;
   /** The logs of all nodes, by file name. */
   readonly logs: ReadonlyMap<string, string>;

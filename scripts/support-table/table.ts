@@ -13,7 +13,7 @@ export type Compared = Readonly<Record<string, readonly string[]>>;
 export const SUPPORT_PATH = 'docs/support.md';
 export const COMPARED_PATH = 'test/parity/compared.json';
 
-/** Each has a row in the known differences of docs/releases.md or docs/details/releases.md. */
+/** Each has a row in docs/differences.md. */
 const PARTIAL = new Set([
   'argrep',
   'arinfo',
@@ -71,7 +71,7 @@ export function supportTable(compared: Compared): string {
     "- `option`: implemented as in Redis 8.8, if the option [`modules`](modules.md) names the command's group or is `true`.",
     '- `refused`: answered with an error that names the command. [Search](search.md) also refuses some options.',
     '',
-    'The [known differences](releases.md#known-differences) and [their details](details/releases.md#smaller-differences-from-real-servers) describe the limits of the commands marked `partly`, and the limits that apply to all commands.',
+    'The [differences from Redis](differences.md#commands) describe the limits of the commands marked `partly`, and the limits that apply to all commands.',
     '',
     ...table([['Command', 'Group', ...columns.map(({ title }) => title)], ...lines]),
     '',
@@ -89,7 +89,7 @@ export function supportTable(compared: Compared): string {
     'On real servers (the option `engine`), this package overrides `dir`, `daemonize`, `protected-mode`, `bind`, and the ports that a node',
     'listens on or announces to the cluster. It usually overrides `cluster-announce-ip` too, and on Linux `bind-source-addr`.',
     '',
-    'A built-in node does not start with `loadmodule`, unless it is a [stand-in](details/stand-ins.md#loadmodule-and-module-arguments) of `run`.',
+    'A built-in node does not start with `loadmodule`, unless it is a [stand-in](stand-ins.md#images-and-tags) of `run`.',
     'Only the first node listens on the path in [`unixsocket`](standalone.md#unix-socket).',
     '',
   ].join('\n');

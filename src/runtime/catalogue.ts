@@ -283,7 +283,7 @@ export const CATALOGUE = [
   },
   {
     purpose:
-      'When a whole test file runs in virtual time, a blocking call such as `execSync()` can [move the clock forward](details/setup.md#exact-clock-loops-workers-and-blocking-calls).',
+      'When a whole test file runs in virtual time, a blocking call such as `execSync()` can [move the clock forward](differences.md#virtual-time).',
     periods: ['virtual time'],
     targets: ['Atomics.wait', 'spawn_sync.spawn'],
   },

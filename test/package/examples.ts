@@ -1,6 +1,6 @@
 /** The code blocks of README and the manual. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Runner } from './runners.js';
 
 export const USED_BY_EXAMPLES = [
@@ -13,13 +13,11 @@ export const USED_BY_EXAMPLES = [
 ];
 
 export function examplesIn(root: string, language: 'ts' | 'js' | 'json' | 'python' | 'text') {
-  const pagesIn = (folder: string): string[] =>
-    readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? `${folder}/${name}` : []));
-  const nameOf = (page: string): string => page.replace(/^docs\/|\.md$/g, '').replace('/', '-');
-  return ['README.md', ...pagesIn('docs'), ...pagesIn('docs/details')].flatMap((page) =>
+  const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
+  return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
       .filter((block) => block[1] === language)
-      .map(([, , code = ''], index) => ({ name: `${nameOf(page)}-${index + 1}`, code })),
+      .map(([, , code = ''], index) => ({ name: `${basename(page, '.md')}-${index + 1}`, code })),
   );
 }
 
@@ -31,12 +29,6 @@ export function isCompleteTest({ code }: { code: string }): boolean {
 export function needsGlobalSetup({ code }: { code: string }): boolean {
   return code.includes('useSharedCluster(');
 }
-
-/** The part of AVA that README uses. */
-const AVA_IN_NODE_TEST = `
-  import { strictEqual } from 'node:assert';
-  import { it } from 'node:test';
-  const test = { serial: (title, body) => it(title, (t) => body({ is: strictEqual, teardown: (end) => t.after(end), timeout() {} })) };`;
 
 /** The examples that need another runner than vitest, or a configuration. */
 export function examplesWithOwnSetup(root: string): Runner[] {
@@ -63,7 +55,7 @@ export function examplesWithOwnSetup(root: string): Runner[] {
     {
       name: 'node:test in the manual',
       needs: [],
-      files: { 'example.test.mjs': containing("from 'node:test'") },
+      files: { 'example.test.mjs': containing("* as hooks from 'node:test'") },
       command: ['--test', '--test-reporter=tap'],
       success: /^# pass 1$/m,
     },
@@ -74,7 +66,7 @@ export function examplesWithOwnSetup(root: string): Runner[] {
         'compose.yml': `services:
   redis: { image: redis:7-alpine }
   replica: { image: redis:7-alpine, command: redis-server --replicaof redis 6379 }`,
-        'example.mjs': containing("from 'ava'").replace("import test from 'ava';", AVA_IN_NODE_TEST),
+        'example.mjs': containing('await connectServer()'),
       },
       command: [
         '../node_modules/redis-test-cluster/dist/src/cli.js',

@@ -1,4 +1,4 @@
-/** The limits that keep one command from exhausting the stack or the heap. docs/details/modules.md states them. */
+/** The limits that keep one command from exhausting the stack or the heap. docs/differences.md states them. */
 
 /** Levels of arrays and objects in a document, and of filters and parentheses in a path. */
 export const MAX_DEPTH = 128;
