@@ -344,7 +344,7 @@ export class Deployments implements Nodes {
       const node = nodeAt(place, this.#lists.get(place[0])?.());
       return { route: node === 'refused' ? node : this.standIns.inPlaceOf(node), place };
     }
-    const isListening = this.#book.data.own[keyOf(address)] === 'open';
+    const isListening = this.#book.own.stateOf(address) === 'open';
     const route = address.host === 'localhost' ? this.standIns.atPort(address.port, isListening) : undefined;
     return route && { route };
   }

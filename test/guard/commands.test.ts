@@ -3,10 +3,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { serversStartedBy } from '../../src/kit/addresses/own-servers.js';
 import { withAssignmentsReplaced } from '../../src/kit/processes/assignments.js';
 import { commandOf, runsOnlyNode } from '../../src/kit/processes/commands.js';
 import { fileThatRemovesGuard, missesCliWrapper } from '../../src/kit/processes/scripts.js';
+import { serversStartedBy } from '../../src/kit/processes/server-starts.js';
 import { socketAt } from '../../src/kit/routing/hosts.js';
 import { listening } from '../virtual-time/helpers.js';
 

@@ -1,4 +1,5 @@
 /** Decides which addresses are those of Redis, and which node each stands for. It is plain data, so that a child can get a copy. */
+
 import {
   type Address,
   canonicalHost,
@@ -8,6 +9,7 @@ import {
   socketAt,
 } from '../routing/hosts.js';
 import { addressesIn, type NamedAddress, type Variables } from './environment.js';
+import { type OwnChange, OwnServers, type OwnTable } from './own-servers.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 /**
@@ -26,14 +28,16 @@ export const REAL = 'real';
 /** How an option names a Unix socket. */
 export const SOCKET_PATH = /^\.{0,2}\/[^/]/;
 
-/** `open` and `closed`: something has listened there, perhaps only to see that the port is free. `server`: it has had a client. */
-export type Ownership = 'open' | 'closed' | 'server';
+export type BookChange =
+  | { readonly kind: 'place'; readonly key: string; readonly list: string; readonly source: string }
+  | { readonly kind: 'alias'; readonly key: string }
+  | OwnChange;
 
 export interface AddressBookData {
   /** By `host:port` or `*:port`. */
   readonly places: Record<string, Place>;
   /** The ports of this machine and the Unix sockets at which the suite has listened, by `host:port`. */
-  readonly own: Record<string, Ownership>;
+  readonly own: OwnTable;
   /** The IP addresses that lookups have given to redirected names. */
   readonly aliases: Record<string, string>;
   hasSentinels: boolean;
@@ -44,16 +48,38 @@ export function keyOf({ host, port }: Address): string {
 }
 
 export class AddressBook {
-  readonly data: AddressBookData;
-  /** Its changes go to a journal that other processes read. */
-  isShared = false;
+  readonly data: Omit<AddressBookData, 'own'> = { places: {}, aliases: {}, hasSentinels: false };
+  readonly own = new OwnServers((change) => this.#submit(change));
+  /** Set while processes share the book. It passes a change to apply() in all of them, in one order. */
+  broadcast: ((change: BookChange) => void) | null = null;
   readonly #seen = new Map<string, NamedAddress>();
   readonly #environments: () => readonly Variables[];
 
   /** @param environments they are read at each connection, because a .env file is loaded after the setup. */
   constructor(environments: () => readonly Variables[], data?: AddressBookData) {
     this.#environments = environments;
-    this.data = data ?? { places: {}, own: {}, aliases: {}, hasSentinels: false };
+    if (data !== undefined) this.load(data);
+  }
+
+  describe(): AddressBookData {
+    return { ...this.data, own: this.own.describe() };
+  }
+
+  load({ own, ...data }: AddressBookData): void {
+    Object.assign(this.data, data);
+    this.own.load(own);
+  }
+
+  /** Nodes and aliases are counted here, because two processes may submit different addresses at the same time. */
+  apply(change: BookChange): void {
+    const { places, aliases } = this.data;
+    if (change.kind === 'own') this.own.apply(change);
+    else if (change.kind === 'place') {
+      const { key, list, source } = change;
+      const index = Object.values(places).filter(([other]) => other === list).length;
+      if (source === 'option' || !(key in places)) places[key] = [list, index, source];
+    } else if (!Object.hasOwn(aliases, change.key))
+      aliases[change.key] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
   }
 
   /** The addresses in the environment, and those that it had when this was last read. A client may connect after a test has restored it. */
@@ -77,7 +103,7 @@ export class AddressBook {
   placeOf(address: Address, named?: readonly NamedAddress[]): Place | undefined {
     const { port } = address;
     // A proxy, a deployment or a real server that the suite has started.
-    const own = this.data.own[keyOf(address)];
+    const own = this.own.stateOf(address);
     if (own === 'open' || own === 'server') return undefined;
     const known = this.#known(address);
     if (known !== undefined) return known[0] === REAL ? undefined : known;
@@ -107,7 +133,7 @@ export class AddressBook {
 
   /** Whether the user means this address to be real. */
   isMeantAsReal(address: Address): boolean {
-    return keyOf(address) in this.data.own || this.#known(address)?.[0] === REAL;
+    return this.own.stateOf(address) !== undefined || this.#known(address)?.[0] === REAL;
   }
 
   hasName(name: string): boolean {
@@ -122,8 +148,7 @@ export class AddressBook {
   aliasOf(name: string, relocation = 0): string {
     const { aliases } = this.data;
     const key = relocation === 0 ? name : `${name} ${relocation}`;
-    if (!Object.hasOwn(aliases, key))
-      aliases[key] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
+    if (!Object.hasOwn(aliases, key)) this.#submit({ kind: 'alias', key });
     return aliases[key] as string;
   }
 
@@ -153,10 +178,14 @@ export class AddressBook {
   }
 
   #add(address: Address, list: string, source: string): Place {
-    const { places } = this.data;
-    const place = [list, Object.values(places).filter(([other]) => other === list).length, source] as const;
-    places[keyOf(address)] = place;
-    return place;
+    const key = keyOf(address);
+    this.#submit({ kind: 'place', key, list, source });
+    return this.data.places[key] as Place;
+  }
+
+  #submit(change: BookChange): void {
+    if (this.broadcast === null) this.apply(change);
+    else this.broadcast(change);
   }
 }
 

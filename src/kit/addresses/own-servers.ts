@@ -1,80 +1,123 @@
-/** Notes the servers that the suite starts, in this thread or as a child process. Their addresses are not redirected. */
-import { subscribe } from 'node:diagnostics_channel';
+/** The addresses at which the suite has servers of its own, which are not redirected. */
 import { existsSync } from 'node:fs';
-import { isIP, type Server, type Socket } from 'node:net';
-import { networkInterfaces } from 'node:os';
-import { resolve } from 'node:path';
+import { isIP } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
-import type { Patches } from '../../runtime/patches.js';
-import { type Command, commandOf, nameOfProgram, scriptRunBy } from '../processes/commands.js';
-import { spelledOut } from '../processes/spelled-out.js';
-import { type Address, canonicalHost, isSame, socketAt, UNIX } from '../routing/hosts.js';
-import { type AddressBook, keyOf } from './address-book.js';
-import type { Variables } from './environment.js';
-import { settingsOf } from './server-settings.js';
-import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
+import { type Address, UNIX } from '../routing/hosts.js';
 
-const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
-/** The depth of nested package scripts that is followed. */
-const MAX_DEPTH = 3;
-const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
+/**
+ * `open` and `closed`: a Node.js server listens or has listened there, perhaps only to see that the port is free.
+ * `server`: it has had a client, or it is another program.
+ */
+type Ownership = 'open' | 'closed' | 'server';
 
-export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
-  const served = new WeakSet<object>();
-  subscribe('net.server.socket', (message) => {
-    served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
-  });
-  patches.intercept('net.Server.prototype.listen', (real, self, args) => {
-    const book = bookOf();
-    const listener = self as Server;
-    if (book === undefined) return real.apply(self, args);
-    const { data } = book;
-    const isChosen = Number(Object(args[0]).port ?? args[0]) > 0;
-    const note = (): void => {
-      const address = addressOf(listener, isChosen);
-      if (address === undefined) return;
-      // An address that the environment has already is redirected again after a check that its port is free.
-      if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
-      const key = keyOf(address);
-      const before = data.own[key];
-      data.own[key] = 'open';
-      listener.once('close', () => {
-        // The newest come last.
-        delete data.own[key];
-        data.own[key] = served.has(listener) || before === 'server' ? 'server' : 'closed';
-      });
-    };
-    const result = real.apply(self, args);
-    // Without a host to look up, the port is bound already, and a client may connect before the event.
-    if (isChosen && listener.listening) note();
-    else listener.prependOnceListener('listening', note);
-    return result;
-  });
+/** By `host:port`, the newest last. `possible`: a script starts a server there if a condition holds. */
+export type OwnTable = Record<string, Ownership | 'possible'>;
+
+export interface OwnChange {
+  readonly kind: 'own';
+  readonly key: string;
+  readonly state: OwnTable[string] | null;
+  /** A Redis server has the address from now on. */
+  readonly isTaken: boolean;
 }
 
-/** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
-export function serversStartedBy(command: Command, variables: Variables, depth = 0): Address[] {
-  const { steps, folder, scriptAt } = command.script
-    ? commandOf('sh', ['sh', '-c', spelledOut(command.script, command.parameters)], command.folder)
-    : command;
-  let present = folder;
-  const variableOf = (name: string): string | undefined =>
-    name === 'PWD' ? resolve(present) : variables[name];
-  const expanded = (word: string): string =>
-    word.replace(
-      /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
-      (_, plain, braced, fallback) => variableOf(plain ?? braced) || (fallback ?? ''),
-    );
-  return steps
-    .flatMap((given) => {
-      const words = scriptAt < 0 ? given.map(String) : given.map(expanded);
-      if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
-      const script = depth < MAX_DEPTH ? scriptRunBy(words, present) : undefined;
-      return script ? serversStartedBy(script, variables, depth + 1) : listenersOf(words, present);
-    })
-    .filter(isFree);
+/** The host of a server that listens at every address of 127.0.0.0/8. */
+export const EVERY_LOOPBACK = '127.*';
+/** A child's variable has room for this many of the ports that the suite has closed again. */
+const MAX_CLOSED_PORTS = 200;
+
+/** A string is `host:port`. */
+type Where = Address | string;
+
+export class OwnServers {
+  /** Called in every process when it learns of opened(). */
+  onTaken: ((key: string) => void) | undefined;
+  #table: OwnTable = {};
+  readonly #submit: (change: OwnChange) => void;
+
+  /** @param submit passes a change to apply(), here and in the other processes. */
+  constructor(submit: (change: OwnChange) => void) {
+    this.#submit = submit;
+  }
+
+  stateOf(address: Where): Ownership | undefined {
+    const state = this.#table[keyAt(address)];
+    return state === 'possible' ? undefined : state;
+  }
+
+  /**
+   * Another program is about to bind this address. A `possible` one stays redirected until something listens there.
+   * @returns a function that takes it back; null if another server has the address, so that the start will fail.
+   */
+  expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
+    const before = this.#table[keyAt(address)] ?? null;
+    if (!isFree(address)) return null;
+    this.#set(address, how === 'likely' ? 'server' : (before ?? 'possible'));
+    return () => this.#set(address, before);
+  }
+
+  /** A Redis server has been started, so the clients that were redirected from its address are closed. @param state `open` for a stand-in. */
+  opened(address: Where, state: 'open' | 'server' = 'server'): void {
+    this.#set(address, state, true);
+  }
+
+  /** A Node.js server of any kind listens there. */
+  listening(address: Where): void {
+    this.#set(address, 'open');
+  }
+
+  /** @param hasServed false after a mere check that the port is free. Otherwise the address is never redirected again. */
+  closed(address: Where, hasServed = true): void {
+    this.#set(address, hasServed ? 'server' : 'closed');
+  }
+
+  /** Call it before a connection. Only the port tells whether a script has taken the branch that starts its server. */
+  lookAt(address: Address): void {
+    const state = this.#table[keyAt(address)];
+    if (state === 'possible' && !isFree(address)) this.opened(address);
+    const isLoopback = state === undefined && /^127(\.\d+){3}$/.test(address.host);
+    if (isLoopback && this.stateOf({ ...address, host: EVERY_LOOPBACK }) === 'open')
+      this.#set(address, 'server');
+  }
+
+  /** Each process enters the real ports of the nodes itself. */
+  addNodes(deployments: readonly { readonly ports: readonly number[] }[]): void {
+    for (const { ports } of deployments)
+      for (const port of ports) this.#table[`localhost:${port}`] ??= 'open';
+  }
+
+  /** Servers outlive the test file that has started them. */
+  continueFrom(earlier: OwnServers): void {
+    this.#table = earlier.#table;
+  }
+
+  /** A suite with an HTTP server for each request has listened at thousands of ports, so the oldest are left out. */
+  describe(): OwnTable {
+    const all = Object.entries(this.#table);
+    const closed = all.filter(([, state]) => state !== 'open').slice(-MAX_CLOSED_PORTS);
+    return Object.fromEntries([...all.filter(([, state]) => state === 'open'), ...closed]);
+  }
+
+  load(table: OwnTable): void {
+    this.#table = { ...table };
+  }
+
+  apply({ key, state, isTaken }: OwnChange): void {
+    delete this.#table[key];
+    if (state !== null) this.#table[key] = state;
+    if (isTaken) this.onTaken?.(key);
+  }
+
+  #set(address: Where, state: OwnChange['state'], isTaken = false): void {
+    this.#submit({ kind: 'own', key: keyAt(address), state, isTaken });
+  }
 }
 
+function keyAt(address: Where): string {
+  return typeof address === 'string' ? address : `${address.host}:${address.port}`;
+}
+
+/** It finds that out by listening, so no real server sees a connection. */
 export function isFree({ host, port }: Address): boolean {
   if (port === 0) return !existsSync(host.slice(UNIX.length));
   return isIP(host) === 0 ? !isLocalPortInUse(port) : !isPortInUse(host, port);
@@ -82,62 +125,4 @@ export function isFree({ host, port }: Address): boolean {
 
 export function isLocalPortInUse(port: number): boolean {
   return ['127.0.0.1', '::1', '0.0.0.0'].some((address) => isPortInUse(address, port));
-}
-
-/** @param isChosen the caller has asked for this port. @returns undefined if a client of that address could reach another server. */
-function addressOf(listener: Server, isChosen: boolean): Address | undefined {
-  const bound = listener.address();
-  if (bound === null) return undefined;
-  if (typeof bound === 'string') return socketAt(bound);
-  const { address, port } = bound;
-  if (isChosen && address === '::1' && isPortInUse('127.0.0.1', port)) return undefined;
-  return { host: canonicalHost(address), port };
-}
-
-function listenersOf(words: readonly string[], folder: string): Address[] {
-  const [program = '', ...args] = words;
-  const name = nameOfProgram(program);
-  if (/^(docker|podman)$/.test(name)) return publishedBy(args);
-  const own = words.findIndex((word) => OWN_PROGRAM.test(word));
-  const [subcommand, ...rest] = own < 0 ? [] : words.slice(own + 1);
-  if (subcommand === 'start') return settingsOf(rest, folder).port.map(local);
-  if (subcommand !== 'server' && !SERVER.test(name)) return [];
-  const given = subcommand === 'server' ? rest : args;
-  if (given.some((word) => /^(-|-v|-h|--version|--help|--test-memory)$/.test(word))) return [];
-  const { port, 'tls-port': securePort, unixsocket, dir, bind } = settingsOf(given, folder);
-  const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
-  // A flag whose value only the shell knows does not mean the usual port.
-  const plainPort = port.at(-1) ?? (given.includes('--port') ? 0 : usual);
-  const ports = [plainPort, ...securePort.slice(-1)].map(Number).filter((one) => one > 0);
-  return [
-    ...['localhost', ...otherHostsIn(bind.at(-1))].flatMap((host) =>
-      ports.map((one) => ({ host, port: one })),
-    ),
-    // Each `dir` changes the working directory of the server before it listens.
-    ...unixsocket.slice(-1).map((path) => socketAt(path, resolve(folder, ...dir))),
-  ];
-}
-
-/** For `docker run -p 6380:6379 redis`. */
-function publishedBy(args: readonly string[]): Address[] {
-  const line = args.join(' ');
-  if (!args.includes('run') || !/redis|valkey/.test(line)) return [];
-  return [...line.matchAll(/ (?:-p|--publish)[ =]?(?:[\d.]+:)?(\d+):\d+/g)].map(([, port = '']) =>
-    local(port),
-  );
-}
-
-function local(port: string | number): Address {
-  return { host: 'localhost', port: Number(port) || -1 };
-}
-
-/** The addresses of `bind` other than localhost. That of another machine stays redirected, since the server cannot listen there. */
-function otherHostsIn(bind = ''): string[] {
-  const isOfMachine = (host: string): boolean =>
-    host.startsWith('127.') ||
-    Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === host));
-  return bind
-    .split(/[\s"']+/)
-    .map((word) => canonicalHost(word.replace(/^-/, '')))
-    .filter((host) => isIP(host) !== 0 && isOfMachine(host));
 }

@@ -4,13 +4,14 @@
  */
 
 import type { Socket } from 'node:net';
-import { withRealFiles } from '../../runtime/real-files.js';
-import { AddressBook, type AddressBookData, NOWHERE, SENTINELS } from '../addresses/address-book.js';
+import { holdProcessFor, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
+import { AddressBook, NOWHERE, SENTINELS } from '../addresses/address-book.js';
 import { addressesIn, sharesLogin, type Variables } from '../addresses/environment.js';
-import { type NamesData, NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
-import { FamilyHead, FamilyMember } from '../processes/family.js';
-import { type Inheritance, inheritedNodes, isPlaceholder } from '../processes/inheritance.js';
+import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
+import { FamilyJournal } from '../processes/family.js';
+import { type Inheritance, inheritedNodes, isPlaceholder, type Parent } from '../processes/inheritance.js';
 import { withNames } from '../processes/inherited-names.js';
+import { JournalHead, JournalMember, type SharedJournal } from '../processes/journal-protocol.js';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
@@ -19,18 +20,18 @@ import { refuseWithoutNodes } from './unlisted.js';
 import { warnOnce } from './warnings.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';
 
-/** A child's variable has room for this many of the ports that the suite has closed again. */
-const MAX_CLOSED_PORTS = 200;
+/** How often a child looks whether the nodes have started. */
+const POLL_MS = 10;
+/** A parent that was killed leaves its journal behind. Containers take the longest to start. */
+const PATIENCE_MS = 120_000;
 
-export class Boundary implements Rule {
+export class Boundary implements Rule, Parent {
   readonly book: AddressBook;
-  /** This listener gets the address of each server that this thread has spawned, as `host:port`. */
-  onServer: ((address: string) => void) | undefined;
-  /** The launcher of `run` has a journal of its own for announceNames(). */
-  onNames: ((names: NamesData) => void) | undefined;
-  #lastNames = '';
-  /** In a child: the announcements of nodes that it has taken in. */
-  #announcements: number;
+  /** Called for each connection that goes to a node. */
+  onRedirect: ((address: Address) => void) | undefined;
+  /** Called after clients were closed because the suite has started its server at their address. */
+  onEarlyClients = warnOfEarlyClients;
+  readonly #environments: () => Variables[];
   #secureLists: readonly string[];
   /** Null while they are starting, and after close(). */
   #nodes: Nodes | null = null;
@@ -39,31 +40,53 @@ export class Boundary implements Rule {
   readonly #inherited: Inheritance | null;
   readonly #waiting: (() => void)[] = [];
   readonly #connecting = new Set<Socket>();
-  /** From the first child until the file's tests have ended. */
-  #head: FamilyHead | null = null;
-  readonly #member: FamilyMember | null;
-  /** The book's table without the journal. */
-  #own: AddressBookData['own'];
+  /** In a test file, these two last from the first child until its tests have ended. */
+  #head: JournalHead | null = null;
+  #family: FamilyJournal | null = null;
+  #member: JournalMember | null = null;
+  #describeNodes = (): NodesData | undefined => (this.#nodes?.isLent ? undefined : this.#nodes?.describe());
 
   /** @param owner the `process` of the test file. Jest gives each file a copy, which must not keep the file in memory. */
   constructor(owner: { readonly env: Variables }, inherited: Inheritance | null = null) {
     const reference = new WeakRef(owner);
-    const environments = (): Variables[] => [
-      ...new Set([reference.deref()?.env ?? process.env, process.env]),
-    ];
-    this.book = new AddressBook(environments, inherited?.book);
-    this.#own = this.book.data.own;
+    this.#environments = () => [...new Set([reference.deref()?.env ?? process.env, process.env])];
+    this.book = new AddressBook(this.#environments, inherited?.book);
+    // Without redirects, a client made at import would have tried again until the suite's server was up.
+    this.book.own.onTaken = (address) => this.#redirected.closeAt(address) && this.onEarlyClients(address);
     this.#inherited = inherited;
-    this.#announcements = inherited?.announcements ?? 0;
-    const family = inherited?.family;
-    this.#member = family === undefined ? null : orNull(() => new FamilyMember(family, this.book));
     this.#secureLists = inherited?.starting?.secureLists ?? [];
-    if (inherited !== null && (inherited.starting === undefined || this.#member === null))
+    if (inherited === null) return;
+    this.#family = inherited.family === undefined ? null : FamilyJournal.open(inherited.family);
+    if (this.#family !== null) this.follow(this.#family);
+    if (this.#isStarting && (inherited.starting === undefined || this.#family === null))
       this.#inherit(inherited.nodes);
   }
 
+  /** Becomes the head of a journal. @param describeNodes gives the nodes to publish. */
+  lead(journal: SharedJournal, describeNodes = this.#describeNodes): void {
+    this.#head = new JournalHead(journal, this.book, () => this.#nodes);
+    this.#describeNodes = describeNodes;
+  }
+
+  /** Becomes a member of a journal. */
+  follow(journal: SharedJournal): JournalMember {
+    const member = new JournalMember(journal, this.book);
+    this.#member = member;
+    member.listeners.add(({ nodes }) => {
+      if (nodes !== undefined && member.version > (this.#inherited?.version ?? 0)) this.#inherit(nodes);
+    });
+    journal.catchUp();
+    return member;
+  }
+
+  /** Learns what the other processes have written. */
+  catchUp(): void {
+    (this.#head ?? this.#member)?.journal.catchUp();
+    if (this.#isStarting && this.#member !== null && this.#family?.isRemoved) this.#inherit(NO_NODES);
+  }
+
   get rules(): Rule[] {
-    this.#catchUp();
+    this.catchUp();
     return [...(this.#nodes?.rules ?? []), this];
   }
 
@@ -82,9 +105,8 @@ export class Boundary implements Rule {
 
   /** Servers that the suite has started outlive a file. */
   keepServersOf(earlier: Boundary): void {
-    earlier.#catchUp();
-    this.#own = earlier.#own;
-    Object.assign(this.book.data, { own: this.#own });
+    earlier.catchUp();
+    this.book.own.continueFrom(earlier.book.own);
   }
 
   /** @param lists those whose nodes will have TLS. */
@@ -95,26 +117,19 @@ export class Boundary implements Rule {
   serve(nodes: Nodes): void {
     if (this.#isClosed) return;
     this.#nodes = nodes;
-    this.#head?.announce(nodes.describe());
-    this.announceNames();
+    this.announceNodes();
     this.#wake();
   }
 
   /** Tells the descendants, if there are any, of the present roles and members. */
   announceNodes(): void {
-    if (this.#nodes?.isLent === false) this.#head?.announce(this.#nodes.describe());
+    this.#head?.publish('nodes', this.#describeNodes());
     this.announceNames();
   }
 
   /** Tells the descendants, if there are any, where the hostnames of the nodes lead now. */
   announceNames(): void {
-    if (this.#head === null && this.onNames === undefined) return;
-    const names = this.#nodes?.describeNames?.();
-    const text = JSON.stringify(names);
-    if (names === undefined || text === this.#lastNames) return;
-    this.#lastNames = text;
-    this.#head?.announceNames(names);
-    this.onNames?.(names);
+    this.#head?.publish('names', this.#nodes?.describeNames?.());
   }
 
   /** It keeps every address that it has known, and nothing of the nodes. */
@@ -131,30 +146,25 @@ export class Boundary implements Rule {
   }
 
   /** Removes the file through which the children stay informed, since a runner may kill its worker. They keep their redirects. */
-  releaseChildren(): void {
-    this.#head?.end();
+  readonly releaseChildren = (): void => {
+    if (this.#head === null) return;
+    process.off('exit', this.releaseChildren);
+    this.#head.end();
+    this.#family?.remove();
     this.#head = null;
-    this.#lastNames = '';
-  }
+    this.#family = null;
+  };
 
   async started(): Promise<void> {
-    if (!this.#isStarting) return;
-    if (this.#member !== null) this.#inherit(await this.#member.awaitNodes());
-    else await new Promise<void>((wake) => this.#waiting.push(wake));
+    if (this.#isStarting && this.#member === null)
+      await new Promise<void>((wake) => this.#waiting.push(wake));
+    for (const endMs = realMonotonicMs() + PATIENCE_MS; this.#isStarting; this.catchUp())
+      if (realMonotonicMs() > endMs) this.#inherit(NO_NODES);
+      else await holdProcessFor(new Promise<void>((wake) => startRealTimer(POLL_MS, wake)));
   }
 
   noteRouted(socket: Socket, address: Address): void {
     if (!this.#isClosed) this.#redirected.note(socket, address, this.book);
-  }
-
-  /** Without the entry, a client made at import would have tried again until the suite's server was up. @param servers as `host:port`. */
-  closeEarlyClients(servers: readonly string[]): void {
-    for (const address of servers)
-      if (this.#redirected.closeAt(address))
-        warnOnce(
-          `A client had connected to ${address} before the suite started its server there, and had been redirected to the nodes. Its connection was closed, so that it can reconnect. What it had written stays on those nodes. To avoid this, list the address in the option passThrough.`,
-        );
-    for (const address of servers) this.onServer?.(address);
   }
 
   noteConnecting(socket: Socket): void {
@@ -165,24 +175,24 @@ export class Boundary implements Rule {
   /** @param environment that of the child. @param isSynchronous this thread waits for the child. */
   handOver(environment: Variables, isSynchronous: boolean): Inheritance {
     const { book } = this;
-    this.#catchUp();
+    this.catchUp();
     book.remember([...addressesIn(environment), ...book.named]);
-    this.#member?.shareLogins(null, environment);
-    if (this.#inherited === null && !this.#isClosed && !book.isShared)
-      this.#head = orNull(() => new FamilyHead(book, () => this.#nodes));
+    if (this.#family !== null) this.#member?.shareLogins(null, environment);
+    if (this.#inherited === null && !this.#isClosed && this.#head === null) this.#startFamily();
     const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
     const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
     // The nodes take the first password for correct, and a test may give its child a wrong one.
     if (sharesLogin(environment, process.env)) this.#nodes?.describe(process.env);
+    const nodes = this.#nodes?.describe(environment) ?? NO_NODES;
+    this.announceNodes();
     const inheritance = {
-      book: trimmed(book.data),
-      nodes: this.#nodes?.describe(environment) ?? NO_NODES,
-      family: (this.#head ?? this.#member)?.path,
-      announcements: this.#head?.announcements ?? this.#announcements,
+      book: book.describe(),
+      nodes,
+      family: this.#family?.path,
+      version: (this.#head ?? this.#member)?.version ?? 0,
       isBlocked,
       isCutOff: this.#inherited?.isCutOff,
     };
-    this.announceNames();
     if (!this.#isStarting || isBlocked) return inheritance;
     return { ...inheritance, starting: { secureLists: this.#secureLists } };
   }
@@ -203,12 +213,14 @@ export class Boundary implements Rule {
     // REDIS_ADMIN_PORT may be the port of a web server.
     if (book.isOnlyNamed({ host, port }) && isCalledByHttpClient())
       return this.lookUp(host, false) && { realHost: host };
+    // The made-up addresses of nodes and containers are on loopback too.
+    if (!host.startsWith('127.') || !this.#nodes?.announces(host)) book.own.lookAt({ host, port });
     const found =
       this.#nodes === null
         ? this.#withoutNodes({ host, port }, isTls)
         : this.#nodes.routeOf({ host, port }, book.relocationOf(given));
     if (found === undefined) return this.lookUp(host, false) && { realHost: host };
-    if ('route' in found && found.route !== 'refused') this.#member?.shareLogins({ host, port });
+    if ('route' in found && found.route !== 'refused') this.#noteRedirect({ host, port });
     else if (this.isCutOff) refuseWithoutNodes({ host, port });
     else if (
       this.#nodes !== null &&
@@ -262,24 +274,26 @@ export class Boundary implements Rule {
     return { route: 'refused', why: 'the nodes of this test file are not running' };
   }
 
-  #catchUp(): void {
-    (this.#head ?? this.#member)?.catchUp();
-    const member = this.#member;
-    if (member === null || this.#isClosed) return;
-    const nodes = this.#isStarting
-      ? member.lateNodes
-      : member.announcements > this.#announcements && member.nodes;
-    this.#announcements = Math.max(this.#announcements, member.announcements);
-    if (nodes) this.#inherit(nodes);
+  #noteRedirect(address: Address): void {
+    for (const variables of this.#environments()) this.#member?.shareLogins(address, variables);
+    this.onRedirect?.(address);
+  }
+
+  #startFamily(): void {
+    this.#family = FamilyJournal.create();
+    if (this.#family === null) return;
+    this.lead(this.#family);
+    process.on('exit', this.releaseChildren);
   }
 
   #inherit(nodes: NodesData): void {
-    for (const { ports } of nodes.deployments)
-      for (const port of ports) this.#own[`localhost:${port}`] ??= 'open';
+    this.book.own.addNodes(nodes.deployments);
     const isBlocked = this.#inherited?.isBlocked === true;
     const inherited = inheritedNodes(this.book, nodes, isBlocked);
     const member = isBlocked ? null : this.#member;
-    this.serve(member === null ? inherited : withNames(inherited, this.book, () => member.names));
+    this.serve(
+      member === null ? inherited : withNames(inherited, this.book, () => member.facts.names ?? null),
+    );
   }
 
   #wake(): void {
@@ -287,19 +301,8 @@ export class Boundary implements Rule {
   }
 }
 
-/** Without a temporary folder, or after the tests of the file, a child has only what it was given at its start. */
-function orNull<Family>(open: () => Family): Family | null {
-  try {
-    return withRealFiles(open);
-  } catch {
-    return null;
-  }
-}
-
-/** A suite with an HTTP server for each request has listened at thousands of ports. */
-function trimmed(data: AddressBookData): AddressBookData {
-  const all = Object.entries(data.own);
-  const isOpen = ([, ownership]: (typeof all)[number]): boolean => ownership === 'open';
-  const closed = all.filter((entry) => !isOpen(entry)).slice(-MAX_CLOSED_PORTS);
-  return { ...data, own: Object.fromEntries([...all.filter(isOpen), ...closed]) };
+function warnOfEarlyClients(address: string): void {
+  warnOnce(
+    `A client had connected to ${address} before the suite started its server there, and had been redirected to the nodes. Its connection was closed, so that it can reconnect. What it had written stays on those nodes. To avoid this, list the address in the option passThrough.`,
+  );
 }

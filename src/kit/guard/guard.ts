@@ -7,8 +7,7 @@ import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worke
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
-import { keyOf } from '../addresses/address-book.js';
-import { noteListeners } from '../addresses/own-servers.js';
+import { noteListeners } from '../addresses/listeners.js';
 import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
 import { NODE, removeCliWrappers } from '../processes/cli-wrappers.js';
@@ -150,7 +149,7 @@ function installed(): Guard {
     const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
     // A test may create its client first, and listen at that address in the same turn.
     const unlisted = new UnlistedConnections(patches, (address) =>
-      presentBoundary()?.book.data.own[keyOf(address)] === 'open' ? null : refusalOf(address),
+      presentBoundary()?.book.own.stateOf(address) === 'open' ? null : refusalOf(address),
     );
     const routed = patchBackstop(patches, () => boundaryOf([])?.book);
     joinRouter({

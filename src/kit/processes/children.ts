@@ -6,17 +6,15 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { withRealFiles } from '../../runtime/real-files.js';
-import { keyOf } from '../addresses/address-book.js';
 import { type Variables, withAddressesReplaced } from '../addresses/environment.js';
-import { isFree, serversStartedBy } from '../addresses/own-servers.js';
+import { isFree } from '../addresses/own-servers.js';
 import { withUrlsReplaced } from '../addresses/urls.js';
-import type { Boundary } from '../guard/boundary.js';
 import { warnOnce } from '../guard/warnings.js';
 import { withAssignmentsReplaced } from './assignments.js';
 import { addCliWrappers, isWrapped, removeCliWrappers } from './cli-wrappers.js';
 import { commandOf, nameOfProgram, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
 import { optionsInEnvFiles, withOptionsOfEnvFiles } from './env-files.js';
-import { INHERITED, type LinkSource, replacementOf, ticketOf } from './inheritance.js';
+import { INHERITED, type LinkSource, type Parent, replacementOf, ticketOf } from './inheritance.js';
 import { hasPermissionModel, PRELOAD, withoutPreload, withPreload } from './preload.js';
 import {
   fileThatRemovesGuard,
@@ -24,6 +22,7 @@ import {
   withGuardInArguments,
   withGuardInScript,
 } from './scripts.js';
+import { serversStartedBy } from './server-starts.js';
 
 /** What lib/child_process.js makes of the arguments of every function that starts a process, 20 to 26. */
 export interface SpawnOptions {
@@ -38,7 +37,7 @@ const NOT_RUN = new Set<number | null>([125, 126, 127]);
 
 export function patchChildren(
   patches: Patches,
-  boundaryOf: () => Boundary | undefined,
+  boundaryOf: () => Parent | undefined,
   linkOf: LinkSource,
 ): void {
   /** @param child null for a synchronous call. */
@@ -49,22 +48,18 @@ export function patchChildren(
       spawn(given);
       return;
     }
-    const { data } = boundary.book;
+    const { own } = boundary.book;
     const addresses = withRealFiles(() =>
       serversStartedBy(commandOf(options.file, options.args, options.cwd ?? ''), variablesOf(options)),
     );
-    const servers = addresses.map(keyOf);
-    const before = servers.map((key) => data.own[key]);
     // Already now, so that the server's own environment keeps its address.
-    for (const key of servers) data.own[key] = 'server';
+    const undos = addresses.map((address) => own.expect(address, 'likely')).reverse();
     const giveBack = (): void => {
-      for (const [index, key] of servers.entries())
-        if (before[index] === undefined) delete data.own[key];
-        else data.own[key] = before[index];
+      for (const undo of undos) undo?.();
     };
     if (!spawn(withRealFiles(() => guarded(options, boundary, child === null, linkOf)))) giveBack();
-    else if (servers.length > 0) {
-      boundary.closeEarlyClients(servers);
+    else if (addresses.length > 0) {
+      for (const address of addresses) own.opened(address);
       child?.once('exit', (code) => {
         if (NOT_RUN.has(code) && addresses.every(isFree)) giveBack();
       });
@@ -108,7 +103,7 @@ export function variablesOf({ envPairs }: SpawnOptions): Variables {
 
 function guarded(
   options: SpawnOptions,
-  boundary: Boundary,
+  boundary: Parent,
   isSynchronous: boolean,
   linkOf: LinkSource,
 ): SpawnOptions {

@@ -26,12 +26,13 @@ export const NOWHERE_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
 
 /** The parent's redirects at the time when it started the child. */
 export interface Inheritance {
-  readonly book: AddressBookData;
+  /** It is used if the journal is gone. */
+  readonly book?: AddressBookData;
   readonly nodes: NodesData;
   /** The journal through which the child and the test file stay informed of each other. */
   readonly family?: string | undefined;
-  /** How many announcements of nodes in that journal are no newer than `nodes`. */
-  readonly announcements?: number;
+  /** The publications in that journal up to this one are no newer than `nodes`. */
+  readonly version?: number;
   /** Set if the nodes were still starting: the lists whose nodes will have TLS. */
   readonly starting?: { readonly secureLists: readonly string[] };
   /** An ancestor waits in spawnSync() or the like, so its nodes do not run. */
@@ -42,6 +43,14 @@ export interface Inheritance {
   readonly nodeOptions?: string | null;
   /** Set under `redis-test-cluster run`. */
   readonly launcher?: LauncherLink | undefined;
+}
+
+/** The redirects of the code that starts a child. */
+export interface Parent {
+  readonly book: AddressBook;
+  readonly isInherited: boolean;
+  catchUp(): void;
+  handOver(environment: Variables, isSynchronous: boolean): Inheritance;
 }
 
 /** How a child finds the launcher of its process tree. */
@@ -117,10 +126,11 @@ export function inheritanceOf({ run, file, blocked }: Ticket): Inheritance {
   const hasLauncher = run !== undefined && existsSync(run);
   const usesItsNodes = file === undefined;
   return {
-    book: { places: {}, own: {}, aliases: {}, hasSentinels: false },
+    family: file,
+    ...(blocked === undefined && { starting: { secureLists: [] } }),
     nodes: NO_NODES,
     isBlocked: blocked !== undefined,
-    isCutOff: !(usesItsNodes && hasLauncher),
+    isCutOff: usesItsNodes ? !hasLauncher : !existsSync(file),
     launcher: hasLauncher ? { folder: run, token: '', usesItsNodes, variables: {} } : undefined,
   };
 }

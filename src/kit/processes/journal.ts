@@ -14,7 +14,9 @@ export class JournalFile<Entry> {
   readonly #said = new Set<string>();
   #buffer = Buffer.allocUnsafe(16_384);
   #position = 0;
-  #isReading = false;
+  /** Lines that have been read, and how many of them the listeners have got. */
+  #lines: string[] = [];
+  #delivered = 0;
 
   /** @param file is open for reading and appending. */
   constructor(file: number) {
@@ -37,14 +39,10 @@ export class JournalFile<Entry> {
     this.#said.add(text);
   }
 
+  /** A listener may call it too, to see the effect of an entry that it has appended. */
   catchUp(): void {
-    if (this.#isReading) return;
-    this.#isReading = true;
-    try {
-      while (this.#readSome());
-    } finally {
-      this.#isReading = false;
-    }
+    this.#deliver();
+    for (let hasMore = true; hasMore; this.#deliver()) hasMore = this.#readSome();
   }
 
   close(): void {
@@ -62,10 +60,15 @@ export class JournalFile<Entry> {
     const end = size === 0 ? -1 : buffer.lastIndexOf(NEW_LINE, size - 1);
     if (end < 0 && size === buffer.length) this.#buffer = Buffer.allocUnsafe(2 * size);
     this.#position += end + 1;
-    for (const line of end < 0 ? [] : buffer.toString('utf8', 0, end).split('\n')) {
-      const entry = parse(line) as Entry;
+    this.#lines = end < 0 ? [] : buffer.toString('utf8', 0, end).split('\n');
+    this.#delivered = 0;
+    return size === buffer.length;
+  }
+
+  #deliver(): void {
+    while (this.#delivered < this.#lines.length) {
+      const entry = parse(this.#lines[this.#delivered++] as string) as Entry;
       for (const listener of this.#listeners) listener(entry);
     }
-    return size === buffer.length;
   }
 }

@@ -1,7 +1,6 @@
 /** Guards the thread of module.register(), which Node.js starts without the class Worker and without our preload. */
 import type { Patches } from '../../runtime/patches.js';
-import type { Boundary } from '../guard/boundary.js';
-import { INHERITED } from './inheritance.js';
+import { INHERITED, type Parent } from './inheritance.js';
 import { PRELOAD } from './preload.js';
 
 /** A module without hooks, which loads the guard into that thread whether it is running already or not. */
@@ -12,7 +11,7 @@ export function initialize([key, inheritance, preload]) {
   createRequire(preload)(preload);
 }`;
 
-export function patchModuleHooks(patches: Patches, boundaryOf: () => Boundary | undefined): void {
+export function patchModuleHooks(patches: Patches, boundaryOf: () => Parent | undefined): void {
   let isGuarded = PRELOAD === null;
   patches.intercept('module.register', (real, self, args) => {
     const boundary = isGuarded ? undefined : boundaryOf();

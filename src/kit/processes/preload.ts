@@ -15,7 +15,7 @@ export const PRELOAD = ((): string | null => {
 export interface Ticket {
   /** The folder of the launcher of `run`. */
   readonly run?: string | undefined;
-  /** The folder of the journal of a test file that has its own nodes; '' if that file has no journal. */
+  /** The journal of a test file that has its own nodes; '' if that file has no journal. */
   readonly file?: string | undefined;
   /** Set if that file's nodes cannot answer, because it waits for a synchronous child. */
   readonly blocked?: string | undefined;

@@ -6,19 +6,18 @@ import { isLoaderThread } from '../../runtime/internals/handles.js';
 import { isThreadStart, withFirstModule } from '../../runtime/internals/workers.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Variables } from '../addresses/environment.js';
-import type { Boundary } from '../guard/boundary.js';
 import { USE_RUN, warnOnce } from '../guard/warnings.js';
-import { INHERITED, type LinkSource, ticketOf } from './inheritance.js';
+import { INHERITED, type LinkSource, type Parent, ticketOf } from './inheritance.js';
 import { hasPermissionModel, PRELOAD, type Ticket, withPreload } from './preload.js';
 
 export function patchWorkers(
   patches: Patches,
-  boundaryOf: () => Boundary | undefined,
+  boundaryOf: () => Parent | undefined,
   linkOf: LinkSource,
 ): void {
   /** Calls `start` while a new thread would get the redirects in its environment data. */
   const handingOver = <Result>(
-    boundary: Boundary,
+    boundary: Parent,
     given: Variables,
     start: (ticket: Ticket) => Result,
   ): Result => {
@@ -36,7 +35,7 @@ export function patchWorkers(
       threads.setEnvironmentData(INHERITED, usual);
     }
   };
-  const guarding = (): Boundary | undefined =>
+  const guarding = (): Parent | undefined =>
     hasPermissionModel(process.execArgv) ? undefined : boundaryOf();
   /** The thread that is being constructed gets the redirects. */
   let isCovered = false;

@@ -4,10 +4,9 @@ import { environmentOf, writeCaFile } from '../../cli/exec.js';
 import { announceRunning } from '../../cli/running-clusters.js';
 import { warmUp } from '../../cli/start.js';
 import { type Announced, variablesOf } from '../../cli/variables.js';
+import type { NodesData } from '../../kit/addresses/nodes.js';
 import { shareCluster } from '../../kit/control/rpc/control-server.js';
 import { Boundary } from '../../kit/guard/boundary.js';
-import { shareBook } from '../../kit/processes/shared-book.js';
-import { acceptLogins } from '../../kit/processes/shared-logins.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
@@ -29,13 +28,10 @@ export class TreeNodes {
   /** Ports of this machine, by the made-up addresses that lead to them. */
   readonly #forwards = new Map<string, number>();
   #services: Services | undefined;
-  #published = '';
 
   constructor(journal: Journal, options: RunOptions) {
     this.#journal = journal;
     this.#options = options;
-    shareBook(this.boundary.book, journal);
-    this.boundary.onNames = (names) => journal.append({ kind: 'names', names });
     this.#deployments = new Deployments(this.boundary, options);
   }
 
@@ -64,6 +60,8 @@ export class TreeNodes {
     for (const handle of handles) warmUp(handle);
     const builtIn = handles[0]?.nodes[0]?.instance.builtIn?.node;
     if (builtIn !== undefined) await rehearseClients(builtIn.version);
+    this.boundary.lead(journal, () => this.#describe());
+    defer(this.boundary.releaseChildren);
     this.boundary.serve(deployments);
     const shared: Services['shared'][number][] = [];
     const announced: Announced[] = [];
@@ -72,14 +70,14 @@ export class TreeNodes {
       const { address: control } = await handle.openControl({ port: 0 });
       defer(announceRunning(control, index));
       shared.push([handle.parts.topology.kind, address]);
-      this.boundary.book.data.own[`localhost:${new URL(address).port}`] = 'open';
+      this.boundary.book.own.listening(`localhost:${new URL(address).port}`);
       const standard = environmentOf(handle, control, this.optionsOf(handle).config);
       announced.push({ standard: { ...standard, REDIS_CA_FILE: writeCaFile(handle, defer) }, own: [] });
       handle.parts.log.onEvent(() => queueMicrotask(() => this.publish()));
     }
+    // The nodes accept the logins in these variables from now on.
+    deployments.describe(process.env);
     this.#services = {
-      nodes: deployments.describe(process.env),
-      hasSentinels: this.boundary.book.data.hasSentinels,
       shared,
       variables: variablesOf(announced),
       skips: maySkip && handles.every(({ hasVirtualTime }) => hasVirtualTime),
@@ -87,13 +85,14 @@ export class TreeNodes {
       hasStandIns: this.#options.hasStandIns,
     };
     this.publish();
-    defer(acceptLogins(journal, () => deployments));
+    journal.append({ kind: 'services', services: this.#services });
   }
 
   /** Notes a server of the launcher that is no node. Its address is not redirected, not even after it has stopped. */
   own(address: string, isOpen: boolean): void {
-    this.boundary.book.data.own[address] = isOpen ? 'open' : 'server';
-    if (isOpen) this.#journal.append({ kind: 'taken', address });
+    const { own } = this.boundary.book;
+    if (isOpen) own.opened(address, 'open');
+    else own.closed(address);
   }
 
   /** Leads a made-up address to a port of this machine. */
@@ -104,21 +103,19 @@ export class TreeNodes {
 
   /** Tells the tree where the nodes are, if roles, members or ports have changed. */
   publish(): void {
-    if (this.#services === undefined || this.handles.some(({ parts }) => parts.isStopped)) return;
+    this.boundary.announceNodes();
+  }
+
+  #describe(): NodesData | undefined {
+    if (this.#services === undefined || this.handles.some(({ parts }) => parts.isStopped)) return undefined;
     const described = this.#deployments.describe();
     const forwards = [...this.#forwards].slice(-MAX_FORWARDS);
     const places = forwards.map(([address], index) => [address, [FORWARDS, index, 'option']]);
-    const nodes = {
+    this.boundary.book.own.addNodes(described.deployments);
+    return {
       ...described,
       lists: { ...described.lists, [FORWARDS]: forwards.map(([, port]) => ({ host: '127.0.0.1', port })) },
       announced: { ...described.announced, ...Object.fromEntries(places) },
     };
-    const text = JSON.stringify(nodes);
-    if (text === this.#published) return;
-    this.#published = text;
-    this.#services = { ...this.#services, nodes };
-    const { own } = this.boundary.book.data;
-    for (const { ports } of nodes.deployments) for (const port of ports) own[`localhost:${port}`] ??= 'open';
-    this.#journal.append({ kind: 'services', services: this.#services });
   }
 }

@@ -143,7 +143,7 @@ export class Tree {
 
   #hintAt(port: number): void {
     // These have a server, so a test has stopped it.
-    if (port === REDIS_PORT || `localhost:${port}` in this.nodes.boundary.book.data.own) return;
+    if (port === REDIS_PORT || this.nodes.boundary.book.own.stateOf({ host: 'localhost', port })) return;
     this.#hints ??= import('../stand-ins/compose/hint.js').then(({ composeHints }) =>
       composeHints(process.cwd()),
     );

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { getEnvironmentData, isMainThread, setEnvironmentData, threadId } from 'node:worker_threads';
 import { launchers } from '../../api/launcher.js';
-import { type AddressBook, keyOf } from '../../kit/addresses/address-book.js';
-import { noteListeners } from '../../kit/addresses/own-servers.js';
+import type { AddressBook } from '../../kit/addresses/address-book.js';
+import { noteListeners } from '../../kit/addresses/listeners.js';
 import { guardThread } from '../../kit/guard/guard.js';
 import type { LauncherLink } from '../../kit/processes/inheritance.js';
 import { addressIn } from '../../kit/routing/connect.js';
@@ -132,7 +132,7 @@ function nameOfThread(): string {
 }
 
 function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
-  const ownership = book.data.own[keyOf(address)];
+  const ownership = book.own.stateOf(address);
   if (ownership === 'open') return 'inside';
   // A port that the suite has only found to be free may now be that of anything.
   return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';

@@ -60,8 +60,10 @@ export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
 
 /** From now on these addresses are not redirected; that of a possible server only once something listens there. */
 export function noteServers(journal: Journal, { servers, possibleServers }: Program): void {
-  for (const key of servers) journal.append({ kind: 'own', key, ownership: 'server' });
-  for (const address of possibleServers) journal.append({ kind: 'possible-server', address });
+  for (const key of servers)
+    journal.append({ kind: 'change', change: { kind: 'own', key, state: 'server', isTaken: false } });
+  for (const key of possibleServers)
+    journal.append({ kind: 'change', change: { kind: 'own', key, state: 'possible', isTaken: false } });
 }
 
 /** Tells the launcher what it has to know of a program that has been started. */

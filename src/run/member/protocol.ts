@@ -2,13 +2,12 @@
  * What passes between the launcher of `redis-test-cluster run` and the members of its tree: one member for each Node.js process and
  * worker thread. They share a folder with a socket, the file of the offset, and the journal.
  */
+
 import { basename, join } from 'node:path';
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { OutsidePeers } from '../../api/types/time.js';
 import type { Variables } from '../../kit/addresses/environment.js';
-import type { NamesData, NodesData } from '../../kit/addresses/nodes.js';
-import type { BookEntry } from '../../kit/processes/shared-book.js';
-import type { LoginsEntry } from '../../kit/processes/shared-logins.js';
+import type { SharedEntry } from '../../kit/processes/journal-protocol.js';
 
 const { bigint } = process.hrtime;
 
@@ -118,8 +117,6 @@ export interface Child {
 
 /** What the launcher offers. */
 export interface Services {
-  readonly nodes: NodesData;
-  readonly hasSentinels: boolean;
   /** The addresses for connectCluster() and its siblings. */
   readonly shared: readonly (readonly [TopologyKind, string])[];
   /** Those of `start --exec`. */
@@ -141,16 +138,10 @@ export function missingVariables({ variables }: Services, environment: Variables
 /** A line of the journal. */
 export type Entry =
   | { readonly kind: 'services'; readonly services: Services }
-  | { readonly kind: 'names'; readonly names: NamesData }
-  | BookEntry
-  | LoginsEntry
+  | SharedEntry
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
   /** A member that ends at once may never be heard on its line. */
   | { readonly kind: 'joined' }
-  /** A stand-in or a spawned server has this address from now on. */
-  | { readonly kind: 'taken'; readonly address: string }
-  /** A script starts a server at this address if a condition holds. The address was free when the script began. */
-  | { readonly kind: 'possible-server'; readonly address: string }
   /** A connection to this port has failed. */
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }

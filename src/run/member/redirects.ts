@@ -1,22 +1,14 @@
 /** Leads a member's connections to the launcher's nodes, and refuses those to any other Redis. */
 
-import { keyOf } from '../../kit/addresses/address-book.js';
 import type { Variables } from '../../kit/addresses/environment.js';
-import { type NamesData, NO_NODES, type Nodes } from '../../kit/addresses/nodes.js';
-import { isFree } from '../../kit/addresses/own-servers.js';
+import { NO_NODES } from '../../kit/addresses/nodes.js';
 import { Boundary } from '../../kit/guard/boundary.js';
 import { howToList, OTHER_TOPOLOGIES } from '../../kit/guard/unlisted.js';
-import { inheritedNodes } from '../../kit/processes/inheritance.js';
-import { withNames } from '../../kit/processes/inherited-names.js';
-import { shareBook } from '../../kit/processes/shared-book.js';
-import { shareLogins } from '../../kit/processes/shared-logins.js';
+import type { JournalMember } from '../../kit/processes/journal-protocol.js';
 import { type Address, textOf, UNIX } from '../../kit/routing/hosts.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Journal } from './journal.js';
 import type { Services } from './protocol.js';
-
-/** In the address book, the host of a server that listens at every address of 127.0.0.0/8. */
-export const EVERY_LOOPBACK = '127.*';
 
 export class Redirects {
   /** This process only prepares the arguments of a program that is a member too, and that is refused when it writes. */
@@ -24,10 +16,8 @@ export class Redirects {
   readonly #journal: Journal;
   readonly #name: string;
   readonly #boundary: Boundary;
-  /** The addresses at which a script may start a server, as keys of the address book. */
-  readonly #possibleServers = new Set<string>();
+  readonly #member: JournalMember;
   #services: Services | undefined;
-  #names: NamesData | null = null;
   /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
   #sandboxes: WeakRef<object>[] = [];
 
@@ -35,17 +25,17 @@ export class Redirects {
   constructor(journal: Journal, name: string) {
     this.#journal = journal;
     this.#name = name;
-    const book = { places: {}, own: {}, aliases: {}, hasSentinels: false };
-    this.#boundary = new Boundary(this, { book, nodes: NO_NODES, isBlocked: false });
-    shareBook(this.#boundary.book, journal);
     journal.onEntry((entry) => {
-      if (entry.kind === 'names') this.#names = entry.names;
-      if (entry.kind === 'possible-server') this.#possibleServers.add(entry.address);
-      if (entry.kind !== 'services') return;
-      this.#services = entry.services;
-      book.hasSentinels = entry.services.hasSentinels;
-      this.#boundary.serve(this.#nodesOf(entry.services));
+      if (entry.kind === 'services') this.#services = entry.services;
     });
+    this.#boundary = new Boundary(this, { nodes: NO_NODES, isBlocked: false });
+    this.#boundary.onRedirect = (address) => this.#noteRedirect(address);
+    this.#boundary.onEarlyClients = (address) =>
+      journal.appendOnce({
+        kind: 'notice',
+        text: `A client had connected to ${address} before the suite started its server there, and had reached the launcher's nodes. Its connection was closed, so that it can reconnect. What it had written stays on those nodes. To avoid this, list the address in the option passThrough.`,
+      });
+    this.#member = this.#boundary.follow(journal);
   }
 
   /** It knows what any process of the tree has learnt so far. */
@@ -80,7 +70,7 @@ export class Redirects {
 
   /** Makes the nodes accept the logins in these variables. @param address null: for every address in them. */
   shareLogins(address: Address | null, all: Variables): void {
-    shareLogins(this.#journal, address, all);
+    this.#member.shareLogins(address, all);
   }
 
   refusalOf(address: Address): Error | null {
@@ -92,43 +82,11 @@ export class Redirects {
     return systemError('write', 'ECONNREFUSED', `: ${text}`);
   }
 
-  /** Only the port tells whether a script has taken the branch that starts its server. */
-  #noticeServerAt(address: Address): void {
-    const key = keyOf(address);
-    const { own } = this.#boundary.book.data;
-    if (!this.#possibleServers.has(key) || key in own || isFree(address)) return;
-    own[key] = 'server';
-    this.#journal.append({ kind: 'taken', address: key });
-  }
-
-  #nodesOf({ nodes: data }: Services): Nodes {
-    const { book } = this.#boundary;
-    const nodes = inheritedNodes(book, data, false);
-    const noting: Nodes = {
-      ...nodes,
-      routeOf: (address) => {
-        const { own } = book.data;
-        const isServed = own[keyOf({ ...address, host: EVERY_LOOPBACK })] === 'open';
-        // The made-up addresses of nodes and containers are in that range too.
-        if (isServed && /^127(\.\d+){3}$/.test(address.host) && !nodes.announces(address.host))
-          own[keyOf(address)] ??= 'server';
-        this.#noticeServerAt(address);
-        // A new address gets its node only when the journal has it.
-        const place = book.placeOf(address);
-        const found = nodes.routeOf(address);
-        if (found === undefined || found.route === 'refused') return found;
-        for (const variables of new Set([this.env, process.env])) this.shareLogins(address, variables);
-        this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
-        if (
-          place !== undefined &&
-          place[2] !== 'option' &&
-          address.host !== 'localhost' &&
-          !address.host.startsWith(UNIX)
-        )
-          this.#journal.appendOnce({ kind: 'redirected', name: textOf(address) });
-        return found;
-      },
-    };
-    return withNames(noting, book, () => this.#names);
+  /** For the summary. */
+  #noteRedirect(address: Address): void {
+    this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
+    const [, , source = 'option'] = this.#boundary.book.placeOf(address) ?? [];
+    if (source !== 'option' && address.host !== 'localhost' && !address.host.startsWith(UNIX))
+      this.#journal.appendOnce({ kind: 'redirected', name: textOf(address) });
   }
 }

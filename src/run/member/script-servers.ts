@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Variables } from '../../kit/addresses/environment.js';
-import { serversStartedBy } from '../../kit/addresses/own-servers.js';
 import { type Command, commandOf, nameOfProgram, startOf } from '../../kit/processes/commands.js';
 import { startsNode } from '../../kit/processes/scripts.js';
+import { serversStartedBy } from '../../kit/processes/server-starts.js';
 import type { Address } from '../../kit/routing/hosts.js';
 
 const MAX_SCRIPT_BYTES = 65_536;

@@ -2,14 +2,13 @@
 import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { keyOf, REAL } from '../../../kit/addresses/address-book.js';
-import { isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
+import { EVERY_LOOPBACK, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
 import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
 import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
 import { wildcard } from '../../../server/redis-server/wildcard.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { TreeNodes } from '../../launcher/tree-nodes.js';
-import { EVERY_LOOPBACK } from '../../member/redirects.js';
 import type { Image } from '../images/image.js';
 import type { CallEvent, ServerRequest } from '../member/calls.js';
 import type { Host } from './host.js';
@@ -59,8 +58,9 @@ export async function serveFor(
       const former = addresses;
       addresses = freeAddressesIn(values, folder, former);
       for (const address of former) if (!addresses.includes(address)) nodes.own(address, false);
-      const { places, own } = nodes.boundary.book.data;
-      const wasRedirected = (one: string): boolean => (places[one]?.[0] ?? REAL) !== REAL && !(one in own);
+      const { data, own } = nodes.boundary.book;
+      const wasRedirected = (one: string): boolean =>
+        (data.places[one]?.[0] ?? REAL) !== REAL && !own.stateOf(one);
       for (const address of addresses.filter(wasRedirected))
         notice(
           `A server has started at ${address}, which led to the launcher's nodes until then. What clients have written earlier stays on those nodes. To avoid this, list the address in the option passThrough.`,

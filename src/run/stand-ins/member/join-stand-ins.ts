@@ -14,7 +14,6 @@ import { type LoadedModule, watchModules } from '../../../runtime/module-loads.j
 import { Patches } from '../../../runtime/patches.js';
 import { withRealFiles } from '../../../runtime/real-files.js';
 import type { Handler } from '../../../runtime/registry.js';
-import { closeEarlyClients } from '../../member/early-clients.js';
 import type { Journal } from '../../member/journal.js';
 import { machineMs } from '../../member/protocol.js';
 import type { Redirects } from '../../member/redirects.js';
@@ -46,7 +45,6 @@ export function joinStandIns(
     else if (hasStandIns) hookMemoryServer(module, folder);
   });
   if (hasStandIns) awaitSpawnedServers(patches, folder, journal, holdTimers);
-  closeEarlyClients(journal, redirects);
   redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
   noteRefusals(patches, journal);
 }

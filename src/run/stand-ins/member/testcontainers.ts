@@ -5,7 +5,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import { types } from 'node:util';
-import { keyOf } from '../../../kit/addresses/address-book.js';
 import { wantsRealContainer } from '../../../kit/backends/container/real-container.js';
 import { canonicalHost } from '../../../kit/routing/hosts.js';
 import { Patches } from '../../../runtime/patches.js';
@@ -83,7 +82,7 @@ export async function startContainer(
   const allowPorts = (): void => {
     const host = canonicalHost(started.getHost());
     for (const [, port] of started.boundPorts?.iterator() ?? [])
-      redirects.boundary.book.data.own[keyOf({ host, port })] = 'server';
+      redirects.boundary.book.own.opened({ host, port });
   };
   // The suite has asked for this server, so the guard lets its clients through. A restart may change the ports.
   if (mayBeRedis) afterEach(started, 'restart', allowPorts)();

@@ -1,0 +1,44 @@
+/** Notes the servers that listen in this thread. */
+import { subscribe } from 'node:diagnostics_channel';
+import type { Server, Socket } from 'node:net';
+import { isPortInUse } from '../../runtime/internals/sockets.js';
+import type { Patches } from '../../runtime/patches.js';
+import { type Address, canonicalHost, isSame, socketAt } from '../routing/hosts.js';
+import type { AddressBook } from './address-book.js';
+
+export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
+  const served = new WeakSet<object>();
+  subscribe('net.server.socket', (message) => {
+    served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
+  });
+  patches.intercept('net.Server.prototype.listen', (real, self, args) => {
+    const book = bookOf();
+    const listener = self as Server;
+    if (book === undefined) return real.apply(self, args);
+    const isChosen = Number(Object(args[0]).port ?? args[0]) > 0;
+    const note = (): void => {
+      const address = addressOf(listener, isChosen);
+      if (address === undefined) return;
+      // An address that the environment has already is redirected again after a check that its port is free.
+      if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
+      const wasServer = book.own.stateOf(address) === 'server';
+      book.own.listening(address);
+      listener.once('close', () => book.own.closed(address, wasServer || served.has(listener)));
+    };
+    const result = real.apply(self, args);
+    // Without a host to look up, the port is bound already, and a client may connect before the event.
+    if (isChosen && listener.listening) note();
+    else listener.prependOnceListener('listening', note);
+    return result;
+  });
+}
+
+/** @param isChosen the caller has asked for this port. @returns undefined if a client of that address could reach another server. */
+function addressOf(listener: Server, isChosen: boolean): Address | undefined {
+  const bound = listener.address();
+  if (bound === null) return undefined;
+  if (typeof bound === 'string') return socketAt(bound);
+  const { address, port } = bound;
+  if (isChosen && address === '::1' && isPortInUse('127.0.0.1', port)) return undefined;
+  return { host: canonicalHost(address), port };
+}
