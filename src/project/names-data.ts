@@ -14,6 +14,9 @@ export function namesOf(handles: readonly Deployment[]): NamesData {
         ip,
         dataOf(node),
         hostnames.addresses.routeOf(ip) === node,
+        Object.fromEntries(
+          [...hostnames.addresses.forwardedPortsOf(ip)].map(([port, to]) => [port, dataOf(to)]),
+        ),
       ]),
     })),
     checkedPorts: all.flatMap(({ hostnames, members, topology }) =>

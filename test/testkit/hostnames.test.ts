@@ -201,3 +201,28 @@ describe('reschedule()', () => {
     });
   });
 });
+
+describe('one hostname with a port for each node', () => {
+  it.each([
+    { how: 'announce', tls: false },
+    { how: 'announce', tls: true },
+    { how: 'mapAddresses', tls: false },
+  ])('leads each port to its node after $how(), with tls: $tls', async ({ how, tls }) => {
+    await using cluster = await startCluster({ masters: 3, replicas: 0, clock: 'manual', tls });
+    const { nodes } = cluster;
+    const ports = nodes.map(({ port }, index) => (how === 'announce' ? port : 7000 + index));
+    cluster.pointHostname(host, nodes);
+    if (how === 'announce') await cluster.announce(nodes, { hostname: host });
+    else cluster.mapAddresses(ports.map((port) => `${host}:${port}`));
+    const idAt = async (port: number): Promise<unknown> => {
+      using redis = connect({ port, retryStrategy: null, tls: cluster.tls ?? undefined });
+      return await redis.cluster('MYID').catch(() => 'refused');
+    };
+    const [first, second, third] = nodes.map(({ id }) => id);
+    await cluster.inVirtualTime(async () => {
+      expect(await Promise.all([...ports, 6379].map(idAt))).toEqual([first, second, third, first]);
+      await nodes[0]!.kill();
+      expect(await Promise.all(ports.map(idAt))).toEqual(['refused', second, third]);
+    });
+  });
+});

@@ -16,7 +16,12 @@ export interface NodesData {
 /** The hostnames of one deployment, and the node that has, or had, each of its made-up IP addresses. */
 export interface NameTableData {
   readonly answers: readonly (readonly [name: string, Answer])[];
-  readonly routes: readonly (readonly [ip: string, node: RoutedNode, isCurrent: boolean])[];
+  readonly routes: readonly (readonly [
+    ip: string,
+    node: RoutedNode,
+    isCurrent: boolean,
+    byPort: Readonly<Record<number, RoutedNode>>,
+  ])[];
 }
 
 /** What tests have done to hostnames, as plain data for a child. */

@@ -47,7 +47,8 @@ export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesD
 function tableOf({ answers, routes }: NameTableData): NameTable {
   const table = new NameTable();
   const byIp = new Map(routes.map(([ip, node]) => [ip, node]));
-  for (const [ip, node, isCurrent] of routes) table.setRoute(ip, () => (isCurrent ? node : 'swallowed'));
+  for (const [ip, node, isCurrent, byPort] of routes)
+    table.setRoute(ip, (port) => (isCurrent ? (byPort[port] ?? node) : 'swallowed'));
   for (const [name, answer] of answers) {
     const ips = answer !== 'hangs' && 'address' in answer ? [answer.address, ...(answer.others ?? [])] : [];
     const nodes = ips.flatMap((ip) => byIp.get(ip) ?? []);

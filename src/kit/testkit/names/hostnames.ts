@@ -66,7 +66,7 @@ export class Hostnames implements Resolver {
 
   constructor(kit: Parts) {
     this.#kit = kit;
-    this.addresses = new NodeAddresses(kit);
+    this.addresses = new NodeAddresses(kit, (name) => this.#entries.get(canonicalHost(name))?.ips ?? []);
     this.relocations = new Relocations(kit, () => this.#onChanged());
     const usualHosts = (): string[] => [
       ...this.addresses.own.values(),

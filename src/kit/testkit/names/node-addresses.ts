@@ -11,6 +11,7 @@ import type { NameTable } from '../../routing/name-table.js';
 import type { Route } from '../../routing/rule.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
+import { nodesByPort } from './shared-hostname.js';
 
 type Parts = Core & { readonly nameTable: NameTable };
 
@@ -31,8 +32,11 @@ export class NodeAddresses {
   /** The own addresses after the start, which reset() brings back. */
   #first: readonly (readonly [TestNode, NodeProcess, string])[] = [];
   readonly #timeouts: Timer[] = [];
+  readonly #addressesOf: (name: string) => readonly string[];
 
-  constructor(kit: Parts) {
+  /** @param addressesOf gives the IP addresses of a hostname. */
+  constructor(kit: Parts, addressesOf: (name: string) => readonly string[]) {
+    this.#addressesOf = addressesOf;
     this.#kit = kit;
     this.areOwn = kit.foundation.ownAddresses === true;
     if (this.areOwn) kit.backend.useOwnAddresses?.(() => this.#next());
@@ -92,6 +96,11 @@ export class NodeAddresses {
     return this.#current.get(node) === unmapped(ip) && !isRemoved ? node : 'swallowed';
   }
 
+  /** The ports of an address that lead clients to a node which announces them, instead of to the owner of the address. */
+  forwardedPortsOf(ip: string): ReadonlyMap<number, TestNode> {
+    return this.areOwn ? new Map() : nodesByPort(this.#kit, (name) => this.#addressesOf(name).includes(ip));
+  }
+
   /** Whether this port of the node's made-up address leads other nodes to its client port. */
   isClientPort(node: TestNode, port: number): boolean {
     if (!this.areOwn || port === node.port) return true;
@@ -122,7 +131,8 @@ export class NodeAddresses {
   /** An application may be configured with any port, so the only wrong one for a client is one that the node announces wrongly. */
   #routeOfClient(ip: string, port: number): Route {
     const node = this.routeOf(ip) ?? 'refused';
-    if (!this.areOwn || typeof node === 'string' || !node.isRunning) return node;
+    if (typeof node === 'string') return node;
+    if (!this.areOwn || !node.isRunning) return this.forwardedPortsOf(ip).get(port) ?? node;
     const isWrong = !this.isClientPort(node, port) && announcedPortsOf(node.process).includes(port);
     if (!isWrong && !node.process.refusesOtherHosts) return node;
     return node.isDark ? 'swallowed' : 'refused';

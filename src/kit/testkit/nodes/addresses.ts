@@ -46,6 +46,7 @@ export class Addresses {
       this.#announced = announced;
     });
     this.#noteIds();
+    this.#kit.hostnames.onChange?.();
     return map;
   }
 

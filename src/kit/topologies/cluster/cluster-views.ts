@@ -44,6 +44,7 @@ export async function announce(
   const chosen = listOf(nodes);
   for (const node of chosen) await runOn(node, kit.pump, 'CONFIG', 'SET', ...settings);
   for (const node of chosen) await untilKnown(kit, node, ip);
+  kit.hostnames.onChange?.();
 }
 
 export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<void> {
