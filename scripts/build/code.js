@@ -1,7 +1,7 @@
 /** Writes the JavaScript of the package: CommonJS, which can load its parts synchronously, and ES modules that re-export it. */
 import { readdirSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { basename, resolve } from 'node:path';
 import { bundle, PACKAGES } from './bundle.js';
 import { startChunks } from './chunks.js';
@@ -31,8 +31,8 @@ const OF_HOOKS = '\0of-hooks';
 const OF_SETUP = 'src/setup/set-up-tests.ts';
 /** These modules may import vitest, so they are built only as ES modules. */
 const IMPORTS_VITEST = /(^\.|hooks)\/vitest[\w-]*\.[jt]s$/;
-/** All other libraries are bundled. */
-const EXTERNAL = /^redis-parser/;
+/** All libraries are bundled. The bundler itself leaves out the modules of Node.js. */
+const EXTERNAL = /^$/;
 /** Comments are for the declarations; characters beyond ASCII would double what V8 has to read. */
 const PLAIN = /** @type {const} */ ({
   comments: { legal: true, annotation: false, jsdoc: false },
@@ -70,7 +70,7 @@ export async function buildCode(plugins) {
     'src/loading/package-loader.ts',
     { ...PLAIN, file: `${TARGET}/loader.cjs`, format: 'cjs' },
     EXTERNAL,
-    [lazyImports({}, ['node:zlib']).plugin],
+    [lazyImports({}, ['node:zlib']).plugin, builtinsInEsm()],
   );
   // Every Node.js child of a test loads the guard, so these have their own copy of the little else that they need.
   await bundle(
@@ -85,7 +85,7 @@ export async function buildCode(plugins) {
       dynamicImportInCjs: false,
     },
     EXTERNAL,
-    [builtStandIns(), portableComments(), ...plugins],
+    [builtStandIns(), builtinsInEsm(), portableComments(), ...plugins],
   );
   // Only `run --explore` loads it. As one more entry above, it would split the files that every child loads.
   await bundle(
@@ -121,7 +121,15 @@ export async function buildCode(plugins) {
       dynamicImportInCjs: false,
     },
     EXTERNAL,
-    [lazy.plugin, chunks.plugin, ofHooks(), builtCodeCache(), portableComments(), ...plugins],
+    [
+      lazy.plugin,
+      chunks.plugin,
+      ofHooks(),
+      builtCodeCache(),
+      builtinsInEsm(),
+      portableComments(),
+      ...plugins,
+    ],
   );
   for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks', 'of-setup']) await writeEntry(entry);
   await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
@@ -177,6 +185,22 @@ function portableComments() {
   return {
     name: 'portable-comments',
     renderChunk: (code) => code.replace(/^(\/\/(?:#region)? )\S*\/(?=node_modules\/)/gm, '$1'),
+  };
+}
+
+/**
+ * A program that esbuild has bundled as an ES module has no `__filename`, and its require() cannot load the modules of Node.js.
+ * @returns {import('rolldown').Plugin}
+ */
+function builtinsInEsm() {
+  return {
+    name: 'builtins-in-esm',
+    renderChunk: (code) =>
+      code.replace(/(?<![.\w])require\(("[\w:/]+")\)/g, (call, name) =>
+        isBuiltin(JSON.parse(name))
+          ? `(typeof __filename === "string" ? ${call} : process.getBuiltinModule(${name}))`
+          : call,
+      ),
   };
 }
 

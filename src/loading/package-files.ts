@@ -22,10 +22,21 @@ export function packageVersion(): string {
 
 /** The nearest folder above whose package.json has our name; dist/cjs has one without. */
 function packageFolder(): string | null {
-  for (let folder = dirname(fileURLToPath(import.meta.url)); ; folder = dirname(folder)) {
+  const file = ownFile();
+  if (file === null) return null;
+  for (let folder = dirname(file); ; folder = dirname(folder)) {
     const manifest = readText(join(folder, 'package.json'));
     if (manifest !== null && (JSON.parse(manifest) as Manifest).name === NAME) return folder;
     if (dirname(folder) === folder) return null;
+  }
+}
+
+function ownFile(): string | null {
+  try {
+    return fileURLToPath(import.meta.url);
+  } catch {
+    // The build turns that URL into __filename, which a user's ESM bundle lacks.
+    return null;
   }
 }
 

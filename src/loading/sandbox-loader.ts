@@ -21,9 +21,6 @@ type GetBuiltin = NodeJS.Process['getBuiltinModule'];
 // biome-ignore lint/security/noGlobalEval: node:vm cannot compile for the context of its caller, unless ownContext() finds that.
 const evaluate: (code: string) => unknown = globalThis.eval;
 
-/** These create values that reach the user's assertions. They are plain CommonJS. */
-const DEPENDENCIES = /^(redis-parser|redis-errors)(\/|$)/;
-
 /**
  * In a sandbox, each use of a global calls into Node.js, which takes many times as long as a variable. So a file gets these as
  * variables. Tests and fake timers do not replace them.
@@ -73,7 +70,6 @@ export class SandboxLoader {
       if (/^\..*\.cjs$/.test(id) && !isPerThread) return this.#loadFile(join(folder, id));
       const requireOutside = this.#builtin('node:module').createRequire(filename);
       if (isPerThread) return this.#unstubbed(() => requireOutside(id));
-      if (id.startsWith('.') || DEPENDENCIES.test(id)) return this.#loadFile(requireOutside.resolve(id));
       shareContainerSettings();
       return requireOutside(id);
     };
