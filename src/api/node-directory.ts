@@ -50,6 +50,10 @@ export class NodeDirectory<Node extends ListedNode> {
     return this.nodes.map(({ host, port }) => ({ host, port }));
   }
 
+  get url(): string {
+    return (this.nodes.find(({ isRunning }) => isRunning) ?? this.nodes[0])?.uri ?? '';
+  }
+
   get rootNodes(): { url: string }[] {
     return this.nodes.map(({ uri }) => ({ url: uri }));
   }

@@ -60,6 +60,14 @@ export class RemoteCluster extends RemoteDeployment {
   get rootNodes(): { url: string }[] {
     return this.parts.nodes.rootNodes;
   }
+
+  /**
+   * The URL of the first running node, for a cluster client that takes one address. It contains no password.
+   * @since 0.5.0
+   */
+  get url(): string {
+    return this.parts.nodes.url;
+  }
 }
 
 /**

@@ -224,6 +224,14 @@ export class RemoteNode extends ShownNode {
     this.counters = new RemoteCounters(owner.call, this);
   }
 
+  /**
+   * `redis://host:port`, or `rediss://host:port` with TLS.
+   * @since 0.5.0
+   */
+  get url(): string {
+    return this.uri;
+  }
+
   /** @hidden */
   get key(): string {
     return this.#state.key;

@@ -187,7 +187,15 @@ export class TestNode extends ShownNode {
     return { host: this.host, port: this.port };
   }
 
-  /** `redis://host:port`, with TLS `rediss://host:port` */
+  /**
+   * `redis://host:port`, or `rediss://host:port` with TLS. It contains no password.
+   * @since 0.5.0
+   */
+  get url(): string {
+    return this.uri;
+  }
+
+  /** The same as `url`. */
   get uri(): string {
     const host = this.host.includes(':') ? `[${this.host}]` : this.host;
     return `${this.ports.isSecure ? 'rediss' : 'redis'}://${host}:${this.port}`;

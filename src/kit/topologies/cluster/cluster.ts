@@ -86,6 +86,14 @@ export class Cluster extends Deployment {
   }
 
   /**
+   * The URL of the first running node, for a cluster client that takes one address. It contains no password.
+   * @since 0.5.0
+   */
+  get url(): string {
+    return this.parts.nodes.url;
+  }
+
+  /**
    * Drops cluster bus messages before their receiver handles them.
    * @example
    * cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', probability: 0.5 });
