@@ -29,7 +29,7 @@ export const LAZY_PARTS = {
   'option-checks': ['project/option-checks', 'api/file-time-options'],
   variables: within('kit/addresses', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
-  'database-protocols': within('kit/virtual-time/databases', 'conversation statements'),
+  'database-protocols': within('kit/waiting/databases', 'conversation statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector'),
   'reply-parser': ['kit/testkit/nodes/reply-parser'],

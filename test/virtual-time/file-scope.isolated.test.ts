@@ -14,7 +14,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
-import { areTimersSelfAdvancing } from '../../src/kit/virtual-time/real-speed.js';
+import { areTimersSelfAdvancing } from '../../src/kit/virtual-time/speed/totals.js';
 import {
   areTimersFaked,
   pendingFakedImmediates,

@@ -24,22 +24,22 @@ import {
   present,
   trackAsyncResources,
 } from './context.js';
-import { patchDatagrams } from './datagrams.js';
+import { patchDatagrams } from '../waiting/datagrams.js';
 import { patchDepartures } from './departures.js';
-import { ExpiryPolls } from './expiry-polls.js';
-import { isHandlerOfOutsideServer, noteClient, patchServers } from './own-servers.js';
+import { ExpiryPolls } from './speed/expiry-polls.js';
+import { isHandlerOfOutsideServer, noteClient, patchServers } from './http-servers.js';
 import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
-import { RealWork } from './real-work.js';
+import { RealWork } from '../waiting/real-work.js';
 import { ReconnectTimers } from './reconnect-timers.js';
 import { RequestTimeouts } from './request-timeouts.js';
 import { SeededRandomness } from './seeded-randomness.js';
-import { SlowClock } from './slow-clock.js';
+import { SlowClock } from './speed/slow-clock.js';
 import { patchSockets } from './sockets.js';
 import { patchThreads, patchVitest } from './threads.js';
 import { Timers } from './timers.js';
 import { Transit } from './transit.js';
-import { NEXT_POLL, WatchedFiles } from './watched-files.js';
+import { NEXT_POLL, WatchedFiles } from '../waiting/watched-files.js';
 import { WokenClients } from './woken-clients.js';
 
 /** The scope that an application is in. */

@@ -30,7 +30,7 @@ import { type ClientPath, ClientTcp } from '../../server/virtual-network/client-
 import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';
 import type { Address } from '../routing/hosts.js';
 import type { EarlyPhases } from './early-phases.js';
-import type { Shuffled } from './real-work.js';
+import type { Shuffled } from '../waiting/real-work.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 

@@ -9,7 +9,7 @@ import type { ApplicationClock } from './application-clock.js';
 import type { Connections, Destination } from './connections.js';
 import type { Policy } from './policy.js';
 import type { RealSockets } from './real-sockets.js';
-import type { RealWork } from './real-work.js';
+import type { RealWork } from '../waiting/real-work.js';
 import type { RequestTimeouts } from './request-timeouts.js';
 import { SavedContext } from './saved-context.js';
 import type { SeededRandomness } from './seeded-randomness.js';

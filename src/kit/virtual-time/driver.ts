@@ -7,7 +7,7 @@ import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../runti
 import type { Application } from './application.js';
 import { inside } from './context.js';
 import type { DriverOptions } from './driver-options.js';
-import { Hold } from './hold.js';
+import { Hold } from './work-hold.js';
 import type { NodeClocks } from './node-clocks.js';
 import {
   areTimeoutsFaked,
@@ -29,8 +29,8 @@ import {
   USED_UP_TIMEOUT,
   WARN_AFTER_MS,
   WORK_LOOP,
-} from './real-speed.js';
-import { CHILD_PROCESS, OPEN_PIPE, type Work } from './real-work.js';
+} from './speed/totals.js';
+import { CHILD_PROCESS, OPEN_PIPE, type Work } from '../waiting/real-work.js';
 import { RECONNECT_MS } from './reconnect-timers.js';
 
 /**

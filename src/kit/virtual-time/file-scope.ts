@@ -13,7 +13,7 @@ import { ambients } from './context.js';
 import { Followers } from './followers.js';
 import { describeLeftTimers } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
-import { areTimeoutsFaked, areTimeoutsMocked, COMMAND_LOOP, USED_UP_TIMEOUT } from './real-speed.js';
+import { areTimeoutsFaked, areTimeoutsMocked, COMMAND_LOOP, USED_UP_TIMEOUT } from './speed/totals.js';
 import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';

@@ -6,8 +6,8 @@ import { hasHttpRequest } from '../../runtime/internals/http.js';
 import { type WireState, wireStateOf } from '../../runtime/internals/sockets.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
-import { Databases, type DatabaseUser } from './databases/databases.js';
-import type { RealWork, Work } from './real-work.js';
+import { Databases, type DatabaseUser } from '../waiting/databases/databases.js';
+import type { RealWork, Work } from '../waiting/real-work.js';
 import { RemoteClients } from './remote-clients.js';
 import { UnixSockets } from './unix-sockets.js';
 

@@ -18,7 +18,7 @@ import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { NodeClocks } from './node-clocks.js';
-import { describeRealSpeed, kindOfReason, WARN_AFTER_MS } from './real-speed.js';
+import { describeRealSpeed, kindOfReason, WARN_AFTER_MS } from './speed/totals.js';
 import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
 import { UnsentCommands } from './unsent-commands.js';
 

@@ -22,7 +22,7 @@ import {
   lingering,
   present,
 } from './context.js';
-import { emitInside } from './own-servers.js';
+import { emitInside } from './http-servers.js';
 
 interface Target {
   readonly application: ApplicationParts;

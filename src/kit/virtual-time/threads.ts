@@ -8,7 +8,7 @@ import type { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
 import { threadGlobals } from '../../runtime/thread.js';
 import { current, ownPorts, siblingPorts } from './context.js';
-import { WORKER_REPLY } from './real-speed.js';
+import { WORKER_REPLY } from './speed/totals.js';
 
 const WORKER = 'a worker thread';
 

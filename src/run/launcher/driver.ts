@@ -9,7 +9,7 @@ import type { Journal } from '../member/journal.js';
 import type { OffsetFile } from '../member/offset-file.js';
 import { type Answer, machineMs } from '../member/protocol.js';
 import type { Children } from './children.js';
-import type { Connections } from './connections.js';
+import type { Connections } from './socket-table.js';
 import type { Hold } from './hold.js';
 import type { Member, Members } from './members.js';
 import type { NodeTime } from './node-time.js';

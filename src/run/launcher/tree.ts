@@ -17,7 +17,7 @@ import { StandIns } from '../stand-ins/launcher/stand-ins.js';
 import type { RunArguments } from './arguments.js';
 import { Children } from './children.js';
 import { COMMAND_TOKEN, startCommand, startWatchdog } from './command.js';
-import { Connections } from './connections.js';
+import { Connections } from './socket-table.js';
 import { Driver } from './driver.js';
 import { Members } from './members.js';
 import { NodeTime } from './node-time.js';

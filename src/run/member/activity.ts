@@ -1,8 +1,8 @@
 /** Knows whether a thread has run any code, and whether other threads are working for it. */
 import { AsyncResource } from 'node:async_hooks';
-import { patchDatagrams } from '../../kit/virtual-time/datagrams.js';
-import { isOfAddon, mayBeWork, RealWork } from '../../kit/virtual-time/real-work.js';
-import { WatchedFiles } from '../../kit/virtual-time/watched-files.js';
+import { patchDatagrams } from '../../kit/waiting/datagrams.js';
+import { isOfAddon, mayBeWork, RealWork } from '../../kit/waiting/real-work.js';
+import { WatchedFiles } from '../../kit/waiting/watched-files.js';
 import { awaitsFirstTick } from '../../runtime/clocks/loop-delay.js';
 import type { WorkHolder } from '../../runtime/hidden-work.js';
 import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/internals/callbacks.js';

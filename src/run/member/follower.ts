@@ -1,6 +1,6 @@
 /** Keeps a thread on the common clock, and tells the launcher whether it is idle. */
 import type { Socket } from 'node:net';
-import { Databases } from '../../kit/virtual-time/databases/databases.js';
+import { Databases } from '../../kit/waiting/databases/databases.js';
 import { Offset } from '../../runtime/clocks/offset.js';
 import { shiftClocks, shiftRealm } from '../../runtime/clocks/shifted-clocks.js';
 import { patchCompilation, patchHiddenWork } from '../../runtime/hidden-work.js';
@@ -16,7 +16,7 @@ import type { Line } from './line.js';
 import { OffsetFile } from './offset-file.js';
 import type { Offspring } from './offspring.js';
 import { type Answer, type Cause, machineMs, type Services } from './protocol.js';
-import { SocketEnds } from './socket-ends.js';
+import { SocketEnds } from '../../kit/waiting/socket-ends.js';
 
 /** A timer that is due this soon after a jump may have become due through it. */
 const DUE_MS = 2;

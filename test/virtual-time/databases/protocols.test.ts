@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { BSON } from 'mongodb';
 import { describe, expect, it } from 'vitest';
-import { Conversation, type Direction } from '../../../src/kit/virtual-time/databases/conversation.js';
-import { MongoDb } from '../../../src/kit/virtual-time/databases/mongodb.js';
-import { invitationIn, useOfClock } from '../../../src/kit/virtual-time/databases/statements.js';
+import { Conversation, type Direction } from '../../../src/kit/waiting/databases/conversation.js';
+import { MongoDb } from '../../../src/kit/waiting/databases/mongodb.js';
+import { invitationIn, useOfClock } from '../../../src/kit/waiting/databases/statements.js';
 import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
 
 type Step = readonly [Direction, Buffer];

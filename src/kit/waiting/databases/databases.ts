@@ -4,7 +4,7 @@ import { escaped } from '../../../base/arguments.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { warn } from '../../../runtime/warning.js';
-import type { ApplicationClock } from '../application-clock.js';
+import type { ApplicationClock } from '../../virtual-time/application-clock.js';
 import { Conversation } from './conversation.js';
 import { OWES_REPLY } from './protocol.js';
 import { type Invitation, invitationIn, useOfClock } from './statements.js';

@@ -4,7 +4,7 @@
  */
 import type { OutsidePeers } from '../../api/types/time.js';
 import { type Answer, machineMs, type SocketEnd } from '../member/protocol.js';
-import { SocketEnds } from '../member/socket-ends.js';
+import { SocketEnds } from '../../kit/waiting/socket-ends.js';
 import type { Hold } from './hold.js';
 import type { Member, MemberListener } from './members.js';
 

@@ -1,10 +1,10 @@
 /** Describes this thread's ends of its connections, so that the launcher can match them with the other ends. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
-import type { Databases } from '../../kit/virtual-time/databases/databases.js';
+import type { Databases } from './databases/databases.js';
 import { isTimingRequest } from '../../runtime/internals/http.js';
 import { isMocked, readerOf, wireStateOf } from '../../runtime/internals/sockets.js';
-import type { SocketEnd } from './protocol.js';
+import type { SocketEnd } from '../../run/member/protocol.js';
 
 interface Tracked {
   readonly socket: Socket;

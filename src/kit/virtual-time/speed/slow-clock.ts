@@ -1,6 +1,6 @@
 /** Measures the real time that a test spends waiting for the clock. It needs no known cause, so it finds what the other watches miss. */
-import { realMonotonicMs } from '../../runtime/natives.js';
-import { CROWDED_TIMERS } from './real-speed.js';
+import { realMonotonicMs } from '../../../runtime/natives.js';
+import { CROWDED_TIMERS } from './totals.js';
 
 /** One long computation, such as an import, takes as long with a real server, so only this much counts of each pass of a loop. */
 const MAX_PASS_MS = 250;

@@ -12,7 +12,7 @@ import {
   keepsProcessAlive,
 } from '../../runtime/internals/handles.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
-import { HeldTime } from './real-speed.js';
+import { HeldTime } from '../virtual-time/speed/totals.js';
 
 export interface Work {
   /** For messages, such as "a file operation". */

@@ -1,5 +1,5 @@
 /** Recognises a loop that sends commands without sleeping until a key expires. Its round trips are all that moves the clock. */
-import { realMonotonicMs } from '../../runtime/natives.js';
+import { realMonotonicMs } from '../../../runtime/natives.js';
 
 /** The nodes are looked at once in this many exchanges, which are ten commands in a row. */
 const EXCHANGES_PER_LOOK = 20;

@@ -1,6 +1,6 @@
 /** Decides for how long real work stops the clock. Pieces of work with only a few callbacks between them share one `maxHold`. */
 import { realNowMs } from '../../runtime/natives.js';
-import type { Work } from './real-work.js';
+import type { Work } from '../waiting/real-work.js';
 
 /** A hold ends after this many busy rounds without work. Otherwise an endless loop around setImmediate() would join unrelated work. */
 const GAP_ROUNDS = 20;

@@ -1,7 +1,7 @@
 /** The causes of a slow clock that no flow at real speed shows, and what a warning tells the user to do about each cause. */
-import type { OutsidePeers } from '../../api/types/time.js';
-import { realMonotonicMs } from '../../runtime/natives.js';
-import { areLegacyJestTimersOn } from '../../server/io/fake-timers.js';
+import type { OutsidePeers } from '../../../api/types/time.js';
+import { realMonotonicMs } from '../../../runtime/natives.js';
+import { areLegacyJestTimersOn } from '../../../server/io/fake-timers.js';
 
 export const WORKER_REPLY = 'a reply from a worker thread';
 export const EARLIER_TIMER = 'a timer of a client that connected before the call';
