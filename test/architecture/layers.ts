@@ -38,6 +38,7 @@ const kit = [
   'guard',
   'backends',
   'testkit',
+  'waiting',
   'virtual-time',
   'topologies',
   'remote',

@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
 import { pausingDatabase, session } from './databases/fake-database.js';
-import { client, sleep } from './helpers.js';
+import { client, listening, sleep } from './helpers.js';
 
 const server = await startServer();
 const file = await FileScope.open([server.parts], { outsidePeers: 'databases' });
@@ -35,6 +36,27 @@ it("gives a failed test the gap to a child's clock, if the child was connected i
   expect(file.noteOnFailure()).toMatch(/A child process .* \d{4,} ms behind .* redis-test-cluster run/);
   file.beginTest('the next');
   expect(file.noteOnFailure()).not.toContain('child process');
+});
+
+it('tells a failed test of a sleep that was skipped after a request to a service outside', async () => {
+  const code = `http.createServer((_, reply) => reply.end()).listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)) })`;
+  const ask = async (port: unknown) => (await fetch(`http://127.0.0.1:${port}`)).text();
+  file.beginTest('with its own server');
+  await ask(await listening(createServer((_, reply) => reply.end())));
+  await sleep(60_000);
+  expect(file.noteOnFailure()).not.toContain('contact');
+
+  const service = spawn(process.execPath, ['-e', code]);
+  onTestFinished(() => void service.kill());
+  const [port] = await once(service.stdout, 'data');
+  await ask(port);
+  service.kill();
+  await once(service, 'close');
+  expect(file.noteOnFailure()).not.toContain('contact');
+  await sleep(60_000);
+  expect(file.noteOnFailure()).toMatch(new RegExp(`skipped \\d+ ms .* 127.0.0.1:${port}, .* outsidePeers`));
+  file.beginTest('the next');
+  expect(file.noteOnFailure()).not.toContain('contact');
 });
 
 it("warns that clock: 'follow' has no effect in a file", async () => {

@@ -14,13 +14,13 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
-import { areTimersSelfAdvancing } from '../../src/kit/virtual-time/speed/totals.js';
 import {
   areTimersFaked,
   pendingFakedImmediates,
   realMonotonicMs,
   startRealTimer,
 } from '../../src/runtime/natives.js';
+import { areTimersSelfAdvancing } from '../../src/server/io/fake-timers.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep, timed } from './helpers.js';
 

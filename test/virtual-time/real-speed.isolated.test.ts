@@ -3,10 +3,11 @@ import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ApplicationClock } from '../../src/kit/virtual-time/application-clock.js';
+import { describeRealSpeed, type SlowCause } from '../../src/kit/virtual-time/speed/causes.js';
 import { ExpiryPolls } from '../../src/kit/virtual-time/speed/expiry-polls.js';
-import { Hold } from '../../src/kit/virtual-time/work-hold.js';
-import { describeRealSpeed, SlowReplies, SlowSleeps } from '../../src/kit/virtual-time/speed/totals.js';
 import { SlowClock } from '../../src/kit/virtual-time/speed/slow-clock.js';
+import { SlowReplies, SlowSleeps, Stalls } from '../../src/kit/virtual-time/speed/totals.js';
+import { WorkHold } from '../../src/kit/virtual-time/work-hold.js';
 import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep } from './helpers.js';
@@ -18,30 +19,33 @@ function watchFor(cause: string): () => unknown {
   return () => spy.mock.calls.map(([text]) => String(text)).find((text) => text.includes(cause));
 }
 
+const named = (what: string): SlowCause => ({ kind: 'work', what });
+
 describe('the warning about real speed', () => {
   it.for([
-    ['an open pipe', /child\.channel after fork/],
-    ['a worker thread', /thread\. For a process or a worker that idles, call its unref\(\)\.$/],
+    ['pipe', 'an open pipe', /child\.channel after fork/],
+    ['worker', 'a worker thread', /thread\. For a process or a worker that idles, call its unref\(\)\.$/],
     [
+      'worker-reply',
       'a reply from a worker thread',
       /thread\. Each .* call unref\(\) on the worker after postMessage\(\)\.$/,
     ],
-    ['a file operation', /because of a file operation\.$/],
-    ['an open connection to 127.0.0.1:5432', /5432\. For PostgreSQL, .* 'databases'\.$/],
-  ] as const)('gives only the advice that fits %s', ([reason, text]) => {
-    expect(describeRealSpeed(reason, 'real-time')).toMatch(text);
+    ['work', 'a file operation', /because of a file operation\.$/],
+    ['peer', 'an open connection to 127.0.0.1:5432', /5432\. For PostgreSQL, .* 'databases'\.$/],
+  ] as const)('gives only the advice that fits %s', ([kind, what, text]) => {
+    expect(describeRealSpeed({ kind, what }, 'real-time')).toMatch(text);
   });
 
   it('adds up short stretches, but not those before a timer that is cleared', () => {
     const totals: number[] = [];
     const sleeps = new SlowSleeps((_reason, totalMs) => totals.push(totalMs));
-    sleeps.onRound('port 1', 0, 1000);
+    sleeps.onRound(named('port 1'), 0, 1000);
     sleeps.onRound(undefined, 400, 600);
     sleeps.onRound(undefined, 1000, 0);
-    sleeps.onRound('port 2', 1000, 1000);
+    sleeps.onRound(named('port 2'), 1000, 1000);
     sleeps.onRound(undefined, 1900, Number.POSITIVE_INFINITY);
-    sleeps.onRound('port 3', 2000, 300);
-    sleeps.onRound('port 3', 2300, 0);
+    sleeps.onRound(named('port 3'), 2000, 300);
+    sleeps.onRound(named('port 3'), 2300, 0);
     expect([totals, sleeps.isEmpty]).toEqual([[400, 700], true]);
   });
 
@@ -49,7 +53,7 @@ describe('the warning about real speed', () => {
     const totals: number[] = [];
     const replies = new SlowReplies((_reason, totalMs) => totals.push(totalMs));
     for (const hasWoken of [true, false, true]) {
-      replies.onRound('port 1');
+      replies.onRound(named('port 1'));
       replies.onAdvanced(400, hasWoken);
       replies.onRound(undefined);
       replies.onAdvanced(5000, true);
@@ -61,9 +65,9 @@ describe('the warning about real speed', () => {
     const clock = new SlowClock();
     for (const [pass, cause] of ['a query', 'a child', 'a child', 'a file'].entries()) {
       clock.onWait(pass * 110, 1, pass * 100);
-      clock.onRound(cause, pass * 100);
+      clock.onRound(named(cause), pass * 100);
     }
-    expect([clock.slowMs, clock.cause]).toEqual([300, 'a child']);
+    expect([clock.slowMs, clock.cause.what]).toEqual([300, 'a child']);
     clock.onWait(340, 1, 9000);
     expect(clock.slowMs).toBe(550);
     clock.onWait(60_000, 1, 9001);
@@ -71,21 +75,20 @@ describe('the warning about real speed', () => {
   });
 
   it('adds up the holds that keep commands back until maxHold is used up', () => {
-    const hold = new Hold();
-    const work = [{ what: 'a request', isSelfContained: true }];
+    const [hold, stalls] = [new WorkHold(), new Stalls()];
+    const work = [{ ...named('a request'), isSelfContained: true }];
     const totals = [0, Number.POSITIVE_INFINITY, 0].map((maxHoldMs) => {
       hold.end();
-      hold.onRound(work, false, Number.POSITIVE_INFINITY);
-      hold.onDelay(work, 0);
-      hold.onRound(work, false, maxHoldMs);
-      return hold.onDelay(work, 2000);
+      stalls.end();
+      stalls.onDelay(work, hold.onRound(work, false, Number.POSITIVE_INFINITY), 0);
+      return stalls.onDelay(work, hold.onRound(work, false, maxHoldMs), 2000);
     });
     expect(totals).toEqual([2000, 0, 4000]);
   });
 
   it('stops blaming work that ended a while ago, even if no round has been quiet', () => {
-    const hold = new Hold();
-    const work = [{ what: 'a crypto operation', isSelfContained: true }];
+    const hold = new WorkHold();
+    const work = [{ ...named('a crypto operation'), isSelfContained: true }];
     hold.onRound(work, false, 0, () => 0);
     const blamed = [100, 1000].map((realMs) => {
       hold.onRound([], false, 0, () => realMs);

@@ -12,6 +12,9 @@ import { patchRandomness } from '../../runtime/randomness.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import { reaches } from '../routing/hosts.js';
 import type { Rule } from '../routing/rule.js';
+import { patchDatagrams } from '../waiting/datagrams.js';
+import { RealWork } from '../waiting/real-work.js';
+import { NEXT_POLL, WatchedFiles } from '../waiting/watched-files.js';
 import { ApplicationClock } from './application-clock.js';
 import { patchBlockingWaits } from './blocking-waits.js';
 import { Connections, type Destination } from './connections.js';
@@ -24,22 +27,20 @@ import {
   present,
   trackAsyncResources,
 } from './context.js';
-import { patchDatagrams } from '../waiting/datagrams.js';
 import { patchDepartures } from './departures.js';
-import { ExpiryPolls } from './speed/expiry-polls.js';
 import { isHandlerOfOutsideServer, noteClient, patchServers } from './http-servers.js';
 import { POLICIES, type Policy } from './policy.js';
 import { patchOutsidePeers, RealSockets } from './real-sockets.js';
-import { RealWork } from '../waiting/real-work.js';
 import { ReconnectTimers } from './reconnect-timers.js';
 import { RequestTimeouts } from './request-timeouts.js';
 import { SeededRandomness } from './seeded-randomness.js';
-import { SlowClock } from './speed/slow-clock.js';
 import { patchSockets } from './sockets.js';
+import { ExpiryPolls } from './speed/expiry-polls.js';
+import { SlowClock } from './speed/slow-clock.js';
+import { HeldTime } from './speed/totals.js';
 import { patchThreads, patchVitest } from './threads.js';
 import { Timers } from './timers.js';
 import { Transit } from './transit.js';
-import { NEXT_POLL, WatchedFiles } from '../waiting/watched-files.js';
 import { WokenClients } from './woken-clients.js';
 
 /** The scope that an application is in. */
@@ -84,6 +85,8 @@ export class Application implements ApplicationParts {
   );
   readonly expiryPolls = new ExpiryPolls();
   readonly slowClock = new SlowClock();
+  /** For how long real work has stopped the clock. */
+  readonly heldTime = new HeldTime();
   readonly work = new RealWork(() => enterCallback(this));
   readonly requestTimeouts = new RequestTimeouts(this.clock);
   readonly wokenClients = new WokenClients(this.work);

@@ -29,8 +29,8 @@ import type { NodePorts } from '../../server/io/node-ports.js';
 import { type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';
 import type { Address } from '../routing/hosts.js';
-import type { EarlyPhases } from './early-phases.js';
 import type { Shuffled } from '../waiting/real-work.js';
+import type { EarlyPhases } from './early-phases.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 

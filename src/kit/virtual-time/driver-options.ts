@@ -9,6 +9,8 @@ export interface DriverOptions {
   readonly roundTripMs: number;
   /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
   readonly isWholeFile: boolean;
+  /** Bytes move only in rounds, whose order the replay strings record. */
+  readonly isExploration: boolean;
 }
 
 export const DEFAULTS: DriverOptions = {
@@ -16,6 +18,7 @@ export const DEFAULTS: DriverOptions = {
   outsidePeers: 'real-time',
   roundTripMs: 0,
   isWholeFile: false,
+  isExploration: false,
 };
 
 export function withOptions(

@@ -7,16 +7,17 @@ import { assertCalledByRunner } from '../../runners/runners.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 import { isNextTickFaked, realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import { warn } from '../../runtime/warning.js';
+import { areTimeoutsFaked, areTimeoutsMocked } from '../../server/io/fake-timers.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
 import { Followers } from './followers.js';
 import { describeLeftTimers } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
-import { areTimeoutsFaked, areTimeoutsMocked, COMMAND_LOOP, USED_UP_TIMEOUT } from './speed/totals.js';
 import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { SeededRandomness, seedOfText } from './seeded-randomness.js';
+import { INNER_SUITE, OUTSIDE_TESTS, type SlowCause, USED_UP_TIMEOUT } from './speed/causes.js';
 
 /** Long enough for two timestamps around a command to differ, which suites assume. */
 const ROUND_TRIP_MS = 1;
@@ -198,6 +199,7 @@ export class FileScope implements FileClockPolicy {
     this.#missedMs &&= 0;
     this.#runningTests++;
     this.application.sockets.remoteClients.beginTest();
+    this.application.sockets.contacts.beginTest();
     this.#transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
     this.#restartBudget();
   }
@@ -233,6 +235,7 @@ export class FileScope implements FileClockPolicy {
       this.#slowTransit ?? this.#noteOnRoundTrips(),
       sockets.noteOnFailure(),
       sockets.remoteClients.noteOnFailure(),
+      sockets.contacts.noteOnFailure(),
       repeat,
     ]
       .filter((line) => line !== null)
@@ -294,17 +297,14 @@ export class FileScope implements FileClockPolicy {
 
   // For the scope
 
-  get wantsRealSpeed(): boolean {
-    return !this.#areTestsRunning || ambients.at(-1) !== this.application || this.#budgetLeftMs <= 0;
-  }
-
-  get whyRealSpeed(): string {
-    if (!this.#areTestsRunning) return 'code that runs before the first hook or after the last';
-    return this.#budgetLeftMs <= 0 ? USED_UP_TIMEOUT : 'a suite with a clock of its own';
+  get demandForRealSpeed(): SlowCause | null {
+    if (!this.#areTestsRunning) return OUTSIDE_TESTS;
+    if (this.#budgetLeftMs <= 0) return USED_UP_TIMEOUT;
+    return ambients.at(-1) === this.application ? null : INNER_SUITE;
   }
 
   get msToLimit(): number {
-    const budgetMs = this.wantsRealSpeed ? Number.POSITIVE_INFINITY : this.#budgetLeftMs;
+    const budgetMs = this.demandForRealSpeed === null ? this.#budgetLeftMs : Number.POSITIVE_INFINITY;
     const dueAtMs = this.#firesTimeouts ? this.#timeouts.nextDueAtMs : Number.POSITIVE_INFINITY;
     return Math.max(0, Math.min(budgetMs, dueAtMs - this.#passedMs));
   }
@@ -370,7 +370,7 @@ export class FileScope implements FileClockPolicy {
     this.#testStartedAtMs = this.application.clock.monotonicMs;
     this.#lastTransitMs = Number.NEGATIVE_INFINITY;
     this.#hangsSinceMs = null;
-    this.application.work.heldTime.clear();
+    this.application.heldTime.clear();
     this.application.slowClock.clear();
     this.application.shortBlocksMs = 0;
     this.application.expiryPolls.clear();
@@ -384,7 +384,11 @@ export class FileScope implements FileClockPolicy {
     if (kind === 'other') {
       // The runner yields for a turn. That is no sign that the test is waiting.
       if (timeout.delayMs <= 1)
-        this.application.work.holdWhile(resource, 'the test runner', () => timeout.isPending);
+        this.application.work.holdWhile(
+          resource,
+          { kind: 'work', what: 'the test runner' },
+          () => timeout.isPending,
+        );
       return;
     }
     const earlierKits = this.#kits.length;
@@ -445,15 +449,17 @@ export class FileScope implements FileClockPolicy {
     if (slowMs < NOTABLE_SLOW_MS) return '';
     const { tookMs } = this.#transit;
     const trips =
-      cause === COMMAND_LOOP && tookMs >= NOTABLE_POLLING_MS && this.#scopeOptions.roundTrip === ROUND_TRIP_MS
+      cause.kind === 'command-loop' &&
+      tookMs >= NOTABLE_POLLING_MS &&
+      this.#scopeOptions.roundTrip === ROUND_TRIP_MS
         ? ` Round trips took ${tookMs} ms of virtual time. A local server answers sooner, so tasks that queue for a lock poll it less often. To match it, lower the option roundTrip, for example to 0.1 (milliseconds).`
         : '';
-    return ` Waiting for the clock took at least ${Math.floor(slowMs)} ms of real time, mostly because of ${cause}. That figure includes all computing while a timer was pending, so the test may also just have too much work for its timeout.${trips}`;
+    return ` Waiting for the clock took at least ${Math.floor(slowMs)} ms of real time, mostly because of ${cause.what}. That figure includes all computing while a timer was pending, so the test may also just have too much work for its timeout.${trips}`;
   }
 
   /** Many short holds never reach `maxHold`, but together they can make the clock much slower than real time. */
   #noteOnHolds(waitedMs: number): string {
-    const heldMs = Math.round(this.application.work.heldTime.totalMs);
+    const heldMs = Math.round(this.application.heldTime.totalMs);
     if (heldMs < Math.max(waitedMs, NOTABLE_HOLDS_MS)) return '';
     return ` Real work, such as crypto or file operations, stopped the clock for ${heldMs} ms of real time. If a loop repeats such work until time has passed, let it sleep longer, or set outsidePeers: 'always-real-time'.`;
   }

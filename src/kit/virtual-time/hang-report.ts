@@ -12,7 +12,7 @@ const SERVER_EMIT = /at \w*Server\.emit \(node:events.*/s;
 
 export function describePending(kits: readonly Kit[], application: Application): string {
   const { work, peers } = application.sockets.inspect();
-  const real = [...application.work.pending, ...work].map(({ what }) => what);
+  const real = [...application.work.pending, ...work, ...peers].map(({ what }) => what);
   const outside =
     kits.flatMap(({ members }) => members).reduce((sum, node) => sum + node.connectionCount, 0) -
     application.connections.count;
@@ -20,7 +20,7 @@ export function describePending(kits: readonly Kit[], application: Application):
   return [
     section('pending timers', application.timers.pending.map(describeTimer)),
     blocked,
-    section('real work', [...real, ...peers]),
+    section('real work', real),
     ...faults,
     ...(outside > 0
       ? [`${outside} connection(s) to the nodes were opened outside. Their clients run in real time.`]

@@ -44,8 +44,7 @@ export class KnownCallbacks {
 
   /** @param needsSetter the timer must not be taken for a sleep from another line. @returns undefined if the stack is needed. */
   sitesOf({ source, delayMs, nowMs }: NewTimer, needsSetter: boolean): CallSites | undefined {
-    const callback = this.#callbacks.get(source);
-    if (callback === undefined) return undefined;
+    const callback = this.#callbackOf(source);
     const loop = needsSetter ? null : callback.loops.get(delayMs);
     if (loop && loop.count >= LOOP_AFTER && nowMs >= loop.firstDueMs) {
       if (loop.count % CHECK_EVERY === 0) return undefined;
@@ -58,12 +57,7 @@ export class KnownCallbacks {
   }
 
   add({ source, delayMs, nowMs }: NewTimer, sites: CallSites, isOfRunner: boolean): void {
-    const callback: Callback = this.#callbacks.get(source) ?? {
-      isNative: source.endsWith('[native code] }'),
-      loops: new Map(),
-      count: 0,
-    };
-    this.#callbacks.set(source, callback);
+    const callback = this.#callbackOf(source);
     callback.count = isOfRunner ? Number.NEGATIVE_INFINITY : callback.count + 1;
     if (callback.count === KNOWN_AFTER) callback.setter = sites.slice(0, sites.findIndex(isOutsideNode) + 1);
     const { loops } = callback;
@@ -74,6 +68,15 @@ export class KnownCallbacks {
     if (loop?.place !== place)
       loops.set(delayMs, { place, sites: [], firstDueMs: nowMs + delayMs, count: 1 });
     else if (++loop.count === LOOP_AFTER) loop.sites = sites.map(detached);
+  }
+
+  #callbackOf(source: string): Callback {
+    let callback = this.#callbacks.get(source);
+    if (callback === undefined) {
+      callback = { isNative: source.endsWith('[native code] }'), loops: new Map(), count: 0 };
+      this.#callbacks.set(source, callback);
+    }
+    return callback;
   }
 }
 

@@ -3,12 +3,23 @@ import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { hasHttpRequest } from '../../runtime/internals/http.js';
-import { type WireState, wireStateOf } from '../../runtime/internals/sockets.js';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { realMonotonicMs } from '../../runtime/natives.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
 import { Databases, type DatabaseUser } from '../waiting/databases/databases.js';
 import type { RealWork, Work } from '../waiting/real-work.js';
+import {
+  causeOutside,
+  contactOf,
+  hasUnread,
+  IN_FLIGHT,
+  openEnd,
+  type SocketEnd,
+} from '../waiting/socket-end.js';
+import { RecentContacts } from './recent-contacts.js';
 import { RemoteClients } from './remote-clients.js';
+import { REMOTE_CLIENT, type SlowCause, type SlowKind } from './speed/causes.js';
 import { UnixSockets } from './unix-sockets.js';
 
 interface SocketUser extends DatabaseUser {
@@ -28,22 +39,23 @@ interface Tracked {
   isPaired: boolean;
   /** A hook of the file has used it, and not only tests. */
   isOfFile: boolean;
+  /** The bytes in both directions, as of its latest contact with a peer outside. */
+  contactBytes: number;
 }
 
 export interface SocketWork {
   /** Bytes that are on their way, and replies that are awaited. */
-  readonly work: Work[];
+  readonly work: Work<SlowKind>[];
   /** Reasons for real speed: peers outside that can send at any time. */
-  readonly peers: string[];
+  readonly peers: SlowCause[];
 }
 
-const IN_FLIGHT: Work = { what: 'bytes on a socket', isSelfContained: true };
-const REMOTE_CLIENT = 'a child process or a worker thread that is connected to the nodes';
+const UNREAD: Work<SlowKind> = { ...IN_FLIGHT, isSelfContained: true };
 /** It reports each loaded module to the tsx command. It connects before this package is loaded, so only its writes can be seen. */
 const TSX_CLIENT = /[\\/]node_modules[\\/]tsx[\\/]dist[\\/]client-/;
 /** From onWrite() through our patches and node:stream to the writer. */
 const FRAMES = 16;
-const CONNECTING: Work = { what: 'a connection attempt', isSelfContained: false };
+const CONNECTING: Work = { kind: 'work', what: 'a connection attempt', isSelfContained: false };
 
 /** @param active the applications that are on a virtual clock, at any later time. */
 export function patchOutsidePeers(
@@ -60,6 +72,11 @@ export function patchOutsidePeers(
 export class RealSockets {
   /** Set by the scope that the application is in. */
   rule: OutsidePeers = 'real-time';
+  /** Called before a client writes to a server inside, or for the first time. */
+  onRequest: (() => void) | undefined;
+  /** A server inside has written since this was last set to false. */
+  hasResponded = false;
+  readonly contacts = new RecentContacts();
   readonly #sockets = new Map<Socket, Tracked>();
   readonly #databases: Databases;
   readonly #application: SocketUser;
@@ -95,6 +112,7 @@ export class RealSockets {
       isOneWay: false,
       isPaired: false,
       isOfFile: false,
+      contactBytes: 0,
     };
     if (isAccepted) tracked.key ??= this.#unixSockets.takeClientOf(socket) ?? portsOf(socket);
     // A server's listener may have used it before it is reported as accepted.
@@ -113,6 +131,21 @@ export class RealSockets {
         TSX_CLIENT.test(site.getFileName() ?? ''),
       );
     tracked.readAtLastWrite = state.bytesRead;
+    if (tracked.isAccepted) this.hasResponded = true;
+    else if (tracked.isPaired || state.bytesWritten === 0) this.onRequest?.();
+  }
+
+  /** Whether the servers inside have responded to all that they have read. */
+  get isBetweenRequests(): boolean {
+    if (!this.hasResponded) return false;
+    // A TLS socket writes for the socket below it, which has the same key.
+    const areAnswered = new Map<unknown, boolean>();
+    for (const [socket, { isAccepted, key, readAtLastWrite }] of this.#sockets) {
+      const state = isAccepted ? wireStateOf(socket) : null;
+      if (state?.hasRef === true && areAnswered.get(key) !== true)
+        areAnswered.set(key, state.bytesRead === (readAtLastWrite ?? 0));
+    }
+    return [...areAnswered.values()].every(Boolean);
   }
 
   /** A driver sends a queued request from the handler of a reply, which runs outside if the socket was opened there. */
@@ -129,9 +162,11 @@ export class RealSockets {
   inspect(): SocketWork {
     const result: SocketWork = { work: [], peers: [] };
     const { clockInUse } = this.#databases;
-    if (this.rule === 'databases' && clockInUse !== null) result.peers.push(clockInUse);
+    if (this.rule === 'databases' && clockInUse !== null)
+      result.peers.push({ kind: 'database', what: clockInUse });
     const abandoned = this.#databases.abandonedStatement();
-    if (this.rule === 'databases' && abandoned !== null) result.peers.push(abandoned);
+    if (this.rule === 'databases' && abandoned !== null)
+      result.peers.push({ kind: 'database', what: abandoned });
     if (this.remoteClients.areConnected) result.peers.push(REMOTE_CLIENT);
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {
@@ -148,12 +183,13 @@ export class RealSockets {
           if (!tracked.isPaired) this.#application.work.forgetPipeOf(socket);
           tracked.isPaired = true;
         }
-        if (hasUnread(accepted, client) || hasUnread(client, accepted)) result.work.push(IN_FLIGHT);
+        if (hasUnread(accepted.state, client.state) || hasUnread(client.state, accepted.state))
+          result.work.push(UNREAD);
       } else if (one.tracked.isPaired) {
         // The other end has closed.
-        if (awaitsEnd(one)) result.work.push(IN_FLIGHT);
+        if (one.state.awaitsEnd) result.work.push(UNREAD);
       } else if (this.rule !== 'databases' || !this.#addDatabase(result, ends)) {
-        addOutsidePeer(result, client ?? one, ends, this.rule);
+        this.#addOutsidePeer(result, client ?? one, ends);
       }
     }
     return result;
@@ -167,16 +203,38 @@ export class RealSockets {
     for (const { socket } of ends) {
       const why = this.#databases.whyActive(socket);
       if (why === undefined) continue;
-      if (why !== null) peers.push(why);
+      if (why !== null) peers.push({ kind: 'database', what: why });
       else if (ends.some((end) => end.socket.writableEnded))
-        peers.push(`a closing connection to ${nameOf(socket)}`);
+        peers.push({ kind: 'database', what: `a closing connection to ${nameOf(socket)}` });
       return true;
     }
     return false;
   }
 
+  #addOutsidePeer({ work, peers }: SocketWork, { socket, tracked, state }: End, ends: readonly End[]): void {
+    const [isPipe, hasOwnClock] = [socket.remotePort === undefined, this.rule !== 'replies-only'];
+    const asks = !tracked.isAccepted && !tracked.isOneWay;
+    const isOwed = asks && (state.isOwed || (hasOwnClock && ends.some((end) => hasHttpRequest(end.socket))));
+    const cause = causeOutside({ ...state, isOwed }, this.rule);
+    if (cause !== null) {
+      // A pipe leads to a process or a worker, and needs their advice.
+      const kind = isPipe ? 'worker' : cause.kind;
+      if (cause.kind === 'reply')
+        work.push({ kind, what: `a reply from ${cause.what}`, isSelfContained: false, hasOwnClock });
+      else peers.push({ kind, what: `an open connection to ${cause.what}` });
+    }
+    if (
+      isPipe ||
+      tracked.contactBytes === state.read + state.written ||
+      ends.some((end) => end.tracked.isAccepted)
+    )
+      return;
+    tracked.contactBytes = state.read + state.written;
+    this.contacts.add(tracked, contactOf(state, this.rule, realMonotonicMs()));
+  }
+
   /** @param work gets the sockets that are still connecting and have something to send. */
-  #connections(work: Work[]): Iterable<End[]> {
+  #connections(work: Work<SlowKind>[]): Iterable<End[]> {
     const byKey = new Map<unknown, End[]>();
     const served: unknown[] = [];
     for (const [socket, tracked] of this.#sockets) {
@@ -187,7 +245,10 @@ export class RealSockets {
       if (state === null || socket.connecting) continue;
       tracked.key ??= portsOf(socket);
       const key = tracked.key ?? socket;
-      byKey.set(key, [...(byKey.get(key) ?? []), { socket, tracked, state }]);
+      // No reply can come on the stdin of a child, which is not readable.
+      const isOwed = tracked.readAtLastWrite === state.bytesRead && socket.readable;
+      const end = openEnd(socket, state, { key: '', name: nameOf(socket), peer: 'unknown', isOwed });
+      byKey.set(key, [...(byKey.get(key) ?? []), { socket, tracked, state: end }]);
     }
     // A server may have answered and closed before both ends were seen together.
     for (const key of served)
@@ -199,40 +260,13 @@ export class RealSockets {
 interface End {
   readonly socket: Socket;
   readonly tracked: Tracked;
-  readonly state: WireState;
+  readonly state: SocketEnd;
 }
 
 function portsOf({ localPort, remotePort }: Socket): string | null {
   return remotePort === undefined ? null : [localPort, remotePort].sort().join();
 }
 
-/** A reader that has paused may be waiting for a timer. */
-function hasUnread(reader: End, writer: End): boolean {
-  if (reader.state.isReading && reader.state.bytesRead < writer.state.bytesWritten) return true;
-  return writer.socket.writableFinished && awaitsEnd(reader);
-}
-
-function awaitsEnd({ socket, state }: End): boolean {
-  return state.isReading && !socket.readableEnded && socket.readableLength === 0;
-}
-
 function nameOf({ remoteAddress, remotePort }: Socket): string {
   return remotePort === undefined ? 'a pipe' : `${remoteAddress}:${remotePort}`;
-}
-
-/** An unref()ed socket that is owed nothing is idle in a pool, as those of fetch() are. No reply can come on the stdin of a child, which is not readable. */
-function addOutsidePeer(
-  { work, peers }: SocketWork,
-  { socket, tracked, state }: End,
-  ends: readonly End[],
-  rule: OutsidePeers,
-): void {
-  const name = nameOf(socket);
-  const takesTime = rule !== 'replies-only';
-  const isOwed = (): boolean =>
-    (tracked.readAtLastWrite === state.bytesRead && socket.readable) ||
-    (takesTime && ends.some((end) => hasHttpRequest(end.socket)));
-  if (state.hasRef && takesTime) peers.push(`an open connection to ${name}`);
-  else if (!tracked.isAccepted && !tracked.isOneWay && isOwed())
-    work.push({ what: `a reply from ${name}`, isSelfContained: false, hasOwnClock: takesTime });
 }

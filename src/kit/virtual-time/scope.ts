@@ -5,7 +5,6 @@ import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
 import { areTimersFaked, holdProcessFor } from '../../runtime/natives.js';
-import { warn } from '../../runtime/warning.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import type { Rule } from '../routing/rule.js';
 import { faultRandomOf } from '../testkit/faults/fault-random.js';
@@ -18,8 +17,8 @@ import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { NodeClocks } from './node-clocks.js';
-import { describeRealSpeed, kindOfReason, WARN_AFTER_MS } from './speed/totals.js';
 import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
+import { ALWAYS_REAL_TIME, GLIDE_CLIENT, type SlowCause } from './speed/causes.js';
 import { UnsentCommands } from './unsent-commands.js';
 
 const CALL = 'inVirtualTime()';
@@ -30,8 +29,7 @@ export const SPARE_MS = 3_600_000;
 
 /** Decides about the clock of a whole file while no action and no wait of a handle is running. */
 export interface FileClockPolicy {
-  readonly wantsRealSpeed: boolean;
-  readonly whyRealSpeed: string;
+  readonly demandForRealSpeed: SlowCause | null;
   readonly msToLimit: number;
   onAdvanced(durationMs: number): void;
   beforeTransit(durationMs: number): void;
@@ -67,8 +65,6 @@ interface Action {
 
 const applications = new WeakMap<Kit, Application>();
 const scopes = new WeakMap<Kit, Scope>();
-/** The causes of real speed that have been reported, without their ports. */
-const warnedOf = new Set<string>();
 
 export async function inVirtualTime<Result>(
   kit: Kit,
@@ -165,7 +161,9 @@ export class Scope implements DriverHost {
     const isStarted = 'pump' in first;
     this.#kits = isStarted ? [first, ...others] : [];
     this.#background = background;
-    this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile: background !== undefined }, options);
+    const isWholeFile = background !== undefined;
+    const isExploration = !isWholeFile && application !== undefined;
+    this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile, isExploration }, options);
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(this.#kit);
     if (application === undefined) {
@@ -335,16 +333,11 @@ export class Scope implements DriverHost {
     return Math.max(0, leftMs);
   }
 
-  get wantsRealSpeed(): boolean {
-    if (this.options.outsidePeers === 'always-real-time') return true;
+  get demandForRealSpeed(): SlowCause | null {
+    if (this.options.outsidePeers === 'always-real-time') return ALWAYS_REAL_TIME;
     const ruler = this.#ruler;
-    return ruler !== undefined && (this.#hasGlideClient || ruler.wantsRealSpeed);
-  }
-
-  get whyRealSpeed(): string {
-    if (this.options.outsidePeers === 'always-real-time')
-      return "the option outsidePeers: 'always-real-time'";
-    return this.#hasGlideClient ? 'valkey-glide' : (this.#background?.whyRealSpeed ?? '');
+    if (ruler === undefined) return null;
+    return this.#hasGlideClient ? GLIDE_CLIENT : ruler.demandForRealSpeed;
   }
 
   check(): boolean {
@@ -390,17 +383,6 @@ export class Scope implements DriverHost {
     );
   }
 
-  onRealSpeed(reason: string, realMs: number): void {
-    if (realMs < WARN_AFTER_MS) return;
-    this.application.slowClock.isExplained = true;
-    const cause = kindOfReason(reason);
-    if (warnedOf.has(cause)) return;
-    warnedOf.add(cause);
-    warn(
-      `${this.#background === undefined ? CALL : 'virtual time'}: ${describeRealSpeed(reason, this.options.outsidePeers)}`,
-    );
-  }
-
   /** The background, unless the test has asked for time to pass. */
   get #ruler(): FileClockPolicy | undefined {
     const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
@@ -430,7 +412,7 @@ export class Scope implements DriverHost {
     this.#hasGlideClient = this.#kits.some(hasGlideClient);
     if (!this.#hasGlideClient) return;
     if (this.#actions.size > 0) this.application.refuse(GLIDE);
-    else if (!had && this.#background !== undefined) this.onRealSpeed('valkey-glide', WARN_AFTER_MS);
+    else if (!had && this.#background !== undefined) this.#driver.observer.warnOf(GLIDE_CLIENT);
   }
 
   #leftMs({ startMs, timeoutMs }: Action): number {

@@ -7,22 +7,24 @@ import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/inter
 import type { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
 import { threadGlobals } from '../../runtime/thread.js';
+import type { Cause, WorkKind } from '../waiting/cause.js';
+import { CHILD_PROCESS } from '../waiting/real-work.js';
 import { current, ownPorts, siblingPorts } from './context.js';
-import { WORKER_REPLY } from './speed/totals.js';
+import { WORKER_REPLY } from './speed/causes.js';
 
-const WORKER = 'a worker thread';
+const WORKER: Cause<WorkKind> = { kind: 'worker', what: 'a worker thread' };
 
 export function patchThreads(patches: Patches): void {
   // Pools, and import() with module hooks such as those of tsx, call ref() for the duration of a task.
-  const holdWhileReferenced = (target: Target, what: string): void =>
+  const holdWhileReferenced = (target: Target, cause: Cause<WorkKind>): void =>
     patches.intercept(target, (real, self, args) => {
-      if (!ownPorts.has(self as object)) holdUntilUnref(self as object, what);
+      if (!ownPorts.has(self as object)) holdUntilUnref(self as object, cause);
       return real.apply(self, args);
     });
   holdWhileReferenced('worker_threads.Worker.prototype.ref', WORKER);
   holdWhileReferenced('worker_threads.MessagePort.prototype.ref', WORKER);
   for (const method of ['ref', 'kill'] as const)
-    holdWhileReferenced(`child_process.ChildProcess.prototype.${method}`, 'a child process');
+    holdWhileReferenced(`child_process.ChildProcess.prototype.${method}`, CHILD_PROCESS);
   countReplies(patches);
   patches.intercept('Atomics.waitAsync', holdDuringWait);
   subscribe('worker_threads', onWorkerStarted);
@@ -52,12 +54,12 @@ const holdDuringWait: Handler = (real, self, args) => {
   void result.value.then(() => {
     isWaiting = false;
   });
-  work.holdWhile(result, 'Atomics.waitAsync()', () => isWaiting, true);
+  work.holdWhile(result, { kind: 'work', what: 'Atomics.waitAsync()' }, () => isWaiting, true);
   return result;
 };
 
-function holdUntilUnref(target: object, what: string): void {
-  current()?.work.holdWhile(target, what, () => keepsProcessAlive(handleOf(target)), true);
+function holdUntilUnref(target: object, cause: Cause<WorkKind>): void {
+  current()?.work.holdWhile(target, cause, () => keepsProcessAlive(handleOf(target)), true);
 }
 
 function onWorkerStarted(message: unknown): void {

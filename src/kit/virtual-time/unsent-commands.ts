@@ -43,7 +43,10 @@ export class UnsentCommands {
       this.#pending.set(command, null);
       work.holdWhile(
         command,
-        'a command of a client that connected before the call, and is waiting to reconnect in real time',
+        {
+          kind: 'work',
+          what: 'a command of a client that connected before the call, and is waiting to reconnect in real time',
+        },
         () => this.#pending.has(command) && hasDroppedClient(this.#kit.pump),
       );
       hasFound = true;

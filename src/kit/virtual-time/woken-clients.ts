@@ -6,8 +6,8 @@ import { runnerTimerOf } from '../../runners/runners.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 import { isOwnTimer, realMonotonicMs } from '../../runtime/natives.js';
-import { EARLIER_TIMER } from './speed/totals.js';
 import { isRequest, type RealWork } from '../waiting/real-work.js';
+import { EARLIER_TIMER } from './speed/causes.js';
 import type { Timers } from './timers.js';
 
 /** Real time that a consumer gets for one message. Without a limit, the timers of an idle worker would end all jumps. */

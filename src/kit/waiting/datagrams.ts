@@ -25,7 +25,7 @@ export function patchDatagrams(
     const isAwaited = (): boolean =>
       awaiting.has(socket) && socket.listenerCount('message') > 0 && realMonotonicMs() < endMs;
     awaiting.add(socket);
-    application.work.holdWhile(socket, 'a reply on a UDP socket', isAwaited, true);
+    application.work.holdWhile(socket, { kind: 'work', what: 'a reply on a UDP socket' }, isAwaited, true);
     return result;
   });
   patches.intercept('dgram.Socket.prototype.emit', (real, self, args) => {

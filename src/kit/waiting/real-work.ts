@@ -12,11 +12,9 @@ import {
   keepsProcessAlive,
 } from '../../runtime/internals/handles.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
-import { HeldTime } from '../virtual-time/speed/totals.js';
+import type { Cause, WorkKind } from './cause.js';
 
-export interface Work {
-  /** For messages, such as "a file operation". */
-  readonly what: string;
+export interface Work<Kind extends string = WorkKind> extends Cause<Kind> {
   /** It ends without help from the nodes, so their replies can wait for it. Then its speed cannot change the order of events. */
   readonly isSelfContained: boolean;
   /** It is a process or a thread, with timers of its own. */
@@ -47,14 +45,19 @@ interface HandleKind extends Work {
   isOpen(handle: object): boolean;
 }
 
-export const OPEN_PIPE = 'an open pipe';
-export const CHILD_PROCESS = 'a child process';
+export const CHILD_PROCESS: Cause<'child'> = { kind: 'child', what: 'a child process' };
 const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
 const HANDLES: Readonly<Record<string, HandleKind>> = {
   // threads.ts sees a later ref().
-  PROCESSWRAP: { what: CHILD_PROCESS, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
-  PIPEWRAP: { what: OPEN_PIPE, ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
-  ZLIB: { what: 'compression', isSelfContained: true, isBusy: isCompressing, isOpen: isZlibOpen },
+  PROCESSWRAP: { ...CHILD_PROCESS, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
+  PIPEWRAP: { kind: 'pipe', what: 'an open pipe', ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
+  ZLIB: {
+    kind: 'work',
+    what: 'compression',
+    isSelfContained: true,
+    isBusy: isCompressing,
+    isOpen: isZlibOpen,
+  },
 };
 /** The types of Node.js itself. Any other comes from a native addon. */
 const OWN_TYPE = /^([A-Z0-9_]+|Microtask)$/;
@@ -70,7 +73,7 @@ const FIRST_CHECK_MS = 100;
 /** The end of a read for fs.openAsBlob() or readableWebStream() cannot be seen. One chunk is given this much real time. */
 const CHUNK_READ_MS = 250;
 
-const IMPORT: Work = { what: 'an import()', isSelfContained: false };
+const IMPORT: Work = { kind: 'work', what: 'an import()', isSelfContained: false };
 
 /**
  * Which writes may be in an order that depends on the speed of real work. Operations that run one after the other cannot reorder
@@ -81,8 +84,8 @@ export type Shuffled = 'nothing' | 'replies' | 'all';
 export class RealWork {
   /** Counts the attempts of real sockets to connect. */
   connects = 0;
-  /** For how long the work has stopped the clock. */
-  readonly heldTime = new HeldTime();
+  /** Called when a request has ended, if no work has raced since takeShuffled(). That moment does not depend on the speed of the work. */
+  onStepOfSeries: (() => void) | undefined;
   readonly #tracked = new Map<unknown, Tracked>();
   /** Their async ids, each with that of the callback which has begun it. */
   readonly #requests = new Map<number, number>();
@@ -116,31 +119,42 @@ export class RealWork {
       this.#addRequest(id, requestOf(request[1], type, new WeakRef(resource)));
     } else if (CRYPTO_JOB.test(type)) {
       const isBusy = (): boolean => isAsyncCryptoJob(resource);
-      this.#addRequest(id, { what: 'a crypto operation', isSelfContained: true, isBusy });
+      this.#addRequest(id, { kind: 'work', what: 'a crypto operation', isSelfContained: true, isBusy });
     } else if (handle !== undefined) {
       this.#addHandle(id, handle, resource);
     } else if (isOfAddon(type)) {
       this.#addons.add(id);
-      this.#addRequest(id, { what: `a native addon (${type})`, isSelfContained: false, isBusy: always });
+      this.#addRequest(id, {
+        kind: 'work',
+        what: `a native addon (${type})`,
+        isSelfContained: false,
+        isBusy: always,
+      });
     }
   }
 
   hold<Result>(promise: Result, what: string, isSelfContained = false): Promise<Awaited<Result>> {
-    return this.#during(promise, { what, isSelfContained });
+    return this.#during(promise, { kind: 'work', what, isSelfContained });
   }
 
   /** For the user's hold(), which must not slow down what follows its call of inVirtualTime(). */
   holdForCall<Result>(promise: Result, isRunning: () => boolean): Promise<Awaited<Result>> {
     return this.#during(
       promise,
-      { what: 'hold()', isSelfContained: false },
+      { kind: 'work', what: 'hold()', isSelfContained: false },
       isRunning() ? isRunning : always,
     );
   }
 
   /** Like hold(), but the clock of a whole file runs at real speed meanwhile. */
   waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
-    return this.#during(promise, { what, isSelfContained: false, hasOwnClock: true, isIntended: true });
+    return this.#during(promise, {
+      kind: 'work',
+      what,
+      isSelfContained: false,
+      hasOwnClock: true,
+      isIntended: true,
+    });
   }
 
   #during<Result>(promise: Result, work: Work, isBusy: () => boolean = always): Promise<Awaited<Result>> {
@@ -173,13 +187,13 @@ export class RealWork {
   }
 
   /** Holds the clock until `isBusy` first returns false. A later call with the same key replaces this one. */
-  holdWhile(key: object, what: string, isBusy: () => boolean, hasOwnClock = false): void {
-    this.#tracked.set(key, { what, isSelfContained: false, hasOwnClock, isBusy });
+  holdWhile(key: object, { kind, what }: Cause<WorkKind>, isBusy: () => boolean, hasOwnClock = false): void {
+    this.#tracked.set(key, { kind, what, isSelfContained: false, hasOwnClock, isBusy });
   }
 
   /** Holds the clock whenever `isBusy` returns true, until `isOpen` has returned false. */
   holdWhenever(key: object, what: string, isBusy: () => boolean, isOpen: () => boolean): void {
-    this.#tracked.set(key, { what, isSelfContained: false, isBusy, isReusable: isOpen });
+    this.#tracked.set(key, { kind: 'work', what, isSelfContained: false, isBusy, isReusable: isOpen });
   }
 
   get pending(): Work[] {
@@ -241,6 +255,7 @@ export class RealWork {
     if (!this.#requests.has(id)) return;
     this.checkForRace(id);
     this.#end(id);
+    if (!this.#hasRaced) this.onStepOfSeries?.();
   }
 
   #end(key: unknown): void {
@@ -280,5 +295,11 @@ function requestOf(what: string, type: string, reference: WeakRef<object>): Trac
     if (request === undefined) return false;
     return !isFileStreamRead(type, request) || realMonotonicMs() - sinceMs < CHUNK_READ_MS;
   };
-  return { what, isSelfContained: true, isBusy, doubt: { sinceMs, checkAtMs: sinceMs + FIRST_CHECK_MS } };
+  return {
+    kind: 'work',
+    what,
+    isSelfContained: true,
+    isBusy,
+    doubt: { sinceMs, checkAtMs: sinceMs + FIRST_CHECK_MS },
+  };
 }

@@ -1,10 +1,10 @@
 /** Describes this thread's ends of its connections, so that the launcher can match them with the other ends. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
-import type { Databases } from './databases/databases.js';
 import { isTimingRequest } from '../../runtime/internals/http.js';
-import { isMocked, readerOf, wireStateOf } from '../../runtime/internals/sockets.js';
-import type { SocketEnd } from '../../run/member/protocol.js';
+import { isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
+import type { Databases } from './databases/databases.js';
+import { closedEnd, openEnd, type SocketEnd } from './socket-end.js';
 
 interface Tracked {
   readonly socket: Socket;
@@ -108,36 +108,17 @@ export class SocketEnds {
     const state = isReused ? null : wireStateOf(socket);
     const why = isReused ? undefined : this.#databases?.whyActive(socket);
     const peer = why === undefined ? end.peer : 'database';
-    if (state === null)
-      return {
-        ...end,
-        peer,
-        isReading: false,
-        awaitsEnd: false,
-        hasEnded: true,
-        isClosed: true,
-        hasRef: false,
-        isOwed: false,
-      };
-    const { bytesRead: read, bytesWritten: written, hasRef } = state;
-    const isReading = state.isReading && !isBlocked;
+    if (state === null) return closedEnd({ ...end, peer });
     if (why !== undefined)
       this.activeDatabase ??= why ?? (socket.writableEnded ? `a closing connection to ${end.name}` : null);
-    const reader = readerOf(socket);
-    // Every answer looks at every socket, and a spread takes several times as long.
-    return {
+    const isOwed =
+      isClient && state.bytesRead === end.read && (state.bytesWritten > end.written || end.isOwed);
+    return openEnd(socket, isBlocked ? { ...state, isReading: false } : state, {
       key: end.key,
       name: end.name,
-      isClosed: false,
       peer,
-      written,
-      read,
-      isReading,
-      hasRef,
-      awaitsEnd: isReading && !reader.readableEnded && reader.readableLength === 0,
-      hasEnded: socket.writableFinished,
-      isOwed: isClient && read === end.read && (written > end.written || end.isOwed),
-    };
+      isOwed,
+    });
   }
 }
 

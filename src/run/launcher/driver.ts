@@ -9,11 +9,11 @@ import type { Journal } from '../member/journal.js';
 import type { OffsetFile } from '../member/offset-file.js';
 import { type Answer, machineMs } from '../member/protocol.js';
 import type { Children } from './children.js';
-import type { Connections } from './socket-table.js';
 import type { Hold } from './hold.js';
 import type { Member, Members } from './members.js';
 import type { NodeTime } from './node-time.js';
 import { Patience } from './patience.js';
+import type { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 
 /** A shorter gap passes in real time, since a jump takes about as long. */
@@ -37,7 +37,7 @@ const HANG: Hold = { kind: 'hang', what: '' };
 
 export interface DriverParts {
   readonly members: Members;
-  readonly connections: Connections;
+  readonly connections: SocketTable;
   readonly children: Children;
   readonly nodes: NodeTime;
   readonly journal: Journal;
@@ -45,7 +45,7 @@ export interface DriverParts {
   readonly summary: Summary;
 }
 
-export class Driver {
+export class TreeDriver {
   readonly #parts: DriverParts;
   readonly #patience = new Patience();
   #offsetMs = 0;

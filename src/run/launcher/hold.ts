@@ -1,7 +1,9 @@
-import type { Cause } from '../member/protocol.js';
+import type { Cause, SocketKind } from '../../kit/waiting/cause.js';
 
-/** Why the clock may not jump now. */
-export interface Hold extends Cause {
+type OwnKind = 'computing' | 'short' | 'unseen' | 'starting' | 'call' | 'hang' | 'timers';
+
+/** Why the common clock may not jump now. The summary has a remedy for each kind. */
+export interface Hold extends Cause<SocketKind | 'work' | 'child' | 'database' | OwnKind> {
   /** The name of the member that it concerns. */
   readonly who?: string | undefined;
 }

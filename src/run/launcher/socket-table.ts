@@ -3,13 +3,20 @@
  * holds a small write back for tens of milliseconds. An end that has no counterpart leads out of the tree, to a peer in real time.
  */
 import type { OutsidePeers } from '../../api/types/time.js';
-import { type Answer, machineMs, type SocketEnd } from '../member/protocol.js';
+import {
+  type Contact,
+  causeOutside,
+  closedEnd,
+  contactOf,
+  hasUnread,
+  IN_FLIGHT,
+  type SocketEnd,
+} from '../../kit/waiting/socket-end.js';
 import { SocketEnds } from '../../kit/waiting/socket-ends.js';
+import { type Answer, machineMs } from '../member/protocol.js';
 import type { Hold } from './hold.js';
 import type { Member, MemberListener } from './members.js';
 
-/** A service outside may go on working after its reply, as a mail catcher or a search index does. It gets this much real time. */
-const AFTER_CONTACT_MS = 5000;
 const MAX_BEGUN = 100_000;
 
 interface Known {
@@ -23,13 +30,13 @@ interface Known {
   contactMs: number | null;
 }
 
-export class Connections implements MemberListener {
+export class SocketTable implements MemberListener {
   readonly #rule: OutsidePeers;
   readonly #own = new SocketEnds('launcher', null);
   readonly #ends = new Map<string, Known>();
   /** The keys of the ends that members have begun to connect since all were last idle. */
   readonly #begun = new Set<string>();
-  #lastContact: { readonly untilMs: number; readonly hold: Hold } | null = null;
+  #lastContact: (Contact & Hold) | null = null;
 
   constructor(rule: OutsidePeers) {
     this.#rule = rule;
@@ -49,16 +56,7 @@ export class Connections implements MemberListener {
   }
 
   onLeave(member: Member): void {
-    const closed = {
-      isClosed: true,
-      hasEnded: true,
-      isReading: false,
-      awaitsEnd: false,
-      hasRef: false,
-      isOwed: false,
-    };
-    for (const known of this.#ends.values())
-      if (known.member === member) known.end = { ...known.end, ...closed };
+    for (const known of this.#ends.values()) if (known.member === member) known.end = closedEnd(known.end);
   }
 
   /** Call it only when all members are idle, so that each has reported its ends. */
@@ -74,7 +72,7 @@ export class Connections implements MemberListener {
       if (end.isClosed && this.#ends.get(otherKey)?.end.awaitsEnd !== true) this.#ends.delete(key);
     return (
       hold ??
-      (this.#lastContact !== null && machineMs() < this.#lastContact.untilMs ? this.#lastContact.hold : null)
+      (this.#lastContact !== null && machineMs() < this.#lastContact.untilMs ? this.#lastContact : null)
     );
   }
 
@@ -102,30 +100,20 @@ export class Connections implements MemberListener {
     // A client that has ended, or has given up while it connected, never reports its end.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
-      const isUnread =
-        other !== undefined &&
-        ((end.isReading && end.read < other.written) || (other.hasEnded && end.awaitsEnd));
+      const isUnread = other !== undefined && hasUnread(end, other);
       const isUnaccepted = !known.isPaired && !end.isClosed;
-      return isUnread || isUnaccepted ? { kind: 'computing', what: 'bytes on their way', who } : null;
+      return isUnread || isUnaccepted ? { ...IN_FLIGHT, who } : null;
     }
     // Its member follows the conversation.
     if (end.peer === 'database') return null;
-    const isRedis = end.peer === 'redis';
-    const hold: Hold = { kind: isRedis ? 'redis' : 'peer', what: end.name, who };
-    if (this.#rule === 'replies-only' && !isRedis) return end.isOwed ? hold : null;
+    const cause = causeOutside(end, this.#rule);
+    const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
     // Only the command knows the launcher's ports. A client there that has gone was one of its programs, such as redis-cli.
     if (member === null)
-      return !end.isClosed && (end.hasRef || machineMs() < (known.contactMs ?? 0) + AFTER_CONTACT_MS)
-        ? hold
-        : null;
-    // The keys of another Redis expire in real time, whether a client is connected or not.
-    const untilMs =
-      known.contactMs === null
-        ? 0
-        : known.contactMs + (isRedis ? Number.POSITIVE_INFINITY : AFTER_CONTACT_MS);
-    if (untilMs > (this.#lastContact?.untilMs ?? 0)) this.#lastContact = { untilMs, hold };
+      return cause ?? (!end.isClosed && machineMs() < (contact?.untilMs ?? 0) ? contact : null);
+    if (contact !== null && contact.untilMs > (this.#lastContact?.untilMs ?? 0))
+      this.#lastContact = { ...contact, who };
     known.contactMs = null;
-    // An unref()ed socket is idle in a pool, as those of fetch() are.
-    return end.isOwed || end.hasRef ? hold : null;
+    return cause && { ...cause, who };
   }
 }

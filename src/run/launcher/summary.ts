@@ -13,8 +13,13 @@ const MAX_NAMES = 4;
 /** A smaller gap to the real date is not worth a line. */
 const MIN_GAP_MS = 1000;
 
+const computing = (): string => 'computing, or talking to Redis or to other processes';
+const contact = (what: string): string =>
+  `contact with ${what}, outside the command. Start that program within the command if it is Node.js, or set outsidePeers: 'replies-only'`;
+
 const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
-  computing: () => 'computing, or talking to Redis or to other processes',
+  computing,
+  'in-flight': computing,
   short: () => 'jumps, and gaps under 3 ms',
   starting: () => 'the start or end of a process or thread',
   work: (what) => `waiting for ${what}`,
@@ -24,8 +29,9 @@ const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
       : `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
   unseen: (what) =>
     `${what} may have left a program in the background, whose end cannot be seen on this system. Start that program outside the command`,
-  peer: (what) =>
-    `contact with ${what}, outside the command. Start that program within the command if it is Node.js, or set outsidePeers: 'replies-only'`,
+  peer: contact,
+  reply: contact,
+  'recent-contact': contact,
   redis: (what) => `the server at ${what} has a clock of its own. Use the launcher's nodes in its place`,
   database: (what) => `waiting for ${what}. The manual's page on databases has the rules`,
   call: () =>

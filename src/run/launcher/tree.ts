@@ -17,11 +17,11 @@ import { StandIns } from '../stand-ins/launcher/stand-ins.js';
 import type { RunArguments } from './arguments.js';
 import { Children } from './children.js';
 import { COMMAND_TOKEN, startCommand, startWatchdog } from './command.js';
-import { Connections } from './socket-table.js';
-import { Driver } from './driver.js';
+import { TreeDriver } from './driver.js';
 import { Members } from './members.js';
 import { NodeTime } from './node-time.js';
 import type { RunOptions } from './options.js';
+import { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 import { TreeNodes } from './tree-nodes.js';
 
@@ -153,15 +153,15 @@ export class Tree {
     });
   }
 
-  #createDriver(children: Children): Driver {
+  #createDriver(children: Children): TreeDriver {
     const nodes = new NodeTime(
       this.nodes.handles.map(({ parts }) => parts) as [Kit, ...Kit[]],
       this.standIns,
     );
     this.#cleanups.push(() => nodes.release());
-    const connections = new Connections(this.nodes.services.outsidePeers);
+    const connections = new SocketTable(this.nodes.services.outsidePeers);
     this.#cleanups.push(() => connections.close());
-    return new Driver({
+    return new TreeDriver({
       members: this.#members,
       connections,
       children,

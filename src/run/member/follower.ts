@@ -1,6 +1,7 @@
 /** Keeps a thread on the common clock, and tells the launcher whether it is idle. */
 import type { Socket } from 'node:net';
 import { Databases } from '../../kit/waiting/databases/databases.js';
+import { SocketEnds } from '../../kit/waiting/socket-ends.js';
 import { Offset } from '../../runtime/clocks/offset.js';
 import { shiftClocks, shiftRealm } from '../../runtime/clocks/shifted-clocks.js';
 import { patchCompilation, patchHiddenWork } from '../../runtime/hidden-work.js';
@@ -15,8 +16,7 @@ import type { Journal } from './journal.js';
 import type { Line } from './line.js';
 import { OffsetFile } from './offset-file.js';
 import type { Offspring } from './offspring.js';
-import { type Answer, type Cause, machineMs, type Services } from './protocol.js';
-import { SocketEnds } from '../../kit/waiting/socket-ends.js';
+import { type Answer, machineMs, type Services } from './protocol.js';
 
 /** A timer that is due this soon after a jump may have become due through it. */
 const DUE_MS = 2;
@@ -200,7 +200,7 @@ export class Follower implements Waiter {
     this.#hasPrinted = false;
   }
 
-  #hold(): Cause | null {
+  #hold(): Answer['hold'] {
     const { journal, offspring } = this.#parts;
     const { clockInUse = null, lastUsed = null } = this.#databases ?? {};
     if (lastUsed !== null) journal.appendOnce({ kind: 'database', name: lastUsed });

@@ -11,6 +11,7 @@ import type { LauncherLink } from '../../kit/processes/inheritance.js';
 import { addressIn } from '../../kit/routing/connect.js';
 import { type Address, textOf } from '../../kit/routing/hosts.js';
 import { joinRouter } from '../../kit/routing/router.js';
+import type { SocketEnd } from '../../kit/waiting/socket-end.js';
 import { watchModules } from '../../runtime/module-loads.js';
 import { startRealTimer } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -20,7 +21,7 @@ import { Follower } from './follower.js';
 import { Journal } from './journal.js';
 import { Line } from './line.js';
 import { Offspring } from './offspring.js';
-import { CONTROL, missingVariables, SENDERS_FILE, type SocketEnd } from './protocol.js';
+import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */

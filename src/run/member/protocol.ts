@@ -8,6 +8,8 @@ import type { TopologyKind } from '../../api/capabilities.js';
 import type { OutsidePeers } from '../../api/types/time.js';
 import type { Variables } from '../../kit/addresses/environment.js';
 import type { SharedEntry } from '../../kit/processes/journal-protocol.js';
+import type { Cause } from '../../kit/waiting/cause.js';
+import type { SocketEnd } from '../../kit/waiting/socket-end.js';
 
 const { bigint } = process.hrtime;
 
@@ -38,52 +40,13 @@ export interface Hello {
   readonly doubt: 'unknown' | 'earlier' | null;
 }
 
-/** One end of a connection. */
-export interface SocketEnd {
-  /** `local port>remote port`. That of a Unix socket is unique, and has no counterpart. */
-  readonly key: string;
-  readonly written: number;
-  readonly read: number;
-  readonly isReading: boolean;
-  /** It will notice the end of the stream at once. */
-  readonly awaitsEnd: boolean;
-  readonly hasEnded: boolean;
-  readonly isClosed: boolean;
-  /** It keeps its process alive. */
-  readonly hasRef: boolean;
-  /** It has connected, and has written since its last read. */
-  readonly isOwed: boolean;
-  /** What is known of the other end: a member or a node, a Redis server with its own clock, a database, or nothing. */
-  readonly peer: 'inside' | 'redis' | 'database' | 'unknown';
-  /** Such as "127.0.0.1:8025", or "a client of port 3000". */
-  readonly name: string;
-}
-
-/** Why time passes at real speed. The summary has a remedy for each kind. */
-export interface Cause {
-  readonly kind:
-    | 'computing'
-    | 'short'
-    | 'work'
-    | 'child'
-    | 'unseen'
-    | 'starting'
-    | 'peer'
-    | 'redis'
-    | 'database'
-    | 'call'
-    | 'hang'
-    | 'timers';
-  readonly what: string;
-}
-
 /** The reply to each question of the launcher, which is a single byte. */
 export interface Answer {
   readonly kind: 'answer';
   /** A callback has run since the last answer. */
   readonly isActive: boolean;
   /** What the thread waits for, other than timers, sockets and children. */
-  readonly hold: Cause | null;
+  readonly hold: Cause<'work' | 'database'> | null;
   /** As in TimerOutlook, on the machine's clock plus the offset. Null if there is no such timer. */
   readonly nextMs: number | null;
   readonly goalMs: number | null;

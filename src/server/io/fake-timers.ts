@@ -117,3 +117,26 @@ export class TimersInStep {
     return undefined;
   }
 }
+
+/** Whether the fake timers of sinon, Jest or vitest are on. A fake Date alone does not count. */
+export function areTimeoutsFaked(): boolean {
+  // Fake timers can delete a global that has had a spy, and its bare name would then throw.
+  const { setTimeout, setInterval } = globalThis;
+  return Object(setTimeout).clock !== undefined || Object(setInterval).clock !== undefined;
+}
+
+/** The same for `mock.timers` of node:test, and for the legacy fake timers of Jest. */
+export function areTimeoutsMocked(): boolean {
+  const timers = [globalThis.setTimeout, globalThis.setInterval].map(Object);
+  return timers.some(({ name }) => name === 'bound #createTimer') || areLegacyJestTimersOn();
+}
+
+/**
+ * Whether the fake timers of sinon, Jest or vitest move to their next timer in each turn of the event loop. That loop never rests, and
+ * its turns are so slow that counting them would move the clock at a small fraction of real speed.
+ */
+export function areTimersSelfAdvancing(): boolean {
+  const { setTimeout, setInterval, setImmediate, performance } = globalThis;
+  const candidates = [setTimeout, setInterval, setImmediate, globalThis.Date, performance, process.hrtime];
+  return candidates.some((faked) => Object(faked).clock?.tickMode?.mode === 'nextAsync');
+}

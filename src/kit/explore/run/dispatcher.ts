@@ -12,6 +12,7 @@ import type { RunClock } from './run-clock.js';
 
 /** A client in this process reacts to a reply within this many turns of the event loop, even if it has to connect first. */
 const QUIET_TURNS = 4;
+/** A client that never becomes quiet, such as one in a loop of commands, delays the next step by at most this many turns. */
 const MAX_TURNS = 200;
 /** A command runs at the latest when this many others have passed it, so that a busy loop starves nobody. */
 const MAX_PASSED = 100;

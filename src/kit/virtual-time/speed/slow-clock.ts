@@ -1,6 +1,6 @@
 /** Measures the real time that a test spends waiting for the clock. It needs no known cause, so it finds what the other watches miss. */
 import { realMonotonicMs } from '../../../runtime/natives.js';
-import { CROWDED_TIMERS } from './totals.js';
+import { CROWDED_TIMERS, type SlowCause } from './causes.js';
 
 /** One long computation, such as an import, takes as long with a real server, so only this much counts of each pass of a loop. */
 const MAX_PASS_MS = 250;
@@ -18,25 +18,30 @@ export class SlowClock {
   lateMs = 0;
   /** A warning has named a cause in this test. */
   isExplained = false;
+  /** This test has waited so long that late timers no longer wait for a loop that never rests. */
+  isOutOfPatience = false;
   #start: { readonly realMs: number; readonly steadyMs: number } | null = null;
   /** In real time. */
   #lastWaitMs = 0;
-  #round: { readonly cause: string; readonly realMs: number } | null = null;
+  #round: { readonly cause: SlowCause; readonly realMs: number } | null = null;
   /** When the next timer is due, and when it would be at real speed. */
   #next: { readonly dueAtMs: number; readonly realMs: number } | null = null;
-  readonly #msByCause = new Map<string, number>();
+  readonly #msByCause = new Map<string, { readonly cause: SlowCause; ms: number }>();
 
   /** What has taken the largest part of that time. */
-  get cause(): string {
-    return [...this.#msByCause].sort(([, one], [, other]) => other - one)[0]?.[0] ?? CROWDED_TIMERS;
+  get cause(): SlowCause {
+    return [...this.#msByCause.values()].sort((one, other) => other.ms - one.ms)[0]?.cause ?? CROWDED_TIMERS;
   }
 
   /** @param cause what takes the real time from now on. */
-  onRound(cause: string, realMs = realMonotonicMs()): void {
+  onRound(cause: SlowCause, realMs = realMonotonicMs()): void {
     const last = this.#round;
     if (this.#start === null) return;
-    if (last !== null)
-      this.#msByCause.set(last.cause, (this.#msByCause.get(last.cause) ?? 0) + realMs - last.realMs);
+    if (last !== null) {
+      const total = this.#msByCause.get(last.cause.what) ?? { cause: last.cause, ms: 0 };
+      total.ms += realMs - last.realMs;
+      this.#msByCause.set(last.cause.what, total);
+    }
     this.#round = { cause, realMs };
   }
 
@@ -66,6 +71,7 @@ export class SlowClock {
     this.#restart();
     this.#next = null;
     this.isExplained = false;
+    this.isOutOfPatience = false;
     this.busyWaitsMs = 0;
   }
 

@@ -4,7 +4,6 @@ import { escaped } from '../../../base/arguments.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { warn } from '../../../runtime/warning.js';
-import type { ApplicationClock } from '../../virtual-time/application-clock.js';
 import { Conversation } from './conversation.js';
 import { OWES_REPLY } from './protocol.js';
 import { type Invitation, invitationIn, useOfClock } from './statements.js';
@@ -24,7 +23,7 @@ const WAY_OUT = "set outsidePeers: 'always-real-time'";
 
 export interface DatabaseUser {
   activity: number;
-  readonly clock: Pick<ApplicationClock, 'dateMs'>;
+  readonly clock: { readonly dateMs: number };
   readonly isActive: boolean;
   /** The peer of this socket has turned out to be a database. */
   onDatabase?(socket: Socket): void;

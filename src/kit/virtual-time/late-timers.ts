@@ -1,0 +1,56 @@
+/**
+ * Beside a loop that never rests, the clock creeps by the count of rounds, so that the run repeats. With slow turns, as when React renders,
+ * that outlasts the test. So in a whole file, once waiting has cost PATIENCE_MS, a timer fires as soon as it would have in real time.
+ */
+import type { Application } from './application.js';
+import type { DriverState } from './driver-state.js';
+
+/** In real time. With half, fewer runs repeat on a busy machine. With double, the default timeout of Jest and vitest comes first. */
+const PATIENCE_MS = 2500;
+/** After this many busy rounds without a command, the application is taken to be in a loop that never rests. */
+const SPINNING_ROUNDS = 4;
+
+export class LateTimers {
+  readonly #application: Application;
+  readonly #driver: DriverState;
+  readonly #turnsPerRound: number;
+  /** The busy rounds in a row that have exchanged nothing with the nodes. */
+  #spinningRounds = 0;
+
+  /** @param turnsPerRound beside such a loop. */
+  constructor(application: Application, driver: DriverState, turnsPerRound: number) {
+    this.#application = application;
+    this.#driver = driver;
+    this.#turnsPerRound = turnsPerRound;
+  }
+
+  get isSpinning(): boolean {
+    return this.#spinningRounds >= SPINNING_ROUNDS;
+  }
+
+  /**
+   * Measures the waits that end without a jump: for a timer that is late or at real speed, and in or beside a loop that never rests.
+   * @returns whether the next timer must wait no longer.
+   */
+  onRound(hasFired: boolean, isSpinning: boolean): boolean {
+    const { clock, slowClock } = this.#application;
+    const driver = this.#driver;
+    const wasRead = clock.takeWasRead();
+    if (hasFired && this.isSpinning && driver.isRestless && !slowClock.isOutOfPatience) {
+      slowClock.onFiredInLoop();
+      slowClock.isOutOfPatience = slowClock.lateMs >= PATIENCE_MS;
+    }
+    this.#spinningRounds = isSpinning ? this.#spinningRounds + 1 : 0;
+    const isLoopWaiting = this.isSpinning && (wasRead || driver.isTimeAwaited);
+    const isLate = slowClock.isLate(clock.monotonicMs, driver.msToNextWakeUp);
+    if (isLoopWaiting || (driver.isFlowing ? hasFired : isLate)) this.onWait();
+    return isLoopWaiting && isLate && slowClock.isOutOfPatience;
+  }
+
+  /** The application needs time to pass. */
+  onWait(): void {
+    const { slowClock } = this.#application;
+    slowClock.onWait(this.#driver.steadyMs, this.isSpinning ? this.#turnsPerRound : 1);
+    slowClock.isOutOfPatience ||= slowClock.slowMs >= PATIENCE_MS;
+  }
+}

@@ -1,0 +1,93 @@
+/** The causes of a slow clock in virtual time, and what a warning tells the user to do about each kind. */
+import type { OutsidePeers } from '../../../api/types/time.js';
+import type { Cause, SocketKind, WorkKind } from '../../waiting/cause.js';
+
+type LoopKind = 'loop' | 'immediate-loop' | 'work-loop' | 'command-loop' | 'crowded-timers';
+type OwnKind =
+  | 'blocking-sleep'
+  | 'computation'
+  | 'fake-timers'
+  | 'remote-client'
+  | 'used-up-timeout'
+  | 'intended';
+
+export type SlowKind = WorkKind | SocketKind | LoopKind | OwnKind;
+/** Its text completes "because of". */
+export type SlowCause = Cause<SlowKind>;
+
+function cause<Kind extends SlowKind>(kind: Kind, what: string): Cause<Kind> {
+  return { kind, what };
+}
+
+export const WORKER_REPLY = cause('worker-reply', 'a reply from a worker thread');
+export const EARLIER_TIMER = cause('earlier-timer', 'a timer of a client that connected before the call');
+export const RESTLESS_LOOP = cause(
+  'immediate-loop',
+  'code that never waits, such as a loop around setImmediate()',
+);
+export const BUSY_WAIT = cause('loop', 'code that never waits, such as a loop around Date.now()');
+export const BLOCKING_SLEEP = cause('blocking-sleep', 'sleeps that block the thread with Atomics.wait()');
+export const MESSAGE_LOOP = cause('loop', 'code that never waits, such as a loop around postMessage()');
+export const WORK_LOOP = cause('work-loop', 'code that never waits, such as a loop around a file operation');
+export const COMMAND_LOOP = cause(
+  'command-loop',
+  'code that never waits, such as a loop around a Redis command',
+);
+export const SELF_ADVANCING_TIMERS = cause('fake-timers', 'fake timers that advance by themselves');
+export const CROWDED_TIMERS = cause('crowded-timers', 'short sleeps with much work between them');
+export const LONG_COMPUTATION = cause('computation', 'a long computation that reads the clock');
+export const LONG_SCRIPT = cause('work', 'a Lua script that is still running');
+export const USED_UP_TIMEOUT = cause('used-up-timeout', 'a test that has used up the option timeout');
+export const REMOTE_CLIENT = cause(
+  'remote-client',
+  'a child process or a worker thread that is connected to the nodes',
+);
+export const GLIDE_CLIENT = cause('work', 'valkey-glide');
+export const ALWAYS_REAL_TIME = cause('intended', "the option outsidePeers: 'always-real-time'");
+export const OUTSIDE_TESTS = cause('intended', 'code that runs before the first hook or after the last');
+export const INNER_SUITE = cause('intended', 'a suite with a clock of its own');
+
+const FOR_IDLERS = 'For a process or a worker that idles, call its unref().';
+const FOR_DATABASES = "For PostgreSQL, MySQL or MongoDB, set outsidePeers: 'databases'.";
+
+const ADVICE: Readonly<Record<SlowKind, string | null>> = {
+  'earlier-timer': 'Create that client inside.',
+  'used-up-timeout': 'If its waits are expected, use advance() or raise that option.',
+  'fake-timers': 'Remove them, since virtual time skips the waits too.',
+  'work-loop':
+    "It can be even slower. Let the loop sleep with setTimeout(). Any real work, such as scrypt(), stops the clock, so sleep for longer than the work takes, or set outsidePeers: 'always-real-time'. A loop around fetch() with very short sleeps has the same effect, and so does a loop of messages on a socket.",
+  'command-loop':
+    'If the loop waits for a key to expire or for a timer, let it sleep with setTimeout(). If many tasks poll while they queue for a lock, lower the option roundTrip.',
+  'crowded-timers':
+    "It can be even slower, since computing takes no virtual time. Poll less often, or set outsidePeers: 'always-real-time'.",
+  computation:
+    'If it waits for time to pass, let it sleep with setTimeout(). Other work, such as the start of PGlite, takes as long without virtual time.',
+  'immediate-loop':
+    "It can be even slower. Let the loop sleep with setTimeout(). The requestAnimationFrame() of happy-dom uses setImmediate() too. A loop around fetch() can have the same effect. If the loop is in a library, such as React, set outsidePeers: 'always-real-time'.",
+  'blocking-sleep': 'Sleep with setTimeout() instead.',
+  loop: 'It can be even slower. Let the loop sleep with setTimeout().',
+  'worker-reply':
+    'Each postMessage() counts as a request. If the worker does not answer it, call unref() on the worker after postMessage().',
+  'remote-client': 'Close its connection, or use redis-test-cluster run.',
+  pipe: 'For a process or a worker that idles, call its unref(). Also unref() the pipes in child.stdio, and child.channel after fork().',
+  child: FOR_IDLERS,
+  worker: FOR_IDLERS,
+  peer: FOR_DATABASES,
+  reply: FOR_DATABASES,
+  work: null,
+  database: null,
+  'in-flight': null,
+  'recent-contact': null,
+  redis: null,
+  intended: null,
+};
+
+export function describeRealSpeed({ kind, what }: SlowCause, outsidePeers: OutsidePeers): string {
+  const advice = ADVICE[kind] === FOR_DATABASES && outsidePeers === 'databases' ? null : ADVICE[kind];
+  return `time passes at real speed because of ${what}.${advice === null ? '' : ` ${advice}`}`;
+}
+
+/** Causes that differ only in a port or a count are added up and reported together. */
+export function topicOf({ what }: SlowCause): string {
+  return what.replace(/\d+/g, '');
+}

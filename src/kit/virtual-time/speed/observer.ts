@@ -1,0 +1,241 @@
+/** Watches the driver, and warns of what makes the clock slow. It returns nothing to the driver, so no warning can change a run. */
+import { debug } from '../../../runtime/debug.js';
+import { realNowMs } from '../../../runtime/natives.js';
+import { warn } from '../../../runtime/warning.js';
+import { CHILD_PROCESS } from '../../waiting/real-work.js';
+import type { Application } from '../application.js';
+import type { DriverState, Obstacles } from '../driver-state.js';
+import type { NodeClocks } from '../node-clocks.js';
+import {
+  BLOCKING_SLEEP,
+  BUSY_WAIT,
+  COMMAND_LOOP,
+  CROWDED_TIMERS,
+  describeRealSpeed,
+  EARLIER_TIMER,
+  LONG_COMPUTATION,
+  MESSAGE_LOOP,
+  RESTLESS_LOOP,
+  type SlowCause,
+  topicOf,
+  WORK_LOOP,
+} from './causes.js';
+import { HeldTime, Restlessness, SlowReplies, SlowSleeps, Stalls } from './totals.js';
+
+/** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
+const WARN_AFTER_MS = 2500;
+/** A stretch at real speed up to this long, such as a query, can be one pass of a loop. A longer one is a wait of its own. */
+const MAX_PASS_MS = 250;
+/** After this many busy rounds with commands, a warning blames a loop of commands instead of the work between two sleeps. */
+const LOOPING_ROUNDS = 20;
+/** Whether a restless loop delays anyone takes a look at every client, so it is asked once in this many rounds. */
+const ROUNDS_PER_LOOK = 200;
+
+/** The topics that this process has reported. */
+const warnedOf = new Set<string>();
+
+export class SpeedObserver {
+  readonly #nodes: NodeClocks;
+  readonly #application: Application;
+  readonly #driver: DriverState;
+  readonly #report = (cause: SlowCause, realMs: number): void => {
+    if (realMs >= WARN_AFTER_MS) this.warnOf(cause);
+  };
+  readonly #earlierTimers = new HeldTime();
+  readonly #stalls = new Stalls();
+  readonly #slowSleeps = new SlowSleeps(this.#report);
+  readonly #slowReplies = new SlowReplies(this.#report);
+  /** A loop around exec() that polls for a key to expire has neither a timer nor a blocked client. */
+  readonly #slowExpiries = new SlowSleeps(this.#report);
+  /** Why the clock runs at real speed in this round although the test has not asked for that. */
+  #cause: SlowCause | undefined;
+  /** In real time: since when there has been such a cause. */
+  #slowSinceMs: number | null = null;
+  /** In real time: since when messages have moved the clock. */
+  #messagingSinceMs: number | null = null;
+  #seenMessages = 0;
+  #restlessness: Restlessness | null = null;
+  /** Before the present move of the clock. */
+  #wasSilent = false;
+  #toExpiryMs: number | null = null;
+  /** The latest line for NODE_DEBUG, which is not repeated in every round. */
+  #explanation = '';
+
+  constructor(nodes: NodeClocks, application: Application, driver: DriverState) {
+    this.#nodes = nodes;
+    this.#application = application;
+    this.#driver = driver;
+    application.heldTime.clear();
+    application.expiryPolls.clear();
+  }
+
+  warnOf(cause: SlowCause): void {
+    this.#application.slowClock.isExplained = true;
+    const topic = topicOf(cause);
+    if (warnedOf.has(topic)) return;
+    warnedOf.add(topic);
+    const { isWholeFile, outsidePeers } = this.#driver.options;
+    warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${describeRealSpeed(cause, outsidePeers)}`);
+  }
+
+  /** A turn of the event loop has ended. */
+  onTurn(): void {
+    const { clock, slowClock } = this.#application;
+    const { busyWaitMs, isComputing } = clock;
+    if (isComputing) this.#report(LONG_COMPUTATION, busyWaitMs);
+    else if (busyWaitMs > 0) {
+      slowClock.busyWaitsMs += busyWaitMs;
+      this.#report(BUSY_WAIT, slowClock.busyWaitsMs);
+    }
+    if (slowClock.blockingSleepsMs < WARN_AFTER_MS) return;
+    this.warnOf(BLOCKING_SLEEP);
+    slowClock.blockingSleepsMs = 0;
+  }
+
+  /** The driver has set the speed for a round. @param isSpinning the application is in a loop that never rests. */
+  onRound(obstacles: Obstacles, isSpinning: boolean): void {
+    this.#cause = blame(obstacles);
+    this.#watchHold(obstacles);
+    this.#watchRealSpeed();
+    if (this.#driver.options.isWholeFile) this.#attributeRound(obstacles, isSpinning);
+    this.#slowReplies.onRound(this.#cause);
+    if (debug.enabled) this.#explain(obstacles);
+  }
+
+  onHoldEnded(): void {
+    this.#stalls.end();
+  }
+
+  /** The clock has run at real speed for that long. */
+  onFlow(realMs: number): void {
+    if (realMs > MAX_PASS_MS) this.#application.expiryPolls.clear();
+  }
+
+  beforeTimers({ demand }: Obstacles): void {
+    const cause = demand?.kind === 'used-up-timeout' ? demand : this.#cause;
+    if (cause === undefined && this.#slowSleeps.isEmpty) return;
+    this.#slowSleeps.onRound(cause, this.#application.clock.monotonicMs, this.#driver.msToNextWakeUp);
+  }
+
+  onExchange(): void {
+    const { expiryPolls } = this.#application;
+    if (this.#driver.isFlowing) expiryPolls.clear();
+    else this.#report(COMMAND_LOOP, expiryPolls.onExchange(this.#nodes));
+  }
+
+  /** The waits of a whole file have been measured anew. */
+  onWaited(): void {
+    const { slowClock } = this.#application;
+    if (slowClock.isExplained || !slowClock.isOutOfPatience) return;
+    const { cause, slowMs, lateMs } = slowClock;
+    if (cause.kind !== 'work-loop' || slowMs > this.#driver.options.maxHoldMs)
+      this.#report(cause, Math.max(slowMs, lateMs));
+  }
+
+  /** @param isCreeping only the count of rounds moves the clock. */
+  onBusyRound(isCreeping: boolean, hasExchanged: boolean): void {
+    this.#restlessness = isCreeping ? (this.#restlessness ?? new Restlessness()) : null;
+    if (this.#restlessness === null) return;
+    this.#restlessness.onRound(hasExchanged);
+    if (this.#driver.rounds % ROUNDS_PER_LOOK === 0 && this.#driver.isTimeAwaited)
+      this.#report(RESTLESS_LOOP, this.#restlessness.realMs);
+  }
+
+  /** The count of messages moves the clock. */
+  onMessageTime(): void {
+    this.#messagingSinceMs ??= realNowMs();
+    if (this.#driver.isTimeAwaited) this.#report(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
+  }
+
+  onQuiet(): void {
+    this.#messagingSinceMs = null;
+  }
+
+  /** @param toWakeUpMs and @param toWaitMs as they were before the jump. */
+  onJumped(durationMs: number, toWakeUpMs: number, toWaitMs: number): void {
+    this.#application.expiryPolls.clear();
+    this.#application.sockets.contacts.onJumped(durationMs);
+    if (!debug.enabled) return;
+    const goal = Number.isFinite(toWakeUpMs)
+      ? `${toWakeUpMs === toWaitMs ? 'a wait of the handle ends' : 'the next timer is due'} in ${toWakeUpMs} ms`
+      : 'no timer is pending, so only the nodes can go on';
+    debug('the clock jumped %d ms, because all code was waiting: %s', durationMs, goal);
+  }
+
+  beforeAdvance(): void {
+    this.#wasSilent = !this.#application.connections.hasPending;
+    this.#toExpiryMs = this.#flowsForChild || !this.#slowExpiries.isEmpty ? this.#nodes.msToNextExpiry : null;
+  }
+
+  onAdvanced(startMs: number, passedMs: number): void {
+    const { connections, heldTime } = this.#application;
+    if (this.#wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);
+    if (this.#toExpiryMs !== null) {
+      this.#slowExpiries.onRound(this.#flowsForChild ? CHILD_PROCESS : undefined, startMs, this.#toExpiryMs);
+      this.#slowExpiries.onRound(undefined, startMs + passedMs, this.#toExpiryMs - passedMs);
+    }
+    heldTime.onAdvanced(passedMs);
+  }
+
+  get #flowsForChild(): boolean {
+    return this.#cause?.kind === 'child';
+  }
+
+  #watchHold({ holding, isHeld, demand }: Obstacles): void {
+    const { connections, heldTime } = this.#application;
+    const { maxHoldMs } = this.#driver.options;
+    if (
+      demand === null &&
+      holding.length > 0 &&
+      (connections.hasPending || this.#driver.msToNextWakeUp < maxHoldMs)
+    )
+      this.#report(WORK_LOOP, this.#stalls.onDelay(holding, isHeld));
+    // Holds with Redis commands or sleeps between them stay exact however many there are, so they only get a warning.
+    if (isHeld && holding.some(({ kind, isIntended }) => isIntended !== true && kind !== 'earlier-timer'))
+      this.#report(WORK_LOOP, heldTime.lagMs - maxHoldMs);
+    heldTime.count(isHeld);
+    this.#report(
+      EARLIER_TIMER,
+      this.#earlierTimers.count(isHeld && holding.some(({ kind }) => kind === 'earlier-timer')),
+    );
+  }
+
+  #watchRealSpeed(): void {
+    if (this.#cause === undefined) {
+      this.#slowSinceMs = null;
+      return;
+    }
+    this.#slowSinceMs ??= realNowMs();
+    if (realNowMs() - this.#slowSinceMs < WARN_AFTER_MS) return;
+    this.warnOf(this.#cause);
+    // The next cause must not be blamed for this stretch. In a worker thread, printing the warning is itself such a cause.
+    this.#slowSinceMs = null;
+  }
+
+  /** Says what takes the real time from now on. */
+  #attributeRound({ isHeld }: Obstacles, isSpinning: boolean): void {
+    const { slowClock, messages } = this.#application;
+    if (this.#cause !== undefined) slowClock.onRound(this.#cause);
+    else if (isHeld) slowClock.onRound(WORK_LOOP);
+    else if (isSpinning) slowClock.onRound(messages > this.#seenMessages ? MESSAGE_LOOP : RESTLESS_LOOP);
+    else slowClock.onRound(this.#driver.rounds > LOOPING_ROUNDS ? COMMAND_LOOP : CROWDED_TIMERS);
+    this.#seenMessages = messages;
+  }
+
+  #explain({ demand, holding, work, peers, isHeld }: Obstacles): void {
+    const cause = demand ?? holding[0] ?? work[0] ?? peers[0];
+    const explanation =
+      cause === undefined
+        ? ''
+        : `${isHeld ? 'stands still' : 'runs at real speed'}, because of ${cause.what}`;
+    if (explanation !== this.#explanation && explanation !== '') debug('the clock %s', explanation);
+    this.#explanation = explanation;
+  }
+}
+
+/** What to blame for real speed. A child's pipes are named only if the child itself is unref()ed. */
+function blame({ holding, work, peers, demand, isHeld }: Obstacles): SlowCause | undefined {
+  if (isHeld || demand !== null || work.length + peers.length === 0) return undefined;
+  const unintended = work.filter(({ isIntended }) => isIntended !== true);
+  return holding[0] ?? unintended.find(({ kind }) => kind !== 'pipe') ?? peers[0] ?? unintended[0];
+}

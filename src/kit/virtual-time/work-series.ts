@@ -1,0 +1,54 @@
+/**
+ * Bytes between clients and nodes wait while real work stops the clock, so that its speed cannot change a run. A series of HTTP requests
+ * or file operations leaves no gap for them. So they also move between two of its steps, where nothing else is running.
+ */
+import type { Shuffled } from '../waiting/real-work.js';
+import type { Application } from './application.js';
+import type { NodeClocks } from './node-clocks.js';
+
+/** One readFile() takes four steps. With fewer, a node's reply could also be ready for one step in one run, and for the next in another. */
+const STEPS_PER_EXCHANGE = 5;
+
+export class WorkSeries {
+  readonly #nodes: NodeClocks;
+  readonly #application: Application;
+  #steps = 0;
+
+  /** @param ifAllowed runs a function, unless the driver is in a round or has stopped. */
+  constructor(nodes: NodeClocks, application: Application, ifAllowed: (deliver: () => void) => void) {
+    this.#nodes = nodes;
+    this.#application = application;
+    const { connections, sockets, work } = application;
+    // Bytes that were set aside have a time of their own, which only a round can reach.
+    const areWaiting = (): boolean => connections.hasPending && !connections.hasSetAside;
+    sockets.onRequest = () => {
+      if (areWaiting() && sockets.isBetweenRequests) ifAllowed(() => this.#roundTrip());
+    };
+    work.onStepOfSeries = () => {
+      if (++this.#steps % STEPS_PER_EXCHANGE === 0 && areWaiting())
+        ifAllowed(() => this.#exchange('replies'));
+    };
+  }
+
+  /** The driver is free to deliver. */
+  onGap(): void {
+    this.#steps = 0;
+    if (!this.#application.connections.hasPending) this.#application.sockets.hasResponded = false;
+  }
+
+  /** A local Redis answers in less time than an HTTP request takes. */
+  #roundTrip(): void {
+    const { connections, work } = this.#application;
+    this.#exchange(work.takeShuffled());
+    connections.completeExchange();
+    this.#nodes.runReceived();
+    this.#exchange('nothing');
+  }
+
+  #exchange(shuffled: Shuffled): void {
+    const { connections } = this.#application;
+    // The clock stands still.
+    connections.transit.roundTripMs = 0;
+    connections.exchange(shuffled);
+  }
+}
